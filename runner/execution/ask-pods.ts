@@ -16,23 +16,20 @@ import type { EntryBodies, Journal, RunNote } from "../journal/index.ts";
 import { podsAtRisk, workloadKey } from "../kinds/index.ts";
 import type { PodsClient, PodSays } from "../platform/index.ts";
 
-/** Shortest intervals between requests, to one pod and to all of them together; milliseconds. */
+/** Minimum intervals between requests: to one pod, and to all pods together. */
 const everyMs = 1_000;
 const spacingMs = 20;
 /** One lost packet, or a moment without CPU, doesn't count as silence. */
 const failuresToBelieve = 2;
-/** The most workloads that the journal records per probe. */
 const mostTold = 50;
 
 export interface AskingInput {
   readonly client: PodsClient;
   readonly clock: Clock;
   readonly nodes: readonly WatchedNode[];
-  /** The node that firedrill's own pod is on. */
   readonly ownNode?: string | undefined;
   /** What the drill plans to hit; empty if it only measures. */
   readonly planned: readonly Target[];
-  /** A line for the journal. */
   note(fact: RunNote): void;
 }
 
@@ -47,12 +44,11 @@ interface Asked {
   dueMs: number;
   /** When the last answered request was sent. */
   goodMs: number;
-  /** When the first request that has gone unanswered since then was sent. */
+  /** When the first unanswered request after that was sent. */
   badMs: number;
   failures: number;
 }
 
-/** Asks pods whether they answer, as their readiness checks would, one after another. */
 export class PodAsker implements PodAnswers {
   readonly #input: AskingInput;
   readonly #asked = new Map<string, Asked>();
@@ -62,7 +58,6 @@ export class PodAsker implements PodAnswers {
   readonly #urgent = new Set<string>();
   readonly #answers = new Map<string, PodAnswer>();
   readonly #restartedMs = new Map<string, number>();
-  /** How pods were reached, by workload. */
   readonly #ways = new Map<string, WayToPods>();
   readonly #proxies = new Map<string, Promise<boolean>>();
   /** Pods that did not answer even before the fault. */
@@ -120,7 +115,7 @@ export class PodAsker implements PodAnswers {
     return this.#answers.get(uid);
   }
 
-  /** Always up to date: its information comes from asking directly. */
+  /** Never stale, as it asks the pods directly. */
   doubt(): undefined {
     return undefined;
   }
@@ -132,10 +127,7 @@ export class PodAsker implements PodAnswers {
     return () => void this.#listeners.delete(listener);
   }
 
-  /**
-   * Ends the baseline: a pod that stops answering from now on is down. Records, for each probe, which pods can be asked
-   * and which can't.
-   */
+  /** Ends the baseline: from now on, a pod that stops answering is down. Returns which pods each probe can ask. */
   begin(): EntryBodies["asked"][] {
     this.#hasBegun = true;
     return this.#probes.map(({ probe, pods }) => {
@@ -261,7 +253,7 @@ export class PodAsker implements PodAnswers {
     if (this.#hasBegun && this.#ways.has(workloadKey(one.pod))) {
       const before = this.#answers.get(uid);
       this.#answers.set(uid, { askedMs, answers: false, isProof: true, isNear: false });
-      // Continued silence adds nothing about how it began.
+      // Further silence says nothing about when it began.
       return before?.answers === false ? this.#tell(uid, before.askedMs) : this.#tell(uid, one.goodMs, one.badMs);
     }
     this.#dropped.add(uid);
@@ -305,7 +297,7 @@ function groupsAtRisk(planned: readonly Target[], targets: readonly AskedTarget[
 /** A fault may silence thousands, and one is proof enough. */
 const mostSilences = 20;
 
-/** Records which of the services being asked stop answering: for some faults that is the only evidence. */
+/** Records which services stop answering: for some faults that is the only evidence. */
 export function noteSilence(answers: PodAnswers, journal: Pick<Journal, "append" | "runTime">): () => void {
   const silent = new Set<string>();
   let told = 0;

@@ -6,16 +6,14 @@ import type { ProbeStream } from "../kinds/index.ts";
 export interface StreamOptions {
   readonly stream: ProbeStream;
   readonly everyMs: number;
-  /** The timeout of each question. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   /** How many questions may be in flight; by default as many as fall due within the timeout. */
   readonly mostInFlight?: number | undefined;
   /** When the first question is due, on {@link Clock.now}; the n-th is due n × `everyMs` later. */
   readonly startAtMs: number;
-  /** Takes one question and its answer, with the times (on {@link Clock.now}) just before asking and on settling. */
   record(startMs: number, endMs: number, answer: Answer): void;
-  /** The harness itself stalled from `fromMs` to `toMs`: questions that were due then were not asked. */
+  /** The harness stalled, and skipped the questions that were due. */
   blind(fromMs: number, toMs: number): void;
 }
 
@@ -27,32 +25,29 @@ export interface RunningStream {
 interface Question {
   readonly startMs: number;
   readonly controller: AbortController;
-  /** What is known about it before the answer arrives. */
+  /** Details known before the answer arrives. */
   told: Answer["detail"];
   /** The harness was late for the deadline, so the answer gets one more chance to be read. */
   overdue: boolean;
-  /** The harness noticed its deadline so late that it can't say whether it would have heard an answer in time. */
+  /** The harness noticed the deadline too late to know whether the answer came in time. */
   unheard: boolean;
 }
 
-/** A deadline that is noticed later than this was missed by the harness, so that an answer may lie unread. */
+/** If the harness notices a deadline later than this, an answer may be waiting unread. */
 const lateDeadlineMs = 5;
 const stalled = { value: "unknown", why: "firedrill stalled while it waited" } as const satisfies Answer;
 const maxReasonLength = 120;
 
 /**
- * Asks a stream's questions on a schedule that is fixed in advance: a slow or hanging answer never delays the next
- * question. A question that was not answered by its deadline is bad, even if it ignores its signal, or unknown if the
- * stream is indirect.
- *
- * Questions beyond `mostInFlight` are unknown. Those that fell due while the process stalled are skipped, and that
- * stretch is reported as blind.
+ * Asks on a fixed schedule, so a slow answer never delays the next question. A question that misses its deadline is
+ * bad, or unknown if the stream is indirect. Those beyond `mostInFlight` are unknown; those due during a stall are
+ * skipped and reported as blind.
  */
 export function startStream(options: StreamOptions): RunningStream {
   const { stream, everyMs, timeoutMs, clock, record } = options;
   const noAnswer: Answer = { value: stream.indirect ? "unknown" : "bad", why: timedOut(timeoutMs) };
   const { mostInFlight = Math.ceil(timeoutMs / everyMs) + 8 } = options;
-  // In the order of asking, which is that of the deadlines too: one timer, for the first of them, serves all.
+  // Insertion order is deadline order, so one timer for the first is enough.
   const inFlight = new Set<Question>();
   /** Stretches in which the harness stalled, as far back as the oldest possible question. */
   let stalledSpans: { readonly fromMs: number; readonly toMs: number }[] = [];
@@ -109,11 +104,11 @@ export function startStream(options: StreamOptions): RunningStream {
 
   function settle(question: Question, answer: Answer): void {
     const endMs = clock.now();
-    // Late results of questions that were settled by their deadline are dropped here.
+    // Drops answers that come after the deadline.
     if (!inFlight.delete(question)) return;
     look(endMs);
     const { startMs, told } = question;
-    // What is read right after a stall may have come at any time in it; the longer that was, the more there is to read.
+    // An answer read right after a stall may have arrived at any time during it; longer stalls leave more to read.
     const readByMs = unseen.toMs + Math.max(lateDeadlineMs, (unseen.toMs - unseen.fromMs) / 4);
     const isUnread = startMs < unseen.toMs && endMs <= readByMs;
     if (!told && !isUnread) return record(startMs, endMs, answer);
@@ -142,7 +137,7 @@ export function startStream(options: StreamOptions): RunningStream {
     armDeadline(nowMs);
   }
 
-  /** How long the harness stalled during a question: if it was most of the time, the question wasn't a fair one. */
+  /** A question doesn't count if the harness stalled for most of it. */
   function stalledMs(startMs: number, deadlineMs: number): number {
     return stalledSpans.reduce(
       (sum, { fromMs, toMs }) => sum + Math.max(0, Math.min(toMs, deadlineMs) - Math.max(fromMs, startMs)),
@@ -152,7 +147,7 @@ export function startStream(options: StreamOptions): RunningStream {
 
   function armDeadline(nowMs: number): void {
     for (const question of inFlight) {
-      // After a stall the sockets are read before the question is given up.
+      // After a stall, read the sockets before giving up.
       const atMs = question.overdue ? nowMs + lateDeadlineMs : question.startMs + timeoutMs;
       takeBackDeadline = clock.schedule(atMs, onDeadline);
       return;
@@ -174,19 +169,17 @@ export function startStream(options: StreamOptions): RunningStream {
   };
 }
 
-/** The message of what a question threw, in one short line that is the same for the same cause. */
 function reasonOf(thrown: unknown): string {
   const line = messageOf(thrown).replace(/\s+/g, " ").trim();
   return line.length <= maxReasonLength ? line : `${line.slice(0, maxReasonLength - 1)}…`;
 }
 
 /**
- * An answer that is late by more than this share of the judge's limit ends a streak here, so the judge never sees a
- * shorter one.
+ * A streak ends once an answer is late by this share of the judge's limit, so the judge never sees a shorter streak.
  */
 const lateShare = 0.8;
 
-/** What a stream says at this moment, and since when. Times are those of the clock, in milliseconds. */
+/** A stream's current state. Times are clock times, in milliseconds. */
 export class StreamState {
   readonly probe: string;
   readonly name: string;
@@ -202,7 +195,7 @@ export class StreamState {
   badSince: number | undefined;
   /** The latest start of a question whose answer is known. */
   #knownMs = -Infinity;
-  /** It watches a wall of the environment: the drill didn't ask for it, and one good answer is a steady state. */
+  /** It watches one of the environment's walls: one good answer counts as a steady state. */
   readonly isWall: boolean;
   /** How far its answers may lag behind the platform. */
   readonly delayMs: number;
@@ -213,7 +206,6 @@ export class StreamState {
   readonly #lateMs: number;
   readonly #kind: string;
 
-  /** @param pace of the probe, in milliseconds */
   constructor(
     probe: string,
     name: string,
@@ -253,26 +245,20 @@ export class StreamState {
     if (value === "bad") this.badSince ??= startMs;
   }
 
-  /**
-   * Whether everything was known, and good, for `forMs` up to now. As for the judge, a streak lasts from the arrival of
-   * its first answer to that of its last.
-   */
+  /** As in the judge, a streak lasts from the arrival of its first answer to the arrival of its last. */
   isSteady(forMs: number, nowMs: number): boolean {
     if (nowMs - this.#knownMs > this.#toleratedMs) return false;
     return this.goodSince !== undefined && (this.isWall || this.#goodUntil - this.goodSince >= forMs);
   }
 
-  /** Whether a question asked since then has had a definite answer, good or bad. */
   isKnownSince(ms: number): boolean {
     return this.#knownMs >= ms;
   }
 
-  /** Resets the streak: a new one begins with the next good answer. */
   restart(): void {
     this.goodSince = undefined;
   }
 
-  /** What is wrong; undefined when nothing is. */
   trouble(): Trouble | undefined {
     if (this.value === "good") return undefined;
     return {

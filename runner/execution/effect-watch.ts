@@ -10,7 +10,7 @@ const lookDeadlineMs = 10_000;
 const traceMs = 30_000;
 /** APIs throttle, so checks become less frequent over time. */
 const lookAgainMs = { first: 250, last: 2_000, growth: 1.3 };
-/** The pauses once the effect was seen: others may still end the fault. */
+/** Checks go on after the effect was seen, as others may still end the fault. */
 const stillThereMs = { first: 1_000, last: 5_000, growth: 1.3 };
 /** A report that the effect has ended may be stale: it has to be confirmed after this time. */
 const confirmMs = 1_000;
@@ -18,7 +18,6 @@ const confirmMs = 1_000;
 const lastLookMs = 1_500;
 
 export interface EffectWatchInput {
-  /** The fault's id in the drill. */
   readonly id: string;
   readonly fault: Pick<Fault, "observe" | "leavesTrace">;
   /** Without the targets that were spared. */
@@ -32,22 +31,17 @@ export interface EffectWatchInput {
   readonly words: JournalWords;
 }
 
-/** A fault whose effect is looked for. */
 export interface EffectWatch {
   /** False once the effect was seen on all targets, or can no longer be seen. */
   isLooking(): boolean;
-  /** The effect was seen on all targets. */
   isSeen(): boolean;
-  /** The fault is being undone: what leaves no trace on the platform can't be seen any more. */
+  /** The undo begins: effects that leave no trace can't be seen after this. */
   undo(): Promise<void>;
   /** Stops checking: any effect not seen by now counts as not seen. */
   stop(): Promise<void>;
 }
 
-/**
- * Checks from outside that a fault has taken effect on all its targets, and that it stays in force until it is undone.
- * Writes down what was seen and when.
- */
+/** Checks from outside that a fault takes effect on all its targets and stays in force until it is undone. */
 export function watchEffect({
   id: fault,
   fault: { observe, leavesTrace },
@@ -87,7 +81,7 @@ export function watchEffect({
     inForce.set(id, { lastMs: askedMs });
   };
 
-  /** @returns whether another look has to confirm what this one says */
+  /** @returns whether a second check has to confirm this one */
   const check = ({ id, took, says, inForce: isInForce = took }: Sighting, askedMs: number): boolean => {
     const one = inForce.get(id);
     if (!one) return false;
@@ -117,7 +111,6 @@ export function watchEffect({
       (signal) => observe!(plan, { world, clock, run, signal, ...undone }),
       stopping.signal,
     );
-  // Being stopped is not an error here.
   const pause = (ms: number): Promise<void> => clock.sleep(ms, stopping.signal).catch(() => undefined);
 
   let untilMs = beganMs + (plan.effectWithinMs ?? usualMs);

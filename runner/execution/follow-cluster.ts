@@ -22,19 +22,16 @@ export interface FollowInput extends ClusterHistoryInput {
   note(fact: RunNote): void;
 }
 
-/** How often to check for new hits, in milliseconds. */
 const lookEveryMs = 100;
 /**
- * A list by labels makes the API server read all pods of the namespace: for more workloads than this, one watch of them
- * all is cheaper.
+ * Listing by label makes the API server read all pods of the namespace: above this many workloads, one watch is
+ * cheaper.
  */
 const mostWatchedApart = 4;
 
 /**
- * Follows what faults hit on Kubernetes, and what replaces it: the reports' waterfalls are drawn from these milestones.
- * What can't be watched is noted and skipped.
- *
- * @returns a function that ends it
+ * Follows what faults hit on Kubernetes, and its replacements, for the reports' waterfalls. What can't be watched is
+ * noted and skipped. Returns a function that stops it.
  */
 export async function followCluster(input: FollowInput): Promise<() => void> {
   const { cluster, clock, planned, note } = input;
@@ -105,7 +102,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
   const lookForHits = (): void => {
     if (!history.hasNewHits()) return;
     for (const look of looks) look(clock.now());
-    // Targets that weren't in the plan, as after a new draw, are at least followed from here on.
+    // Unplanned targets, as after a new draw, are followed from here on.
     follow(input.hit()).catch((error: unknown) =>
       note({ code: "not-watched", what: "cluster", why: messageOf(error) }),
     );
@@ -157,7 +154,6 @@ function merged(needs: readonly Need[]): Need[] {
   );
 }
 
-/** The labels of a workload's pods, so that no more than those have to be watched. */
 async function podLabelsOf(
   cluster: ClusterWatch,
   namespace: string,
@@ -171,37 +167,32 @@ async function podLabelsOf(
 }
 
 interface ClusterHistoryInput {
-  /** What the faults have hit so far, in order. */
   hit(): readonly Target[];
   milestone(milestone: Milestone): void;
 }
 
-/** How many pods and nodes are tracked at most, to keep the journal small. */
+/** Keeps the journal small. */
 const mostSubjects = 300;
 
-/** Characters of a reason: a scheduler's message has a part for each kind of node. */
+/** A scheduler's message has a part for each kind of node. */
 const longestWhy = 500;
 
 const source = "kubernetes";
 
-/** When something was known, in milliseconds on the clock. */
 interface Times {
   readonly notYetMs: number | null;
   readonly seenMs: number;
 }
 
 /**
- * Turns watch events into state changes. Tracks the pods that a fault has hit, starting with the state that they
- * were in, and those that come up afterwards for the same workload, which may be their replacements; likewise nodes.
+ * Turns watch events into state changes: for pods and nodes that were hit, starting with their prior state, and for
+ * later ones that may be their replacements.
  */
 class ClusterHistory {
   readonly #input: ClusterHistoryInput;
-  /** Names of the tracked pods, by uid. */
   readonly #pods = new Map<string, string>();
   readonly #nodes = new Set<string>();
-  /** The last recorded state of each pod in each Service. */
   readonly #endpoints = new Map<string, string>();
-  /** The pods whose reason for waiting has been recorded. */
   readonly #waits = new Set<string>();
   #hits: readonly Target[] = [];
   #workloads = new Set<string>();
@@ -210,10 +201,7 @@ class ClusterHistory {
     this.#input = input;
   }
 
-  /**
-   * Whether something has been hit since the last call; if so, {@link hitPods} and the like must be given the current
-   * objects.
-   */
+  /** If true, pass the current objects to {@link hitPods} and its siblings. */
   hasNewHits(): boolean {
     const hit = this.#input.hit();
     if (hit.length === this.#hits.length) return false;
@@ -222,7 +210,6 @@ class ClusterHistory {
     return true;
   }
 
-  /** Starts tracking the pods that were hit, from their current state. */
   hitPods(pods: Iterable<WatchedPod>, seenMs: number): void {
     const hit = new Set(this.#hits.map(({ id }) => id));
     for (const pod of pods) {
@@ -345,7 +332,6 @@ class ClusterHistory {
   }
 }
 
-/** The stages that a pod has reached. */
 function factsOf({ node, started, ready, terminating }: WatchedPod): string[] {
   return [
     "created",

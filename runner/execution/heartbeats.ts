@@ -13,11 +13,6 @@ interface Beat {
   isLate: boolean;
 }
 
-/**
- * Follows the leases of all nodes.
- *
- * @throws ExpectedError when they can't be read
- */
 export async function followHeartbeats(cluster: ClusterWatch, clock: Clock): Promise<Heartbeats & { close(): void }> {
   const leases = await cluster.open({ collection: "leases", namespace: leasesOfNodes });
   const beats = new Map<string, Beat>();
@@ -47,7 +42,7 @@ export async function followHeartbeats(cluster: ClusterWatch, clock: Clock): Pro
     takeBack();
     const nowMs = clock.now();
     for (const beat of beats.values()) {
-      // If no node renews its lease, it is the API that is silent.
+      // If no node renews its lease, the API is the one that is silent.
       if (beat.isLate || lateMs(beat) > nowMs || leases.doubt() !== undefined) continue;
       beat.isLate = true;
       tell({ notYetMs: beat.heardMs, seenMs: nowMs, live: true, isTurn: true });

@@ -1,2 +1,2 @@
-/** A drill as it runs: asking the probes, injecting the faults, waiting for recovery, and writing it all down. */
+/** Runs a drill: asks the probes, injects the faults, waits for recovery, and records it all. */
 export { runDrill, type DrillInput, type Host } from "./run-drill.ts";

@@ -36,7 +36,6 @@ export interface InjectorInput extends InjectionInput {
   readonly plan: Plan;
   /** Only what this plan lists may be broken. Without it, targets are picked from the platform as it is then. */
   readonly approved?: Plan | undefined;
-  /** The platform before the first fault. */
   readonly inventory: Inventory;
   readonly allowProtected?: string | undefined;
   readonly unverified?: readonly UnverifiedLink[];
@@ -44,9 +43,8 @@ export interface InjectorInput extends InjectionInput {
   readonly planHash?: string | undefined;
   readonly approval?: GivenApproval | undefined;
   readonly seed: number;
-  /** Waits until every probe is good again, as at the end of a recovery. Throws when that takes too long. */
+  /** Waits until every probe is good again; throws on timeout. */
   whole(signal: AbortSignal): Promise<void>;
-  /** Called when something could not be undone in time. */
   notUndone(): void;
 }
 
@@ -58,7 +56,6 @@ interface LeftBroken {
 interface LivePlan {
   readonly fault: PlannedFault;
   readonly inventory: Inventory;
-  /** When the inventory was read. */
   readonly lookedMs: number;
 }
 
@@ -67,16 +64,14 @@ const nothing = (): void => {};
 /** Decides when each fault of a drill is planned, injected and undone. {@link Injection} carries out one of them. */
 export class Injector {
   readonly #input: InjectorInput;
-  /** All faults and responses that were begun, in order. */
   readonly #injections: Injection[] = [];
   readonly #leftBroken: LeftBroken[] = [];
-  /** Cancels the undo that is scheduled for a fault's time limit. */
   readonly #cancelLimit = new Map<Injection, () => void>();
   /** Settles with the last queued injection. They run one at a time, so the guard's totals can't change during one. */
   #turn: Promise<unknown> = Promise.resolve();
   /**
-   * Resolves once the injection in progress has marked all that it changes: an earlier undo could change what it takes
-   * for the original state.
+   * Resolves once the current injection has marked all that it changes: an earlier undo could alter what it records as
+   * the original state.
    */
   #marking: Promise<unknown> = Promise.resolve();
   readonly #undoing = new Set<Promise<unknown>>();
@@ -139,12 +134,10 @@ export class Injector {
     await Promise.all([...this.#undoing, ...responses.map((one) => this.#undo(one))]);
   }
 
-  /** Whether anything is broken, or being undone. */
   hasOpen(): boolean {
     return this.#injections.some(({ isOpen }) => isOpen) || this.#undoing.size > 0;
   }
 
-  /** What could not be undone, with what a human must do. */
   leftBroken(): readonly LeftBroken[] {
     return [...this.#leftBroken];
   }
@@ -154,13 +147,11 @@ export class Injector {
     return this.#faults().flatMap(({ strikes }) => strikes.hit());
   }
 
-  /** See `ProbeContext.inForce`. */
   inForce(kind: string): readonly { readonly fromMs: number; readonly toMs: number }[] | undefined {
     if (!this.#input.scenario.faults.some((fault) => fault.kind === kind)) return undefined;
     return this.#injections.flatMap(({ spec, inForce }) => (spec.kind === kind && inForce ? [inForce] : []));
   }
 
-  /** `Fault.missing` of all faults that are over. */
   async missing(signal: AbortSignal): Promise<readonly string[]> {
     const { world, clock, run } = this.#input;
     const all = this.#faults()
@@ -169,7 +160,6 @@ export class Injector {
     return (await Promise.all(all)).flat();
   }
 
-  /** Whether any fault's effect is still unconfirmed. */
   isLooking(): boolean {
     return this.#injections.some(({ effect }) => effect?.isLooking());
   }
@@ -214,7 +204,7 @@ export class Injector {
     }
   }
 
-  /** One injection after the other, and none while something is being undone. */
+  /** Injections run one at a time, and never during an undo. */
   async #inTurn<T>(work: (allMarked: () => void) => Promise<T>): Promise<T> {
     const mine = this.#turn.then(async () => {
       while (this.#undoing.size > 0) await Promise.all(this.#undoing);
@@ -227,7 +217,6 @@ export class Injector {
     return mine;
   }
 
-  /** Plans on the platform as it is now, and asks the guard about that plan. */
   async #planLive(spec: FaultSpec, signal: AbortSignal): Promise<LivePlan> {
     const { scenario, world, clock, kinds } = this.#input;
     if (kinds.faults[spec.kind]?.responds) return this.#planResponse(spec);
@@ -317,8 +306,8 @@ export class Injector {
   }
 
   /**
-   * Undoes a fault at once, unless an injection is just about to change something. Undos don't wait for each other:
-   * what one of them can't reach, another fault may have cut off.
+   * Undos don't wait for each other: another fault may have cut off what one of them needs to reach. They only wait for
+   * an injection that is about to change something.
    */
   async #undo(injection: Injection | undefined): Promise<void> {
     const undone = this.#marking.then(() => injection && this.#undoNow(injection));
@@ -343,7 +332,6 @@ export class Injector {
   }
 }
 
-/** A fault's plan without the targets that were spared. */
 function asHit({ plan, strikes }: Injection): PlannedFault {
   return { ...plan, targets: strikes.hit() };
 }
@@ -353,12 +341,12 @@ const stallCheckMs = 250;
 const shortestStallMs = 3_000;
 
 interface Stalls {
-  /** Whether this process has stalled since then: what it saw before may be out of date. */
+  /** If so, what this process saw before may be out of date. */
   since(ms: number): boolean;
   end(): void;
 }
 
-/** Notices when this process stalls, as when the machine sleeps or is overloaded. */
+/** Stalls happen when the machine sleeps or is overloaded. */
 export function watchForStalls(clock: Clock): Stalls {
   let awakeMs = clock.now();
   let overMs = -Infinity;

@@ -29,13 +29,11 @@ export interface InjectionInput {
   readonly words: JournalWords;
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
-  /** No injection starts once this aborts. */
   readonly stopping: AbortSignal;
 }
 
-/** Checks that are repeated during an injection. Each throws Refused. */
+/** Repeated during an injection. Each throws Refused. */
 export interface LateChecks {
-  /** The plan is still up to date. */
   requireFreshPlan(): void;
   /** No other fault in force has tagged anything in this undo record. */
   requireUnmarked(record: UndoRecord): void;
@@ -47,7 +45,6 @@ export class Injection {
   readonly plan: PlannedFault;
   readonly kind: Fault;
   readonly strikes: Strikes;
-  /** The latest undo record. */
   record: UndoRecord;
   /** Something may be broken, and its undo has not begun. */
   isOpen = false;
@@ -72,9 +69,7 @@ export class Injection {
   }
 
   /**
-   * Puts the undo record on disk. Touches nothing on the platform.
-   *
-   * @throws if the fault must not be injected after all
+   * Writes the undo record to disk without touching the platform. Throws if the fault must not be injected after all.
    */
   async recordIntent(inventory: Inventory, signal: AbortSignal): Promise<void> {
     const { journal } = this.#input;
@@ -104,11 +99,7 @@ export class Injection {
     }
   }
 
-  /**
-   * Breaks what was planned, and starts to check that it takes effect.
-   *
-   * @throws Stop if that fails; the fault still has to be undone
-   */
+  /** @throws Stop on failure; the fault still has to be undone */
   async inject(allMarked: () => void): Promise<void> {
     const { journal, clock, words } = this.#input;
     const { spec, plan, kind, strikes } = this;
@@ -133,11 +124,7 @@ export class Injection {
     this.#follow();
   }
 
-  /**
-   * Restores what the fault changed, and records the result.
-   *
-   * @param responses the drill's responses to this fault
-   */
+  /** @param responses the drill's responses to this fault */
   async undo(responses: readonly Injection[]): Promise<{ readonly verified: boolean; readonly said: string }> {
     const { journal, scenario, world, clock, run } = this.#input;
     const { spec, strikes } = this;
@@ -226,7 +213,6 @@ export class Injection {
     this.effect = watchEffect({ ...this.#input, id: spec.id, fault: kind, plan: { ...plan, targets }, untilMs });
   }
 
-  /** Records the progress of a fault that an external tool carries out, until it is undone. */
   #follow(): void {
     const { world, clock } = this.#input;
     const undone = new AbortController();
@@ -296,12 +282,11 @@ export class Strikes {
     this.#undoingMs = this.#now();
   }
 
-  /** Ends the fault: surviving targets can answer again. */
+  /** Surviving targets can answer again. */
   restored(): void {
     this.#restoredMs = this.#now();
   }
 
-  /** The targets that currently count as hit. */
   hit(): HitTarget[] {
     const hit = this.#targets.filter(
       ({ id }) => !this.#spared.has(id) && (this.#ended !== undefined || this.#hits.has(id)),
@@ -320,7 +305,6 @@ export class Strikes {
     });
   }
 
-  /** For the journal; empty parts are left out. */
   recorded(runTime: (clockMs: number) => number): {
     spared?: string[];
     why?: Record<string, string>;

@@ -20,16 +20,15 @@ import {
 export interface PlatformWatchInput {
   readonly world: World;
   readonly clock: Clock;
-  /** What the faults have hit so far. */
   hit(): readonly Target[];
   milestone(milestone: Milestone): void;
   note(fact: RunNote): void;
 }
 
-/** Each API is asked this often, in milliseconds, and less often while nothing happens: they throttle. */
+/** APIs throttle, so they are polled less often while nothing happens. */
 const everyMs = { busy: 500, calm: 1000 };
 const activitiesEveryMs = { busy: 800, calm: 5000 };
-/** The name server is asked for what was hit only. */
+/** DNS is only queried for what was hit. */
 const dnsEveryMs = { busy: 250, calm: 1000 };
 /** The platform counts as quiet when nothing was hit or seen to change for this long. */
 const settledAfterMs = 15_000;
@@ -37,10 +36,9 @@ const napMs = 100;
 const timeoutMs = 5000;
 
 /**
- * Begins to watch instances, groups, volumes, scaling activities and names, at most eight API calls a second.
- * Milestones are recorded for instances that have a role, and for everything related to what was hit.
+ * Watches instances, groups, volumes, scaling activities and DNS names, with at most eight API calls a second.
  *
- * @throws ExpectedError when the first look fails
+ * @throws ExpectedError when the first poll fails
  */
 export async function watchPlatform({
   world,
@@ -181,12 +179,10 @@ function waitingRoom<T>() {
   };
 }
 
-/** For rejections that are reported elsewhere. */
 function ignore(): void {
   // The caller or the journal gets the same rejection.
 }
 
-/** When a poll started and when its answer arrived, in milliseconds on the clock. */
 interface Poll {
   readonly askedMs: number;
   readonly seenMs: number;
@@ -197,7 +193,6 @@ interface PlatformHistoryInput {
   milestone(milestone: Milestone): void;
 }
 
-/** The last seen state of one resource. */
 interface Seen {
   readonly milestone: Milestone;
   /** When the last poll that showed this state started: any change came later. */
@@ -320,7 +315,6 @@ export class PlatformHistory {
     this.#previous.set("activities", look);
   }
 
-  /** The host names of what was hit. */
   hostNames(): string[] {
     return [
       ...new Set(
@@ -377,13 +371,12 @@ function isSame(before: Milestone, { state, detail }: Pick<Milestone, "state" | 
   return before.state === state && before.detail?.["instance"] === detail?.["instance"];
 }
 
-/** After this long, the activities of a whole account are not worth waiting for. */
+/** After this long, stop waiting for the activities of the whole account. */
 const patienceMs = 3_000;
 
 interface ScalingActivitiesInput {
   readonly autoScaling: Pick<AutoScalingClient, "activities">;
   readonly clock: Clock;
-  /** What the faults have hit so far. */
   hit(): readonly Target[];
 }
 

@@ -1,7 +1,6 @@
 import type { Clock } from "../core/index.ts";
 import type { Ending, Journal, JournalWords, Outcome, RunNote } from "../journal/index.ts";
 
-/** A run's journal, and the wording for its facts. */
 export interface Recording {
   readonly journal: Pick<Journal, "append">;
   readonly words: JournalWords;
@@ -27,10 +26,8 @@ const lookEveryMs = 1_000;
 const leastJumpMs = 2_000;
 
 /**
- * Writes down when the machine has slept, and when its clock was set. Deadlines count the sleep; what the probes would
- * have seen is unknown.
- *
- * @returns a function that ends it
+ * Records when the machine sleeps or its clock is set. Sleep counts towards deadlines; what the probes would have seen
+ * is unknown. Returns a function that stops it.
  */
 export function noteSleep({ clock, ...recording }: Recording & { readonly clock: Clock }): () => void {
   let knownMs = clock.slept();
@@ -42,7 +39,7 @@ export function noteSleep({ clock, ...recording }: Recording & { readonly clock:
     if (sleptMs > 0) noteFact(recording, { code: "slept", forMs: sleptMs });
     const [nowMs, wallMs] = [clock.now(), clock.wall()];
     const clockSetMs = Math.round(wallMs - nowMs - aheadMs);
-    // A process that stalled between the two readings would take that for a jump.
+    // A stall between the two readings would look like a jump.
     if (clock.now() - nowMs > leastJumpMs / 2) return;
     aheadMs += clockSetMs;
     if (Math.abs(clockSetMs) >= leastJumpMs) noteFact(recording, { code: "clock-set", byMs: clockSetMs });

@@ -14,7 +14,7 @@ import { discover, namespacesHit } from "../planning/index.ts";
 import { isDenied, KubernetesFailure, type V1Job, type World } from "../platform/index.ts";
 import { noteFact, type Recording } from "./record.ts";
 
-/** Between two looks, in milliseconds: each lists the platform, which may be large. */
+/** Each check lists the whole platform, which may be large. */
 const lookAgainMs = { first: 1_000, most: 10_000 };
 
 export interface ReturnWatchInput extends Recording {
@@ -22,11 +22,8 @@ export interface ReturnWatchInput extends Recording {
   readonly kinds: Kinds;
   readonly world: World;
   readonly clock: Clock;
-  /** The platform before the first fault. */
   readonly inventory: Inventory;
-  /** What was hit so far. */
   hit(): readonly Target[];
-  /** As {@link Fault.missing}, of all faults so far. */
   missing(signal: AbortSignal): Promise<readonly string[]>;
 }
 
@@ -38,7 +35,6 @@ export class ReturnWatch {
   #last:
     | { readonly hits: number; readonly isBack: boolean; readonly againMs: number; readonly pauseMs: number }
     | undefined;
-  /** What the last look found; undefined while there was none. */
   found: EntryBodies["returned"] | undefined;
 
   constructor(input: ReturnWatchInput) {
@@ -46,10 +42,7 @@ export class ReturnWatch {
     this.#sinceMs = input.clock.wall();
   }
 
-  /**
-   * Whether everything is back, according to a new check, or to a recent one that found something missing. Throws the
-   * signal's reason.
-   */
+  /** Reuses a recent check that found something missing. Throws the signal's reason. */
   async isBack(signal: AbortSignal): Promise<boolean> {
     const { clock, hit } = this.#input;
     const targets = hit();
@@ -64,13 +57,12 @@ export class ReturnWatch {
     return isBack;
   }
 
-  /** The time is over: what was missing a moment ago may be back. */
+  /** At the timeout: what was missing a moment ago may be back. */
   async lastLook(signal: AbortSignal): Promise<void> {
     const targets = this.#input.hit();
     if (targets.length > 0) this.found = await this.#look(targets, signal);
   }
 
-  /** What the last look found missing, or why it failed. */
   absent(): readonly Absence[] {
     const { absent = [], unknown } = this.found ?? {};
     return unknown === undefined ? absent : [{ code: "unchecked", why: unknown }];
@@ -112,9 +104,8 @@ export class ReturnWatch {
 }
 
 /**
- * What was hit and isn't back to its state before the first fault; a replacement will do, it needn't be the same
- * machine or pod. Ignores what was already down, and what nothing replaces (a machine without a group, a pod without a
- * workload). If somebody has scaled down since, the lower count is enough.
+ * What was hit and is neither back nor replaced. Ignores what was already down, and what nothing replaces (a machine
+ * without a group, a pod without a workload). After a scale-down, the lower count is enough.
  */
 export function stillMissing(hit: readonly Target[], before: Inventory, now: Inventory): Absence[] {
   const all = [...members(hit, before, now), ...machines(hit, before, now), ...workloads(hit, before, now)];
@@ -170,7 +161,7 @@ function machines(hit: readonly Target[], before: Inventory, now: Inventory): Ab
   });
 }
 
-/** In units of its capacity. */
+/** In capacity units. */
 function inService({ members }: Group): number {
   return members.reduce(
     (sum, { lifecycle, healthy, weight = 1 }) => sum + (lifecycle === "InService" && healthy ? weight : 0),
@@ -229,9 +220,9 @@ function onNodes(hit: readonly Target[], { pods }: Cluster): string[] {
 const jobs = { base: "/apis/batch/v1", name: "jobs" };
 
 /**
- * The Jobs that have lost a pod and given up. Only their owners can know whether the work may be done again.
+ * The Jobs that lost a pod and gave up: only their owners know whether a rerun is safe.
  *
- * @param note called where these credentials lack read access
+ * @param note called if the credentials lack read access
  */
 export async function failedJobs(
   hit: readonly Target[],
@@ -266,11 +257,10 @@ export async function failedJobs(
 }
 
 /**
- * The instance refreshes of the groups that were hit which have failed since `sinceMs`. Only their owners can know
- * whether to start them again.
+ * Failed instance refreshes of the groups that were hit: only their owners know whether to restart them.
  *
- * @param sinceMs UTC milliseconds
- * @param note called where the refreshes can't be read
+ * @param sinceMs UTC
+ * @param note called if the refreshes can't be read
  */
 export async function failedRefreshes(
   hit: readonly Target[],

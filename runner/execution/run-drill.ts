@@ -57,7 +57,6 @@ import {
 } from "../recovery/index.ts";
 import { run } from "./run.ts";
 
-/** A drill, where it runs, and what its caller has decided. */
 export interface DrillInput {
   readonly scenario: Scenario;
   /** Where the scenario came from, as the user named it. */
@@ -67,13 +66,11 @@ export interface DrillInput {
   readonly seed: number;
   /** The run's name, which is its folder in `out`. */
   readonly id: string;
-  /** The folder of runs. One that has left something broken there is recovered first. */
+  /** The folder of runs. Runs in it that left something broken are recovered first. */
   readonly out: string;
-  /** The command that runs it again, for its report. */
   readonly command: string;
   /** Who runs it; the identities that the platforms report are added. */
   readonly by: RunBy;
-  /** The file that the drill is from. */
   readonly drillFile: DrillOrigin;
   /** The id of an approved plan: nothing outside that plan is broken. */
   readonly approved?: string | undefined;
@@ -83,7 +80,7 @@ export interface DrillInput {
   readonly allowProtected?: string | undefined;
   /** The watchdog's command, without the run's folder. Without it, a run that dies waits for `firedrill recover`. */
   readonly watchdog?: readonly string[] | undefined;
-  /** Aborts when the run is to end: everything is undone then. */
+  /** Aborting it ends the run and undoes everything. */
   readonly interrupt: AbortSignal;
   /** The expected results of the drill's SLOs, based on this plan and on earlier runs. */
   expect?(prepared: Prepared): Promise<readonly Expectation[]>;
@@ -91,26 +88,18 @@ export interface DrillInput {
    * Earlier runs to compare with: without the drill's responses, or with them if this run leaves them out.
    */
   compareWith?(prepared: Prepared): Promise<readonly Counterpart[]>;
-  /**
-   * Called after planning and before anything is touched; throw to cancel the run. `stop` aborts when the run is
-   * to end.
-   */
+  /** Called after planning, before anything is touched; throw to cancel the run. */
   confirm(prepared: Prepared, stop: AbortSignal): Promise<void>;
-  /** Called with each event as it happens. */
   onEntry(entry: Entry): void;
-  /** Prints a line about the harness itself. */
   say(line: string): void;
   readonly host: Host;
 }
 
-/** The program and the process in which a drill runs. */
 export interface Host {
-  /** firedrill's version. */
   readonly version: string;
   readonly variables: NodeJS.ProcessEnv;
-  /** Masks secrets in everything that is recorded. */
   readonly mask: Mask;
-  /** The engine deals in facts; these put them into words. */
+  /** The engine produces facts; these put them into words. */
   inWords(facts: RunFacts): JudgedRun;
   readonly noticeWords: NoticeWords;
   readonly journalWords: JournalWords;
@@ -119,11 +108,10 @@ export interface Host {
 }
 
 /**
- * Runs a whole drill: takes the environment's lock, plans, asks the guard, breaks, watches, undoes, judges, and sends
- * the environment's notifications. Its journal is in `<out>/<id>`; reports are for the caller to write.
+ * Runs a whole drill: locks, plans, asks the guard, injects, watches, undoes, judges and notifies. The journal goes to
+ * `<out>/<id>`; the caller writes the reports.
  *
- * @throws Refused when it must not run; ExpectedError for bad input, and what `confirm` throws. Nothing was touched
- *   then
+ * @throws Refused, ExpectedError for bad input, or what `confirm` throws; in each case nothing was touched
  */
 export async function runDrill(input: DrillInput): Promise<JudgedRun> {
   const { environment, id, host } = input;
@@ -176,11 +164,11 @@ interface Holding {
   readonly unverified: readonly UnverifiedLink[];
   readonly lock: Lock;
   readonly folder: string;
-  /** From when the watchdog learns of a fault until it is verified as restored, the lock stays, whatever happens. */
+  /** Keeps the lock, whatever happens, from when the watchdog learns of a fault until it is verified as restored. */
   isArmed: boolean;
   /** Hands over to the watchdog whatever isn't undone. */
   leave: () => void;
-  /** Where notes go from now on; undefined: nowhere. */
+  /** Redirects notes; undefined drops them. */
   noteIn(journal: Journal | undefined): void;
 }
 
@@ -203,7 +191,6 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   ]);
   const previous = await previousReceipt(id, environment, input.out, host.variables);
 
-  // Whether anything would have to be restored if this process died.
   const toUndo = [...prepared.plan.faults, ...(prepared.plan.responses ?? [])].filter(({ undo }) => undo !== null);
   const mayLeave = toUndo.length > 0;
   const untagged = toUndo.flatMap(({ id: fault, kind, undo }) => {
@@ -264,7 +251,6 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   return conclude(input, journal, notifier, told);
 }
 
-/** @throws Refused with every reason why it must not run */
 async function prepareSafely(input: DrillInput, { world, unverified }: Holding): Promise<Prepared> {
   const { scenario, kinds, environment, out, seed, allowProtected, approval } = input;
   await requireSigning(environment);
@@ -296,7 +282,6 @@ function otherThanApproved({ approved, source, seed }: DrillInput, { planHash }:
   ];
 }
 
-/** Judges the run once, from what is on disk, and sends notifications. */
 async function conclude(
   { environment, host, say }: DrillInput,
   journal: Journal,
@@ -322,10 +307,8 @@ interface ArmInput {
   readonly folder: string;
   /** The watchdog's command, without the run's folder; undefined if no watchdog is needed or wanted. */
   readonly watchdog: readonly string[] | undefined;
-  /** The names of the Kubernetes nodes that are to be hit. */
   readonly nodesHit: readonly string[];
   onEntry(entry: Entry): void;
-  /** Prints a line for the user. */
   say(line: string): void;
 }
 
@@ -340,11 +323,7 @@ interface Armed {
   leave(): void;
 }
 
-/**
- * Opens a run's journal and starts its watchdog: as a Job if the environment says so, otherwise as a local process.
- *
- * @throws ExpectedError if either fails: no fault may be injected then
- */
+/** Opens the journal and starts the watchdog, as a Job or a local process. If this throws, no fault may be injected. */
 async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntry, say }: ArmInput): Promise<Armed> {
   const job = world.environment.watchdog?.job;
   if (watchdog && job) {

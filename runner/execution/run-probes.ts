@@ -46,7 +46,6 @@ import type { TakenByOthers } from "./taken-by-others.ts";
 import { arrivalsAt, startOpenLoop } from "./traffic/open-loop.ts";
 import { startLoads } from "./traffic/load.ts";
 
-/** How often observations are handed to the journal, in milliseconds. */
 const flushEveryMs = 250;
 const mostTurnsASecond = 20;
 
@@ -59,22 +58,17 @@ export interface WatchingInput {
   readonly words: JournalWords;
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
-  /** What the faults have hit so far. */
   hit(): readonly Target[];
   /** If firedrill breaks nothing itself: what others may take down. */
   readonly others?: TakenByOthers | undefined;
-  /** The calls so far that changed something. */
   changes(): readonly Change[];
-  /** As {@link ProbeContext.inForce}. */
   readonly inForce: ProbeContext["inForce"];
 }
 
-/** The running probes of a run. */
 export interface Watching {
   readonly streams: readonly StreamState[];
-  /** For how long the harness itself has stalled so far, in milliseconds. */
   stalledMs(): number;
-  /** All is well, and the faults may begin: from now on, services that are asked have to answer. */
+  /** Ends the baseline: from now on, services have to answer. */
   begin(): void;
   stop(): Promise<void>;
 }
@@ -107,7 +101,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         ? undefined
         : await watchPlatform({ world, clock, hit, milestone, note: tell }).catch((error: unknown) => {
             if (asksAws) throw error;
-            // Nothing that was asked for depends on it.
+            // Nothing in the drill depends on it.
             tell({ code: "not-watched", what: "machines", why: messageOf(error) });
             return undefined;
           });
@@ -138,7 +132,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         if (stream.delayMs) tell({ code: "lagging", stream: stream.name, delayMs: stream.delayMs });
         streams.push(state);
         const recorder = recordTo(journal, clock, name, state, stream);
-        // Streams of one pace would all ask in the same instant and wait for each other: spread them over the interval.
+        // Spread streams over the interval, or those with the same pace would all ask at once and wait for each other.
         const startAtMs = clock.now() + (isWall ? 0 : everyMs * ((phase++ * 0.381_966) % 1));
         // The drill didn't ask for walls to be checked, so their connections must not pile up on a slow platform.
         const running: RunningStream = startStream({
@@ -290,7 +284,6 @@ async function openAll(
   return opened;
 }
 
-/** What a probe leaves behind: in the run's folder, and, until it is removed, on the platform. */
 function traces(
   journal: Journal,
   probe: string,
@@ -331,7 +324,6 @@ function hundredths(value: number): number {
   return Math.round(value * 100) / 100;
 }
 
-/** Buffers a stream's observations, and writes them to the journal four times a second. */
 function recordTo(
   journal: Journal,
   clock: Clock,

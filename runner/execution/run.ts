@@ -26,14 +26,12 @@ import { ReturnWatch } from "./return-watch.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 
-/** How often the engine looks at what the probes say, in milliseconds. */
 const lookEveryMs = 50;
-/** If firedrill stalls for more than this share of the baseline, the stalls alone can break every streak. */
+/** Stalls above this share of the baseline can break every streak by themselves. */
 const muchStill = 0.1;
 
 export interface RunInput extends Prepared {
   readonly scenario: Scenario;
-  /** Where the scenario came from, as the user named it. */
   readonly source: string;
   readonly world: World;
   readonly kinds: Kinds;
@@ -45,36 +43,28 @@ export interface RunInput extends Prepared {
   readonly versions: { readonly firedrill: string; readonly node: string };
   /** The approved plan: nothing else may be broken. */
   readonly approved?: Plan | undefined;
-  /** The command that runs it again. */
   readonly command: string;
   /** From `whichPlatform`. */
   readonly platform?: Readonly<Record<string, string>> | undefined;
-  /** Who runs it, and the file that the drill is from: for the record. */
   readonly by?: RunBy | undefined;
   readonly drillFile?: DrillOrigin | undefined;
-  /** The receipt of the run before it. */
   readonly previous?: string | undefined;
-  /** Aborts when the user wants to end the run: everything is undone then. */
   readonly interrupt: AbortSignal;
 }
 
-/** How a run ended, and why. */
 interface End {
   readonly outcome: Outcome;
   readonly because: Ending;
 }
 
-/** What was broken, and whether it is back. */
 interface Hit {
   readonly injector: Injector;
   readonly back: ReturnWatch;
 }
 
 /**
- * Runs a drill that the guard has let through: baseline, injection, recovery, undo. All that happens goes to the
- * journal, from which it is judged afterwards. Whatever goes wrong, what was broken is undone before this returns.
- *
- * @returns how the run ended
+ * Runs a drill that passed the guard: baseline, injection, recovery, undo. Whatever goes wrong, the faults are undone
+ * before this returns.
  */
 export async function run(input: RunInput): Promise<Outcome> {
   const { journal, words, scenario, interrupt } = input;
@@ -195,7 +185,7 @@ async function goThroughPhases(
     const byHand =
       onlyMeasures && stopping.signal.reason instanceof Stop && stopping.signal.reason.outcome === "interrupted";
     if (!byHand) throw error;
-    // What was seen until then is judged as it is.
+    // What was seen so far is still judged.
     return {
       outcome: "finished",
       because: { code: "ended-by-hand", why: messageOf(interrupt.reason), troubles: troublesOf(streams) },
@@ -206,10 +196,9 @@ async function goThroughPhases(
 }
 
 /**
- * Whether every probe becomes good for `stableFor`, counted from now, and all that was hit is back, within the recovery
- * timeout. What was good before the faults had taken effect is no recovery. The environment's walls must have been
- * checked since all was good again: a replacement machine may come up before its wall does. A wall found open is
- * settled, and waiting won't change that.
+ * Whether, within the recovery timeout, every probe is good for `stableFor` and all targets are back. Counts from now:
+ * good answers from before the faults took effect are not a recovery. Walls must have been checked since, as a
+ * replacement machine may come up before its wall does; one found open is final.
  */
 async function becomesHealthy(
   { scenario, clock }: Pick<RunInput, "scenario" | "clock">,
@@ -247,7 +236,6 @@ async function becomesHealthy(
   return false;
 }
 
-/** Between two targets of a rolling fault. */
 async function waitUntilHealthy(
   input: RunInput,
   streams: readonly StreamState[],
@@ -272,11 +260,7 @@ async function waitUntilHealthy(
   if (!isWhole) throw halt("timeout", streams, hit.back.absent());
 }
 
-/**
- * Ends the run as soon as one of the drill's stop conditions holds.
- *
- * @returns a function that ends the watching
- */
+/** Returns a function that stops watching. */
 function watchStopConditions(
   { journal, words, scenario, clock }: RunInput,
   streams: readonly StreamState[],
@@ -304,7 +288,7 @@ function watchStopConditions(
   return () => takeBack();
 }
 
-/** A probe that fails to close only gets a note: its measurements are still valid. */
+/** A failure to close only gets a note: the measurements are still valid. */
 async function stopWatching(watching: Watching | undefined, recording: Recording): Promise<void> {
   try {
     await watching?.stop();

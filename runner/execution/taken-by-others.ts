@@ -9,19 +9,14 @@ import type { Recording } from "./record.ts";
 /** More would make the journal large, and no report shows them. */
 const mostFollowed = 300;
 
-/** States in which a machine, or a pod, is being removed. */
 const leaving: Readonly<Partial<Record<Milestone["facet"], readonly string[]>>> = {
   instance: ["stopping", "stopped", "shutting-down", "terminated"],
   pod: ["terminating", "gone"],
 };
 
-/**
- * What others may remove while firedrill measures: followed like a fault's targets, so that its recovery can be
- * reported.
- */
+/** What others may remove during a measurement; followed like a fault's targets, to report its recovery. */
 export interface TakenByOthers {
   readonly followed: readonly Target[];
-  /** Those that have been taken down so far. */
   taken(): readonly Target[];
   /** Takes each state change, in run time. */
   saw(milestone: Milestone): void;
@@ -66,9 +61,8 @@ export function takenByOthers({
 }
 
 /**
- * Measures while others work. The journal records this as a fault without targets, from which all times count.
+ * The journal records this as a fault without targets, from which all times count.
  *
- * @param stopping aborts when the run has to end
  * @throws the reason of `stopping`
  */
 export async function observeOthers(

@@ -25,7 +25,6 @@ interface Trouble extends CauseInput {
   readonly missed: readonly Missed[];
 }
 
-/** A target, with the milestones since the fault for it or its replacement. */
 interface Missed {
   readonly target: Target;
   readonly fault: FaultHistory;
@@ -33,12 +32,10 @@ interface Missed {
   readonly news: readonly Milestone[];
 }
 
-/** Finds one kind of cause; undefined if it doesn't apply. */
 type FindCause = (trouble: Trouble) => Cause | undefined;
 
-/** What delayed one of the missing targets. */
 interface Holdup<What> {
-  /** Plain data, which may be the same for several. */
+  /** Plain data; several targets may share it. */
   readonly what: What;
   /** Left out if it never ended. */
   readonly overMs?: number | undefined;
@@ -102,10 +99,8 @@ function isOfMachines(kind: string): boolean {
 }
 
 /**
- * What delayed each of the missing targets. A holdup only counts if it ended when the trouble did, or if neither ended.
- * For a probe that needs a majority, the holdups must have cost the quorum.
- *
- * @returns the largest group that was held up alike
+ * The largest group of missing targets with the same holdup. A holdup only counts if it ended when the trouble did, or
+ * neither ended. For a probe that needs a majority, the holdups must have cost the quorum.
  */
 function eachHeldUp<What>(
   trouble: Trouble,
@@ -136,10 +131,7 @@ function calledOf({ kind, name }: Target): string {
   return kind === "node" ? shortName(name) : name;
 }
 
-/**
- * The platform's own message, cut to as many sentences as it takes to say something: the rest is advice, and differs
- * from one to the next.
- */
+/** The first informative sentences of the platform's message; the rest is advice, and varies. */
 function gistOf(message: string): string {
   const enough = 40;
   const most = 220;
@@ -193,12 +185,10 @@ const memberDown: FindCause = (trouble) => {
   return found && { code: "member-down", ...found.who, why: found.what, keepsCrashing: found.missed.every(endsAgain) };
 };
 
-/** Whether its process was seen to start several times. */
 function endsAgain({ news }: Missed): boolean {
   return news.filter(({ facet, state }) => facet === "member" && state === "starting").length > 1;
 }
 
-/** A member gave an impossible answer. */
 const memberLied: FindCause = ({ slo, consistency }) => {
   if (slo.form !== "consistent") return undefined;
   const findings = consistency.find(({ probe }) => probe === slo.probe)?.findings ?? [];
@@ -221,7 +211,6 @@ interface Held {
 
 const namesOf = (pods: readonly Held[]): string[] => [...new Set(pods.map(({ name }) => name))];
 
-/** The pods that were held up for as long as the trouble lasted. */
 function heldUp({ history, fromMs, toMs }: Trouble): Held[] {
   const pods = Map.groupBy(
     history.milestones.filter(({ facet, seen }) => facet === "pod" && seen >= 0),
@@ -286,7 +275,6 @@ const machineGone: FindCause = (trouble) => {
   return found && { code: "machine-gone", ...found.who, state: found.what };
 };
 
-/** A machine's volume is not attached. */
 const volumeGone: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind) && trouble.probe.kind !== "volumes-attached") return undefined;
   const found = eachHeldUp(trouble, ({ news }) => {
@@ -301,7 +289,7 @@ const stillCutOff: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind)) return undefined;
   const found = eachHeldUp(trouble, ({ target, fault, news }) => {
     if (!target.survives || fault.undone?.verified !== true) return undefined;
-    // Security groups leave open connections alone: a member may answer on those, and take no new ones.
+    // Security groups don't affect open connections: a member may answer on those but accept no new ones.
     const last = (["member", "door", "node"] as const).flatMap(
       (wanted) => news.findLast(({ facet }) => facet === wanted) ?? [],
     );
@@ -381,8 +369,8 @@ const tooLate: FindCause = ({ slo, probe, missed, recoveries, toMs }) => {
 };
 
 /**
- * All kinds of causes; the first found is reported. Those closest to the SLO's subject come first, then what that
- * depends on, as there is no disk without a machine, and no member without a disk.
+ * The first match is reported. Causes closest to the SLO's subject come first, then their dependencies: a member needs
+ * a disk, and a disk a machine.
  */
 const causes: readonly FindCause[] = [
   memberLied,

@@ -4,7 +4,7 @@ import { faultBar, hitBar } from "./history.ts";
 import type { EffectFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory } from "./run-history.ts";
 
-/** Whether a fault was seen to take effect; undefined if nobody checked, as in older journals. */
+/** Undefined if the effect wasn't checked, as in older journals. */
 export function effectOf(fault: FaultHistory): EffectFacts | undefined {
   const { injectedMs, targets, spared, observed, sightings, noticed } = fault;
   if (injectedMs === null) return undefined;
@@ -68,7 +68,7 @@ export function untried({ started: { scenario }, faults }: Pick<History, "starte
   return [];
 }
 
-/** The faults that others ended early: the run has shown less than the drill says. */
+/** If others ended a fault early, the run has shown less than the drill claims. */
 export function endedByOthers({ faults }: Pick<History, "faults">): Doubt[] {
   return faults
     .filter((fault) => overBefore(fault) || fault.undone?.hadEnded)

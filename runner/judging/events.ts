@@ -7,13 +7,11 @@ import type { Window } from "./slo/finding.ts";
 /** The outcome of the events that were in flight during a window, including those sent before it. */
 export interface Fates {
   readonly acked: number;
-  /** Of those, the ones that were read back. */
   readonly arrived: number;
-  /** Acknowledged, and never arrived, though later ones of the same key did: by their numbers. */
+  /** The numbers of acknowledged events that never arrived, though later ones with the same key did. */
   readonly lost: readonly number[];
   /** Acknowledged and not seen yet, but they might still have arrived. */
   readonly missing: readonly number[];
-  /** Duplicate deliveries in the window. */
   readonly again: number;
   /** How many arrivals had a predecessor with the same key, and the numbers of those that arrived out of order. */
   readonly followed: number;
@@ -27,7 +25,6 @@ export function firstArrivals({ arrivals }: EventHistory): (number | undefined)[
   return first;
 }
 
-/** Whether an event was in flight at some time in the window. */
 export function isOnItsWay(
   { sentMs }: EventHistory,
   first: readonly (number | undefined)[],
@@ -67,7 +64,6 @@ export function fatesIn(events: EventHistory, { fromMs, toMs }: Window): Fates {
   return { acked, arrived: acked - lost.length - missing.length, lost, missing, again, ...orderOf(events, isInside) };
 }
 
-/** For each key, when the latest event that has arrived was sent. */
 function newestArrived({ keys, sentMs, arrivals }: EventHistory): number[] {
   const newest = Array.from({ length: keys }, () => -Infinity);
   for (let at = 0; at < arrivals.length; at += 2) {
@@ -126,9 +122,8 @@ export function addEvents(
     };
 }
 
-/** An acknowledged event that was not read back at once. */
 interface Wait extends Silence {
-  /** When the one before it was sent, which had arrived. */
+  /** When the previous event, which did arrive, was sent. */
   readonly after: number;
 }
 

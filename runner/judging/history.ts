@@ -32,7 +32,6 @@ export function faultBar(fault: FaultHistory): Bar {
   return { min: fault.intentMs, max: fault.injectedMs ?? fault.failedMs ?? fault.intentMs };
 }
 
-/** When it took effect on one of its targets. */
 export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
   return fault.hits.get(id) ?? faultBar(fault);
 }
@@ -51,10 +50,9 @@ export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory
 }
 
 /**
- * Sorts a journal's entries. Types that this version doesn't know are left out, with a note.
+ * Groups a journal's entries, which may be only its beginning. Unknown types are left out, with a note.
  *
- * @param entries all of a journal, or its beginning
- * @throws ExpectedError when there is no `run.started` among them: then nothing is known about the run
+ * @throws ExpectedError without a `run.started` entry
  */
 export function readHistory(entries: Iterable<Entry>): History {
   const { first, zero, all } = beginningOf(entries);
@@ -334,7 +332,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   };
 }
 
-/** Left out where the journal has only the text, or a code that this version doesn't know. */
+/** Omitted if the journal has only the text, or an unknown code. */
 function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
   const because = endingSchema.safeParse(entry.because).data;
   return because ? { because } : {};
@@ -378,10 +376,9 @@ export function undelivered(
 }
 
 /**
- * Adds the delivery results of the verdict's notifications, which are sent after judging. They aren't part of the
- * verdict, so nothing else changes.
+ * Adds the delivery results of the notifications sent after judging; nothing else changes.
  *
- * @param entries of its journal: the first, and its notifications
+ * @param entries the journal's first entry, and its notifications
  */
 export function withNotifications(judged: RunFacts, entries: readonly Entry[]): RunFacts {
   const started = entries.find((entry) => entry.type === "run.started");

@@ -19,7 +19,6 @@ import { waterfall } from "./waterfall.ts";
 export interface JudgeOptions {
   /** The histories that probes have recorded beside the journal, by probe. */
   readonly recorded?: ReadonlyMap<string, HistoryCheck>;
-  /** Whether to include every single answer. */
   readonly observations?: boolean;
 }
 
@@ -158,7 +157,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
   };
 }
 
-/** How many pods a workload had, if a fault hit pods of that one alone, and a probe counted them all. */
+/** The workload's size, if a fault only hit pods of one workload and a probe counted them all. */
 function podsAmong({ targets }: FaultHistory, { asked, started }: History): number | undefined {
   const pods = targets.filter(({ kind }) => kind === "pod");
   const countsAll = (probe: string): boolean =>
@@ -204,17 +203,16 @@ function notesOf({ notes, blind, ended, endMs, calls }: History, loads: readonly
 }
 
 interface JudgeRunOptions extends Pick<JudgeOptions, "observations"> {
-  /** Entries that could not be written any more. */
+  /** Entries that could not be written to the journal. */
   readonly unwritten?: readonly Entry[];
 }
 
 /**
- * Judges a run from its journal and the histories beside it. Also works for a run that never ended, a damaged journal,
- * and one from a newer firedrill.
+ * Judges a run from its journal and the histories beside it, even if it never ended, is damaged, or is from a newer
+ * firedrill.
  *
- * @param folder the folder of a run, or the path of its journal
- * @returns with what was wrong with the journal, one line each
- * @throws ExpectedError when nothing can be told
+ * @param folder a run's folder, or the path of its journal
+ * @throws ExpectedError when there is nothing to judge
  */
 export async function judgeRun(
   folder: string,

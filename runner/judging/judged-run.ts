@@ -59,8 +59,7 @@ export type {
   RequestSlice,
 } from "./facts/run.ts";
 
-// The one declaration of a report: its types, its JSON Schema, its validation and its page in the docs all come from
-// here.
+// The report's types, JSON Schema, validation and docs page are all derived from this file.
 
 /**
  * A part of a report, before and after `reports/words` has added its words. In a report, the facts behind the words are
@@ -373,11 +372,10 @@ export const reportSchema = whole.extend({
   consistency: list(consistency).optional().describe("What the checks of recorded histories found"),
 });
 
-/** One answer of a probe or, for one that counts requests, those of one window. */
+/** One answer of a probe, or one window of its requests. */
 export interface JudgedObservation {
   readonly probe: string;
   readonly stream: string;
-  /** When the check started and ended. */
   readonly fromMs: number;
   readonly toMs: number;
   readonly value: Value;
@@ -410,7 +408,6 @@ export type RecoveryFacts = z.output<typeof recoveryFacts>;
 export type StepFacts = z.output<typeof step.facts>;
 export type Note = z.output<typeof note.facts>;
 
-/** All that a report shows: the facts, and their words. */
 export interface JudgedRun extends z.output<typeof reportSchema>, Observed {}
 export type VerdictValue = z.output<typeof verdictValue>;
 export type JudgedFinding = z.output<typeof finding>;

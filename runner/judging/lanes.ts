@@ -10,7 +10,6 @@ import { countedRequests } from "./traffic/latencies.ts";
 const maxSegments = 600;
 const maxSlices = 300;
 
-/** What one probe saw, as lanes of a time axis. */
 export function judgedProbe({ name, kind, everyMs, streams, stands }: ProbeHistory): JudgedProbe {
   return {
     name,
@@ -123,7 +122,7 @@ function rounded(ms: number): number {
   return Math.round(ms * 100) / 100;
 }
 
-/** Who led, from when it was first seen. */
+/** Each leader counts from when it was first seen. */
 export function leaderTimeline(milestones: readonly Milestone[], endMs: number): RunFacts["leader"] {
   const changes = milestones.filter(({ facet }) => facet === "leader");
   let term = 0;

@@ -10,10 +10,7 @@ interface Chunk {
   readonly why: Uint32Array;
 }
 
-/**
- * Observations of one stream, in a fifth of the memory that objects take: a long drill has millions. Reasons are few,
- * and each is kept once.
- */
+/** Takes a fifth of the memory of objects, as a long drill has millions of observations. Reasons are interned. */
 export class ObservationColumns {
   private chunks: Chunk[] = [];
   private readonly reasons: string[] = [];
@@ -90,7 +87,6 @@ export class ObservationColumns {
   }
 }
 
-/** One question and its answer; milliseconds on any one clock. */
 export interface Observation {
   readonly start: number;
   readonly end: number;
@@ -98,7 +94,7 @@ export interface Observation {
   readonly why: string;
 }
 
-/** A stretch in which the harness itself stalled: it could neither ask nor read an answer. */
+/** A period in which the harness could neither ask nor read an answer. */
 export interface Stall {
   readonly from: number;
   readonly to: number;
@@ -107,9 +103,9 @@ export interface Stall {
 /** The time to read an answer that has arrived, on an idle machine. */
 export const readMs = 0.5;
 
-/** When the harness was running: it stalls now and then, and answers wait unread meanwhile. */
+/** When the harness was running; during its stalls, answers wait unread. */
 export interface Presence {
-  /** When a question that was asked at `start` was surely on its way: at once, or after the stall that followed. */
+  /** When a question asked at `start` had certainly been sent: at once, or after the stall that followed. */
   sent(start: number): number;
   /** The first moment at or after `time` at which the harness is known to have run. */
   next(time: number): number;
@@ -142,7 +138,6 @@ export function presenceOf(observations: ObservationColumns, everyMs: number): P
   };
 }
 
-/** The index of the first that is not less than `value`. */
 function firstFrom(sorted: Float64Array, value: number): number {
   let low = 0;
   let high = sorted.length;
@@ -154,7 +149,6 @@ function firstFrom(sorted: Float64Array, value: number): number {
   return low;
 }
 
-/** How much of a stretch of time the harness stalled. */
 export function stalledMs(blind: readonly Stall[], from: number, to: number): number {
   let sum = 0;
   let reached = from;
@@ -168,7 +162,6 @@ export function stalledMs(blind: readonly Stall[], from: number, to: number): nu
   return sum;
 }
 
-/** Overlapping stretches as one. */
 export function joined(stretches: readonly Stall[]): Stall[] {
   const result: Stall[] = [];
   for (const one of stretches.toSorted((a, b) => ascending(a.from, b.from))) {

@@ -3,9 +3,9 @@ import type { Detail } from "../journal/index.ts";
 import type { Outage } from "./judged-run.ts";
 import { ObservationColumns, presenceOf, readMs, type Observation, type Presence } from "./observations.ts";
 
-/** The stretch between two acknowledgements that follow each other. */
+/** The time between two consecutive good answers. */
 export interface Silence {
-  /** The earliest that it can have begun: the last good answer was given after this. */
+  /** The earliest possible start: the last good answer was given after this. */
   readonly from: number;
   /** Arrival of the good answer that ended it. */
   readonly to: number;
@@ -67,7 +67,7 @@ export function findOutages(
   const outages: Outage[] = [];
   const silences: Silence[] = [];
 
-  // The latest start among the good answers that have arrived, and where in `asked` the questions after it begin.
+  // The latest start among the good answers so far, and the index in `asked` of the questions after it.
   let lastStart = Number.NEGATIVE_INFINITY;
   let next = 0;
   for (let index = 0; index <= goods.length; index++) {
@@ -117,12 +117,10 @@ function firstFailedBefore(latest: number, { size, start, good }: Asked, next: n
   return latest;
 }
 
-/** The checks with a known result, sorted by start. */
 interface Asked {
   readonly size: number;
   readonly start: Float64Array;
   readonly end: Float64Array;
-  /** Whether the answer was good. */
   readonly good: Uint8Array;
   at(index: number): Observation;
 }
@@ -155,7 +153,7 @@ function askedOf(observations: ObservationColumns): Asked {
   };
 }
 
-/** The good answers in the order of their arrival, by their places in `asked`. */
+/** Indexes into `asked`, in order of arrival. */
 function goodsOf({ size, end, good }: Asked): Uint32Array {
   const goods = new Uint32Array(size);
   let count = 0;
@@ -169,11 +167,7 @@ function goodsOf({ size, end, good }: Asked): Uint32Array {
   return inOrder ? found : found.sort((a, b) => end[a]! - end[b]! || a - b);
 }
 
-/**
- * The outages that may have been under way at some time between the two.
- *
- * @param outages in order of time, as they are found
- */
+/** The outages that may overlap the interval; `outages` must be sorted by time. */
 export function outagesBetween(outages: readonly Outage[], from: number, to: number): Outage[] {
   let low = 0;
   let high = outages.length;
@@ -283,12 +277,12 @@ function outageBetween(gap: Gap): Outage | undefined {
   return { start, end, length, lengthMs: bestEnd - bestStart, why: mostFrequent(reasons) ?? "answered late" };
 }
 
-/** When the service most likely answered: half-way, or just before the answer came when that took long. */
+/** When the service most likely answered: halfway or, for a slow answer, just before it arrived. */
 function answeredAt(one: Observation, usual: UsualLatency): number {
   return isPrompt(one, usual) ? middle(one.start, one.end) : one.end - usual.median / 2;
 }
 
-/** When a question most likely reached the service that did not answer it. */
+/** When a failed question most likely reached the service. */
 function refusedAt(one: Observation, usual: UsualLatency): number {
   return isPrompt(one, usual) ? middle(one.start, one.end) : one.start + usual.median / 2;
 }
@@ -313,19 +307,13 @@ function within(bar: Bar, value: number): number {
 
 /** Extra details of a question, recorded with its observation; milliseconds. */
 export interface Told {
-  /**
-   * How long after its start it had reached every member of a cluster: from then on it is the service that doesn't
-   * answer.
-   */
+  /** Time from its start until it had reached every member; silence after that is the service's. */
   readonly reachedMs?: number | undefined;
-  /** How long after its start the write was sent that was acknowledged, where it was not the first. */
+  /** Time from its start until the acknowledged write was sent, if that was a retry. */
   readonly writtenMs?: number | undefined;
-  /**
-   * How long after its start all members had last been asked before that write; negative where that was before its
-   * start.
-   */
+  /** Time from its start until all members were last asked before that write; may be negative. */
   readonly silentMs?: number | undefined;
-  /** How long after its start all members were last asked while that write was still without its answer. */
+  /** Time from its start until all members were last asked while that write was pending. */
   readonly lookedMs?: number | undefined;
   /** How long its answer may have waited unread. */
   readonly unreadMs?: number | undefined;

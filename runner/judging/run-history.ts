@@ -7,30 +7,27 @@ import type { FaultFacts, JudgedChange, MeasuredWork, Note } from "./judged-run.
 import type { ObservationColumns, Stall } from "./observations.ts";
 import type { Outages } from "./outages.ts";
 
-/** What the journal says of one endpoint of a load, or of the copies of its requests. */
 export interface LoadHistory {
   readonly load: string;
   readonly endpoint: string;
-  /** Whether these are the copies. */
   readonly shadow: boolean;
   /** At least one. */
   readonly windows: readonly RequestWindow[];
 }
 
-/** One stream of a probe, with what is known about its outages. Times count from the first fault, in milliseconds. */
+/** Times are milliseconds from the first fault. */
 export interface StreamHistory extends Outages {
   readonly name: string;
   readonly observations: ObservationColumns;
-  /** It asks an API about something else. */
   readonly indirect?: true;
-  /** Its last answer was bad, and can't become good again: the run did not wait for it. */
+  /** Its last answer was bad for good, so the run did not wait for it. */
   readonly isLost?: true;
   /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
 }
 
 export interface RequestHistory {
-  /** By time. */
+  /** Sorted by time. */
   readonly windows: readonly RequestWindow[];
   /** How far apart requests were due, in milliseconds. */
   readonly spacingMs: number;
@@ -41,11 +38,9 @@ export interface ProbeHistory {
   readonly kind: string;
   readonly everyMs: number;
   readonly timeoutMs: number;
-  /** How far its answers may lag behind the platform. */
   readonly delayMs?: number;
-  /** Where a probe sends its requests from. */
   readonly stands?: string;
-  /** The wall of the environment that it watches; left out for a probe of the drill. */
+  /** Set if it watches one of the environment's walls rather than being a probe of the drill. */
   readonly wall?: string;
   readonly streams: readonly StreamHistory[];
 }
@@ -55,11 +50,10 @@ export interface FaultHistory {
   readonly kind: string;
   readonly says: string;
   readonly sum: string;
-  /** For a response, the fault that it answers. */
   readonly respondsTo?: string | undefined;
-  /** How long it was to last; left out where the drill doesn't say. */
+  /** Its `for`, if the drill gives one. */
   readonly lastsMs?: number | undefined;
-  /** Without those that were not hit after all. */
+  /** Without the spared ones. */
   targets: readonly Target[];
   readonly undoRecord: UndoRecord | null;
   readonly intentMs: number;
@@ -67,9 +61,9 @@ export interface FaultHistory {
   failedMs: number | null;
   error: string | null;
   undone: FaultFacts["undone"];
-  /** Those of its targets that were not hit after all, and why, in the platform's words where it gave any. */
+  /** Targets that were not hit after all, with the platform's reason if it gave one. */
   spared: readonly { readonly target: Target; readonly why: string }[];
-  /** When each target was hit, by its id: between sending the call that broke it and its answer. */
+  /** By target id: between sending the call that broke it and the response. */
   hits: ReadonlyMap<string, Bar>;
   /** True if its effect was checked, or why it can't be; undefined in older journals. */
   readonly observed: true | string | undefined;
@@ -88,26 +82,22 @@ export interface FaultHistory {
   readonly over: { readonly id: string; readonly says: string; readonly at: Bar }[];
 }
 
-/**
- * The events that a probe has published and read back, as far as the journal goes. Times count from the first fault, in
- * milliseconds.
- */
+/** Times are milliseconds from the first fault. */
 export interface EventHistory {
-  /** The key of an event is its number modulo this. */
   keys: number;
-  /** By its number: when it was sent, and when it was acknowledged; infinity where it was not. */
+  /** Indexed by event number; `ackedMs` is infinite for an event that was never acknowledged. */
   readonly sentMs: number[];
   readonly ackedMs: number[];
-  /** In the order of arrival, each time: its number, and when. */
+  /** Pairs of event number and time, in order of arrival. */
   readonly arrivals: number[];
   /** When reading stopped, and how long until a missing event counts as lost; null if reading was cut short. */
   ended: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number } | null;
 }
 
-/** What a journal says, sorted by what it is about. Times count from the first fault, in milliseconds. */
+/** A journal's contents, grouped by subject. Times are milliseconds from the first fault. */
 export interface History {
   readonly started: EntryBodies["run.started"];
-  /** By which rules it is judged: those of when it was recorded. */
+  /** The judging rules in force when it was recorded. */
   readonly rules: number;
   readonly startedAt: string;
   readonly endedAt: string;
@@ -119,7 +109,6 @@ export interface History {
   readonly expects: readonly Expectation[];
   readonly phases: readonly { readonly phase: PhaseName; readonly fromMs: number; readonly toMs: number }[];
   readonly faults: readonly FaultHistory[];
-  /** What was done about them. */
   readonly responses: readonly FaultHistory[];
   readonly counterparts: readonly Counterpart[];
   readonly probes: readonly ProbeHistory[];
@@ -130,16 +119,14 @@ export interface History {
   readonly milestones: readonly Milestone[];
   readonly notes: readonly Note[];
   readonly calls: EntryBodies["calls"] | null;
-  /** What was hit and was not back at the end; null where nobody had looked. */
+  /** What was still missing at the end; null if that wasn't checked. */
   readonly returned: EntryBodies["returned"] | null;
   readonly changes: readonly JudgedChange[];
-  /** How often entries are missing between two. */
+  /** How many gaps there are in the entries' sequence numbers. */
   readonly gaps: number;
-  /** By their probes. */
   readonly events: ReadonlyMap<string, EventHistory>;
   /** By probe: the pods that it selects, and how they are checked. */
   readonly asked: ReadonlyMap<string, EntryBodies["asked"]["workloads"]>;
-  /** Targets that stopped answering, and when. */
   readonly silent: readonly { readonly id: string; readonly at: Bar }[];
   /** The probes that have recorded a whole history. */
   readonly recorded: readonly Pick<EntryBodies["history"], "probe" | "file" | "lines">[];
@@ -153,7 +140,6 @@ export function isMeasured({ kind }: Pick<FaultHistory, "kind">): boolean {
   return kind === workOfOthers.kind || kind === workOfCommand.kind;
 }
 
-/** Whether a drill only measures: a command, or the work of others. */
 export function breaksNothing({ faults }: Pick<Scenario, "faults">): boolean {
   return faults.every(({ kind }) => kind === workOfCommand.kind);
 }

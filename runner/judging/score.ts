@@ -49,11 +49,9 @@ export interface ScoredRun {
   readonly score: Pick<ScoreFacts, "value">;
 }
 
-/** The score of a part of the platform: the drills that carry its tag. */
 export interface AreaScore {
   readonly area: string;
   readonly value: number | null;
-  /** The drill that decides. */
   readonly drill: string;
   readonly drills: number;
 }

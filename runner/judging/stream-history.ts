@@ -9,21 +9,16 @@ import type { ProbeHistory, StreamHistory } from "./run-history.ts";
 import { toleratedMs } from "./slo/finding.ts";
 import { findRequestOutages, readWindow, type ValuedWindow } from "./traffic/window.ts";
 
-/** The fallback if neither the drill nor the observations give one. */
 const assumedTimeoutMs = 1_000;
 
-/** What the journal says of one stream. */
 export interface StreamRead {
   readonly observations: ObservationColumns;
   readonly windows: ValuedWindow[];
-  /** Of a client with failover: the members that have answered. */
+  /** For a client with failover: the members that have answered. */
   readonly members: Set<unknown>;
-  /** Extra details of its checks, by start time. */
   readonly told: Map<number, Told>;
-  /** It asks an API about something else. */
   indirect: boolean;
   delayMs: number;
-  /** The last answer was bad, and can't become good again. */
   isLost: boolean;
 }
 
@@ -125,7 +120,7 @@ function ofRequests(valued: readonly ValuedWindow[]): Outages & Required<Pick<St
   return { requests: { windows, spacingMs }, ...findRequestOutages(inOrder, spacingMs) };
 }
 
-/** How far apart the questions of a probe were asked, for drills that leave it to the probe's kind. */
+/** The observed interval, for drills that leave it to the probe's kind. */
 function usualDistance(streams: readonly (readonly Observation[])[]): number {
   const distances = streams.flatMap((observations) =>
     observations.slice(1).map((one, index) => one.start - observations[index]!.start),
@@ -139,12 +134,11 @@ export function negligibleMs(lengthMs: number, toleratedMs: number): number {
 }
 
 /**
- * Counts only downtime that was observed: where nothing is known between two refusals, the service may have been back.
- * Such an outage was at least as long as the longest part of it that was seen.
+ * Counts only observed downtime: in a gap between two refusals, the service may have been back. The lower bound is then
+ * the longest observed part.
  *
- * @param observations those that the outages were found in
- * @param toleratedMs the longest stretch without anything known that is still no lack of data; an answer that is
- *   missing in a short outage may hide that it was two
+ * @param toleratedMs the longest gap that doesn't count as missing data; in a short outage, even one missing answer may
+ * hide that it was two
  */
 function onlyWhatWasSeen<T extends Outages>(found: T, observations: ObservationColumns, toleratedMs: number): T {
   if (found.outages.length === 0) return found;

@@ -16,9 +16,9 @@ import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
 import { sloMet } from "./waterfall.ts";
 
 /**
- * The verdict on a whole run: that of its worst SLO, but never `held` if the run didn't come to its own end, part of
- * its journal is missing, or there is a doubt. What went bad while nothing was hit is no finding about the drill. The
- * exit code follows the verdict, unless how the run ended matters more.
+ * The worst SLO's verdict, but never `held` if the run was cut short, its journal has gaps, or there is a doubt.
+ * Failures while nothing was hit say nothing about the drill. The exit code follows the verdict, unless the way the run
+ * ended matters more.
  */
 export function verdictOf(
   history: History,
@@ -46,7 +46,7 @@ export function verdictOf(
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
   const found = worst === "broken" && (noEffect.length === 0 || history.faults.some(tookHold));
   const judged = complete || found ? worst : "inconclusive";
-  // After the first fault, a breach breaks the drill; before it, nobody can say that the wall holds.
+  // A breach after the first fault breaks the drill; one before it makes the result inconclusive.
   const breach = breachesIn(history);
   const value = breach?.afterFault ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
   const keySlo = keySloOf(slos, value);
@@ -81,7 +81,6 @@ export function isOpen(fault: FaultHistory): boolean {
   return fault.undoRecord !== null && fault.undone?.verified !== true;
 }
 
-/** What an undo found deleted or changed by others. */
 function changedOf({ undone }: FaultHistory): readonly string[] {
   return undone?.notAsBefore ?? [];
 }
@@ -91,7 +90,7 @@ function exitCodeOf(history: History, value: VerdictValue): ExitCode {
   const all = withResponses(history);
   if (all.some(isOpen) || ended?.outcome === "not-undone") return exitCodes.notUndone;
   if (ended?.outcome === "interrupted") return exitCodes.interrupted;
-  // A fault that could not be injected is a stop condition of its own: the drill went no further.
+  // A failed injection stops the drill like a stop condition.
   const brokeOff = ended?.outcome === "failed" && all.some(({ failedMs }) => failedMs !== null);
   if (ended?.outcome === "aborted" || brokeOff) return exitCodes.aborted;
   return value === "held" && (measuredIn(history)?.exitCode ?? 0) !== 0 ? exitCodes.commandFailed : exitCodes[value];
@@ -203,7 +202,6 @@ function leftMissing(history: History, recoveries: readonly RecoveryFacts[]): Do
   return returned?.unknown === undefined ? [] : [{ code: "return-unknown", why: returned.unknown }];
 }
 
-/** The targets that should have come back, and were not seen to. */
 function notBackOf(recoveries: readonly RecoveryFacts[]): string[] {
   return [
     ...new Set(

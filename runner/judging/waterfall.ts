@@ -95,7 +95,7 @@ function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[],
   };
 }
 
-/** A machine without a group is not replaced; a member of etcd has to be all the same, if need be by hand. */
+/** A machine without a group is not replaced, but an etcd member has to be, by hand if necessary. */
 function isReplaced({ survives, group, etcdMember }: Target): boolean {
   return survives === true || group !== undefined || etcdMember !== undefined;
 }
@@ -127,7 +127,6 @@ function waysBack(
   return [stepOf("volume attached", back, begun, "ec2"), ...(hostsMember ? restartSteps(own, begun) : [])];
 }
 
-/** Whether a probe asked the member of etcd that it hosts. */
 function isLookedAt(target: Target, { milestones }: WaterfallInput): boolean {
   return milestones.some(({ facet, subject }) => (facet === "member" || facet === "door") && isOf(subject, target));
 }
@@ -180,7 +179,6 @@ function middle({ min, max }: Bar): number {
 
 const sloStep = "SLO met";
 
-/** When every probe with an SLO had recovered. */
 export function sloMet(fault: FaultHistory, input: WaterfallInput): Step[] {
   const { scenario } = input.started;
   const begun = faultBar(fault);
@@ -235,7 +233,6 @@ const waitsFor: Readonly<Record<string, readonly string[]>> = {
   "first request served": ["ready"],
 };
 
-/** A step of a recovery, for the target on which it took longest. */
 export interface OwnLength {
   readonly fault: string;
   readonly step: string;

@@ -8,27 +8,25 @@ import type { MachineRef, World } from "../platform/index.ts";
 export interface Sighting {
   /** A target's id, or the name of a resource that is not a target, such as a group. */
   readonly id: string;
-  /** Whether the fault was seen to take effect on it. */
   readonly took: boolean;
   /** What was seen, including the resource's name: `peer-3 is shutting-down`, `web-1 still answers`. */
   readonly says: string;
   /** It only partly took effect: a *held* verdict then says what was seen. */
   readonly partly?: true;
   /**
-   * The fault may miss all of its target's real work, which this check can't see: only a probe of the service can prove
-   * the effect.
+   * This check can't see whether the fault missed its target's real work: only a probe of the service can prove the
+   * effect.
    */
   readonly mayMiss?: true;
   /**
-   * Whether the fault is still in place, when that differs from `took`: a limit that nothing is hitting right now is in
-   * force, and so is the stop of something that the platform has since replaced.
+   * Whether the fault is still in place, if that differs from `took`: a limit that nothing is hitting right now, or a
+   * stopped machine that has since been replaced.
    */
   readonly inForce?: boolean;
-  /** For a command: its exit code. */
   readonly exitCode?: number;
 }
 
-/** The context for planning. Nothing in it changes the platform unless `world` is asked to. */
+/** Nothing here changes the platform, except through `world`. */
 export interface PlanContext {
   readonly inventory: Inventory;
   readonly rng: Rng;
@@ -53,7 +51,6 @@ export interface EndedDoubt {
   readonly isToldLate?: true;
 }
 
-/** The context for injecting and undoing. */
 export interface FaultContext {
   readonly world: World;
   readonly clock: Clock;
@@ -80,7 +77,6 @@ export interface FaultContext {
   hadEnded?(what: string, doubt?: EndedDoubt): void;
   /** During undo: these targets were presumed lost but have been started again. From now on their real state counts. */
   lives?(ids: readonly string[]): void;
-  /** A line for the journal. */
   note(text: string): void;
   /**
    * These targets were not hit after all (a budget refused, or they were gone), and count as untouched from now on.
@@ -90,7 +86,6 @@ export interface FaultContext {
   spare(ids: readonly string[], why?: string): void;
 }
 
-/** The extra context for injecting, used to mark what is broken. */
 export interface InjectContext extends FaultContext {
   /**
    * Signals that everything the fault changes is changed, or at least marked. Call it before any long wait: until then,
@@ -99,7 +94,6 @@ export interface InjectContext extends FaultContext {
   allMarked?(): void;
   /** Records a line of output of the command that is being measured. */
   output?(line: string): void;
-  /** The fault's kind, such as `zone-partition`. */
   readonly kind: string;
   /**
    * Makes the call that breaks these targets. They count as hit, and are timed, from this call; if it throws, it did
@@ -113,7 +107,6 @@ export interface InjectContext extends FaultContext {
   amend(undo: UndoRecord): Promise<void>;
 }
 
-/** The context for checking whether a fault took effect. */
 export type ObserveContext = Pick<FaultContext, "world" | "clock" | "run" | "signal"> & {
   /**
    * For a fault that {@link Fault.leavesTrace}: the wall-clock time when its undo began. Later events are not evidence
@@ -131,25 +124,17 @@ export interface TaggedResource {
   /** Its name in Kubernetes; elsewhere the same as `id`. */
   readonly name: string;
   readonly namespace?: string | undefined;
-  /** Of a machine. */
   readonly address?: string | undefined;
   /** What the fault recorded about it when marking it. */
   readonly left: unknown;
 }
 
-/**
- * A way to break something. Each is the default export of one file in `runner/faults/`, whose name is the kind. `P` is
- * the keys that the kind adds to a drill's fault (see `schema`).
- */
+/** A way to break something: the default export of `runner/faults/<kind>.ts`. `P` is the keys that `schema` adds. */
 export interface Fault<P extends object = object> {
   /** One line for people choosing a fault; it fits in 80 columns next to the name. */
   readonly summary: string;
-  /** Further details, in full sentences. */
   readonly description?: string;
-  /**
-   * It breaks nothing, but is what a person or program would do about a fault. It goes under `respond` and follows all
-   * rules for faults, except that what it touches does not count towards any limit.
-   */
+  /** A response to a fault, listed under `respond`. It follows all rules for faults, but counts towards no limit. */
   readonly responds?: true;
   /** What the undo does: `starting them again`. Left out by kinds that have none. */
   readonly undoneBy?: string;
@@ -158,7 +143,7 @@ export interface Fault<P extends object = object> {
    * `plan` says that it can't be.
    */
   readonly triesUndo?: true;
-  /** What a drill might say under this kind, besides `id` and `kind`. */
+  /** Example settings, without `id` and `kind`. */
   readonly example: Omit<z.input<typeof faultBase>, "id" | "kind"> & { readonly [key in keyof NoInfer<P>]?: unknown };
   /** The keys that this kind adds to the common ones. */
   readonly schema: z.ZodObject;
@@ -182,13 +167,12 @@ export interface Fault<P extends object = object> {
   /** Breaks what was planned. If it throws, part of it may have happened, so the undo still runs. */
   inject(plan: FaultPlan, context: InjectContext): Promise<void>;
   /**
-   * Checks whether the fault took effect, independently of the call that injected it: the instance, pod uid or process
-   * is gone, or a connection that must fail does. Called repeatedly until all targets show the effect or time is up.
-   * For a fault with an undo, it is called until the undo starts, since others may end the fault early, so it must
-   * report the current state. Changes nothing. Not called if the plan says `unobservable`.
+   * Checks that the fault took effect, independently of the call that injected it. Called until all targets show the
+   * effect or time is up; for a fault with an undo, until the undo starts, so it must report the current state. Changes
+   * nothing. Not called if the plan says `unobservable`.
    *
    * @param plan without the spared targets
-   * @returns one sighting for each resource to check; a missing one counts as not seen
+   * @returns one sighting per resource; a missing one counts as not seen
    * @throws when it can't check right now
    */
   observe?(plan: FaultPlan, context: ObserveContext): Promise<readonly Sighting[]>;
@@ -212,8 +196,8 @@ export interface Fault<P extends object = object> {
    */
   undo?(record: UndoRecord, context: FaultContext): Promise<string>;
   /**
-   * How long the undo is retried if the drill doesn't say; longer than the platform may return stale data. As a
-   * function: the time for a given record, or the typical time without one. See {@link undoMs}.
+   * The default time for retrying the undo; longer than the platform may return stale data. A function gives the time
+   * for a record, or the typical time without one.
    */
   readonly undoWithinMs?: number | ((record?: UndoRecord) => number);
   /**
@@ -237,19 +221,14 @@ export interface Fault<P extends object = object> {
   byHand?(record: UndoRecord, environment: Environment, run: FaultContext["run"]): readonly string[];
 }
 
-/** How long an undo is retried if neither the drill nor the kind says. */
 const usualUndoMs = 60_000;
 
-/** How long the undo of a fault is retried if the drill doesn't say. */
 export function undoMs({ undoWithinMs = usualUndoMs }: Pick<Fault, "undoWithinMs">, record?: UndoRecord): number {
   return typeof undoWithinMs === "number" ? undoWithinMs : undoWithinMs(record);
 }
 
-/** What a kind must be allowed to do. */
 export interface Permissions {
-  /** IAM actions, such as `ec2:DescribeInstances`. */
   readonly iam: readonly string[];
-  /** Rules as in a Role or ClusterRole. */
   readonly rbac?: readonly RbacRule[];
   /** Optional rules that help to check whether a fault took effect. */
   readonly looks?: readonly RbacRule[];
@@ -271,7 +250,7 @@ export interface RbacRule {
   readonly own?: true;
 }
 
-/** Checks a fault's file against the contract while keeping its own parameters typed. */
+/** Checks a fault against the contract while keeping its own parameters typed. */
 export function defineFault<P extends object>(fault: Fault<P>): Fault<P> {
   return fault;
 }

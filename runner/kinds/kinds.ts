@@ -7,7 +7,6 @@ import type { Needs } from "../platform/index.ts";
 import type { Fault } from "./fault.ts";
 import type { Probe } from "./probe.ts";
 
-/** Every kind of fault and probe, by name. */
 export interface Kinds {
   // Each kind has keys of its own, which the loader has checked against that kind's schema.
   // oxlint-disable-next-line typescript/no-explicit-any
@@ -17,8 +16,8 @@ export interface Kinds {
 }
 
 /**
- * The kinds are the files: `faults/instance-terminate.ts` is `kind: instance-terminate`. Each is loaded on first use,
- * since a drill only names a few. No SDK is loaded, because the files get their clients from the world.
+ * Each file is a kind: `faults/instance-terminate.ts` is `kind: instance-terminate`. Each loads on first use, and none
+ * loads an SDK, as clients come from the world.
  */
 export async function loadKinds(): Promise<Kinds> {
   const [faults, probes] = await Promise.all([loadFolder<Fault>("faults"), loadFolder<Probe>("probes")]);
@@ -34,7 +33,6 @@ export function withDefaults(scenario: Scenario, { probes }: Kinds): Scenario {
   return { ...scenario, probes: Object.fromEntries(filled) as Scenario["probes"] };
 }
 
-/** What these faults and probes need in an inventory. */
 export function needsOf(
   specs: { faults?: readonly { kind: string }[]; probes?: Readonly<Record<string, { kind: string }>> },
   kinds: Kinds,
@@ -65,13 +63,12 @@ async function loadFolder<T>(folder: string): Promise<Record<string, T>> {
   return kinds;
 }
 
-/** A fault or probe as written in a drill. */
 interface Entry {
   readonly kind: string;
   readonly [key: string]: unknown;
 }
 
-/** The text of a complete drill that uses this fault's example. */
+/** A complete drill, as text, that uses this fault's example. */
 export function drillWithFault({ faults }: Kinds, kind: string): string {
   const fault = faults[kind]!;
   if (fault.responds) return drillWithResponse(kind, fault);
@@ -96,7 +93,7 @@ function drillWithResponse(kind: string, { example }: Fault): string {
     );
 }
 
-/** The text of a complete drill that uses this probe's example. */
+/** A complete drill, as text, that uses this probe's example. */
 export function drillWithProbe({ faults, probes }: Kinds, kind: string): string {
   const probe = probes[kind]!;
   const fault = breaking(probe);
@@ -112,14 +109,12 @@ export function drillWithProbe({ faults, probes }: Kinds, kind: string): string 
   );
 }
 
-/** A probe that notices this fault. */
 function watching({ example: { select }, needs }: Fault): Entry {
   if (select?.namespace !== undefined)
     return { kind: "pods-ready", select: { namespace: select.namespace, owner: select.owner } };
   return needs?.includes("kubernetes") ? { kind: "nodes-ready" } : { kind: "etcd-write" };
 }
 
-/** A kind of fault that this probe notices. */
 function breaking({ needs = [], selects, traffic }: Probe): string {
   if (needs.includes("etcd")) return "etcd-member-kill";
   if (

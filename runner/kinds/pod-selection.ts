@@ -22,7 +22,6 @@ import { pickFrom, requireTargets } from "./select.ts";
 /** The keys that select pods; `zone` is their node's. */
 export const podSelects = ["namespace", "labels", "owner", "node", "zone", "notZone", "names", "pick"] as const;
 
-/** The keys that select workloads. */
 export const workloadSelects = ["namespace", "labels", "owner", "names", "pick"] as const;
 
 /** @throws ExpectedError when a fault selects too few pods */
@@ -34,8 +33,7 @@ export function pickPods(spec: Pick<FaultSpec, "id" | "select">, { inventory, rn
 }
 
 /**
- * @param what the kinds of workload that the fault can hit, in words
- * @param narrow keeps those of the matching workloads that it can hit
+ * @param what names the kinds of workload that `narrow` keeps
  * @throws ExpectedError when a fault selects too few workloads
  */
 export function pickWorkloads(
@@ -64,11 +62,7 @@ export function clusterOf({ kubernetes }: Inventory, faultId: string): Cluster {
   );
 }
 
-/**
- * Checks that a fault has enough targets.
- *
- * @throws ExpectedError when it doesn't; a terminating or missing namespace is given as the reason
- */
+/** @throws ExpectedError when a fault has too few targets; names a terminating or missing namespace as the reason */
 export function requireOnCluster<T>(
   found: readonly T[],
   { id, select }: Pick<FaultSpec, "id" | "select">,
@@ -201,7 +195,6 @@ export function workloadTarget({ namespace, name, uid, ref }: Workload, takes: n
   };
 }
 
-/** The labels of the watchdog's Job and pod. */
 export const watchdogLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "watchdog" };
 
 /** For pods that restore what is broken: keeps autoscalers from evicting them when scaling nodes down. */
@@ -243,10 +236,8 @@ export function workloadKey({
 }
 
 /**
- * Whether the faults may take a pod down: it is hit, its workload is hit, or its workload has a pod on a node that is
- * hit. True for all pods if it is unknown what will be hit.
- *
- * @param pods the current pods
+ * Whether the faults may take a pod down: it, its workload, or a node with a pod of its workload is hit. True for all
+ * pods if the targets are unknown.
  */
 export function podsAtRisk(
   targets: readonly Target[],

@@ -21,8 +21,8 @@ export interface ProbeStream {
   /** The probe's name, or `<probe>/<part>`. */
   readonly name: string;
   /**
-   * It doesn't ask the watched thing itself, but an API, a monitoring service or whatever has the data. No answer is
-   * then unknown rather than bad, and a late answer is not an outage.
+   * It asks an intermediary, such as an API or a monitoring service: no answer is then unknown rather than bad, and a
+   * late answer is not an outage.
    */
   readonly indirect?: true;
   /**
@@ -57,9 +57,7 @@ export interface ProbeContext {
   readonly world: World;
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
-  /** The name the drill gave to this probe. */
   readonly name: string;
-  /** How long a check may take. */
   readonly timeoutMs: number;
   /** The shared poller of the platform's APIs; undefined if the environment has no AWS. */
   readonly platform: PlatformWatch | undefined;
@@ -71,7 +69,6 @@ export interface ProbeContext {
   readonly answers?: PodAnswers | undefined;
   /** What the faults have hit so far: a probe must not mistake a killed instance's last report for health. */
   hit(): readonly HitTarget[];
-  /** The calls so far that changed something. */
   changes(): readonly Change[];
   /**
    * The clock intervals in which faults of a kind were in force; `toMs` is Infinity while one still is.
@@ -81,7 +78,6 @@ export interface ProbeContext {
   inForce(kind: string): readonly { readonly fromMs: number; readonly toMs: number }[] | undefined;
   /** Records a state change. Times come from `clock.now()` and are converted to run time. */
   milestone(milestone: Milestone): void;
-  /** A line for the journal. */
   note(text: string): void;
   /**
    * Creates a file in the run's folder, for records that don't fit the journal's format.
@@ -101,7 +97,6 @@ export interface ProbeContext {
    * short and is not evidence.
    */
   recorded(file: string, whole: { readonly lines: number; readonly sha256: string }): void;
-  /** Records the outcomes of events. */
   events(fates: EventFates): void;
 }
 
@@ -130,7 +125,6 @@ export interface ProbeOutlook extends Pick<ProbeContext, "world" | "clock" | "na
 /** What a drill is about to do, so that a probe can predict what it will see. */
 export interface Foresight {
   readonly inventory: Inventory;
-  /** Everything that is hit. */
   readonly hit: readonly Target[];
   /** The targets that are gone for good and have to be replaced. */
   readonly killed: readonly Target[];
@@ -140,18 +134,14 @@ export interface Foresight {
 /** Whether what a probe watches will be down, judging by the platform's current state. */
 export interface Prospect {
   readonly down: "no" | "yes" | "perhaps";
-  /** Why, in words. */
   readonly says: string;
 }
 
 /** Requests at a constant rate, too many to record one by one: each window of them is one observation. */
 export interface RequestStream {
-  /** As in {@link ProbeStream}. */
   readonly name: string;
   readonly sender: Sender;
-  /** Requests per second. */
   readonly perSecond: number;
-  /** Reduces a window to one answer. */
   answerOf(window: RequestWindow): Answer;
 }
 
@@ -161,13 +151,12 @@ export interface OpenProbe {
   close(): Promise<void>;
 }
 
-/** A way to watch something. Each is the default export of one file in `runner/probes/`, whose name is the kind. */
+/** A way to watch something: the default export of `runner/probes/<kind>.ts`. */
 export interface Probe<P extends object = object> {
   /** One line for people choosing a probe; it fits in 80 columns next to the name. */
   readonly summary: string;
-  /** Further details, in full sentences. */
   readonly description?: string;
-  /** What a drill might say under this kind, besides `kind`. */
+  /** Example settings, without `kind`. */
   readonly example: Omit<z.input<typeof probeBase>, "kind"> & { readonly [key in keyof NoInfer<P>]?: unknown };
   /** The keys that this kind adds to the common ones. */
   readonly schema: z.ZodObject;
@@ -229,16 +218,14 @@ export interface Probe<P extends object = object> {
   open(spec: ProbeSpec & P, context: ProbeContext): Promise<OpenProbe>;
   /** Removes what a probe left behind when the process died, like a fault's `undo`. */
   undo?(record: UndoRecord, context: FaultContext): Promise<string>;
-  /** Like a fault's `byHand`. */
   byHand?(record: UndoRecord, environment: Environment): readonly string[];
 }
 
-/** Checks a probe's file against the contract while keeping its own parameters typed. */
+/** Checks a probe against the contract while keeping its own parameters typed. */
 export function defineProbe<P extends object>(probe: Probe<P>): Probe<P> {
   return probe;
 }
 
-/** What one probe or load of a drill would send. */
 export interface TrafficDemand {
   /** `probe pay`, `load customers`. */
   readonly who: string;

@@ -16,7 +16,6 @@ import {
 } from "../core/index.ts";
 import type { PlanContext } from "./fault.ts";
 
-/** The keys of `select` that choose machines. */
 export const machineSelects = ["role", "zone", "notZone", "tags", "names", "leader", "follower", "pick"] as const;
 
 /** @throws ExpectedError when a fault selects too few EC2 instances */
@@ -35,11 +34,7 @@ export function pickGroupNames({ id, select }: FaultSpec, { inventory, rng }: Pl
   return picked.map(({ name }) => name);
 }
 
-/**
- * The running instances that match a selection, sorted by name, before `pick`.
- *
- * @param select with zones already resolved
- */
+/** The running instances that match a selection, sorted by name, before `pick`. Zones must already be resolved. */
 export function matchInstances(inventory: Pick<Inventory, "instances">, select: Select): Instance[] {
   return inventory.instances
     .filter((instance) => instance.state === "running" && matches(instance, select))
@@ -84,8 +79,8 @@ function countOf(pick: Exclude<Choice, "all" | "one-per-zone">, total: number): 
 }
 
 /**
- * @param there what the selection chose from: the machines of an inventory, or other things
- * @throws ExpectedError when nothing was selected, or fewer than asked for: an empty selection is never a pass
+ * @param there the candidates; an inventory stands for its machines
+ * @throws ExpectedError when nothing was selected, or too few: an empty selection never passes
  */
 export function requireTargets<T>(
   found: readonly T[],
@@ -177,7 +172,6 @@ export function matchMachines(inventory: Inventory, select: Select): Instance[] 
     : matchInstances(inventory, select);
 }
 
-/** Whether a member matches the selection's `leader` and `follower`. */
 export function matchesLeadership(member: EtcdMember, select: Select, leader: string | undefined): boolean {
   const leads = member.id === leader;
   if (select.leader !== undefined && leads !== select.leader) return false;
@@ -228,7 +222,6 @@ function matchesGroup({ name, roles, tags, zones }: Group, select: Select): bool
   );
 }
 
-/** Machines, pods, nodes, workloads and groups, as selections see them. */
 export interface Selectable {
   readonly name: string;
   readonly zone?: string;
@@ -238,16 +231,13 @@ export interface Selectable {
   readonly labels?: Readonly<Record<string, string>>;
   readonly namespace?: string;
   readonly node?: string | undefined;
-  /** For a pod. */
   readonly workload?: string | undefined;
-  /** For a workload. */
   readonly ref?: string;
 }
 
 const tagsOf = (tags: Selectable["tags"], asked: Selectable["tags"] = {}): string[] =>
   Object.entries(tags ?? {}).flatMap(([key, value]) => (key in asked ? [`${key}=${value}`] : []));
 
-/** The values that a selection could use for each key. */
 const valuesOf: {
   readonly [K in keyof Select]?: (one: Selectable, select: Select) => readonly (string | undefined)[];
 } = {

@@ -7,7 +7,7 @@ import { mostHeard, type Compared, type Difference, type HeardAnswer, type World
 import type { RunningStream } from "../ask-repeatedly.ts";
 import { arrivalsAt, startOpenLoop, type OpenLoopOptions } from "./open-loop.ts";
 
-/** A load is not judged: coarse windows are enough for it. */
+/** Loads aren't judged, so coarse windows are enough. */
 const windowMs = 1_000;
 
 export interface LoadsInput {
@@ -16,16 +16,13 @@ export interface LoadsInput {
   readonly journal: Journal;
   readonly words: JournalWords;
   readonly clock: Clock;
-  /** Reports a stall, as the probes do. */
   blind(fromMs: number, toMs: number): void;
 }
 
 /**
- * Starts the background loads of a drill. Each endpoint gets its weighted share of the rate, at constant intervals, and
- * the results are recorded every second. Copies for a shadow are sent at the same times, by a separate loop and over
- * separate connections, so that a slow shadow never delays the original requests.
+ * Each endpoint gets its weighted share of the rate. Copies for a shadow have their own loop and connections, so that a
+ * slow shadow never delays the originals. Returns a function that stops the loads.
  *
- * @returns a function that stops them
  * @throws ExpectedError when a load can't be sent at all
  */
 export async function startLoads(input: LoadsInput): Promise<() => Promise<void>> {
@@ -154,12 +151,10 @@ export class Comparison {
     }
   }
 
-  /** Resolves once all that was heard so far is compared. */
   async finished(): Promise<void> {
     await this.#counted;
   }
 
-  /** The results since the last call. */
   take(): Compared {
     const taken = { same: this.#same, different: this.#different, unanswered: this.#unanswered, told: this.#told };
     this.#toldBefore += this.#told.length;
@@ -177,14 +172,14 @@ export class Comparison {
     return this.#toldBefore + this.#told.length < mostTold;
   }
 
-  /** @param normalised undefined where it took too long */
+  /** @param normalised undefined on timeout */
   async #count(n: number, bodies: Bodies, normalised: Bodies | undefined): Promise<void> {
     if (!normalised) this.#unanswered += 1;
     else if (normalised[0] === normalised[1]) this.#same += 1;
     else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : { code: "body" });
   }
 
-  /** @returns undefined where it takes too long */
+  /** @returns undefined on timeout */
   async #normalised(bodies: Bodies): Promise<Bodies | undefined> {
     const { normalise } = this.#options;
     if (normalise.length === 0) return bodies;
@@ -205,7 +200,7 @@ export class Comparison {
     if (first === copy) return { code: "masked" };
     let at = 0;
     while (first[at] === copy[at]) at += 1;
-    // It may have been cut within a secret.
+    // The cut may have split a secret.
     if (bodies.some((body) => body.length >= mostHeard)) return { code: "body", index: at };
     return { code: "body", index: at, excerpts: [around(first, at), around(copy, at)] };
   }

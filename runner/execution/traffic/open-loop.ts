@@ -5,18 +5,16 @@ import type { RunningStream } from "../ask-repeatedly.ts";
 
 export interface OpenLoopOptions {
   readonly sender: Sender;
-  /** When requests are due, from {@link startAtMs} on. */
   readonly arrivals: Arrivals;
   /** On {@link Clock.now}. */
   readonly startAtMs: number;
-  /** How long a window is, in milliseconds. */
   readonly windowMs: number;
-  /** How long a request may take from when it was sent, in milliseconds. */
+  /** Counted from when a request was sent. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   /** Takes each window once all of its requests are settled; a later one may come first. */
   record(window: RequestWindow): void;
-  /** The harness itself stalled from `fromMs` to `toMs`: requests that were due then were not sent. */
+  /** The harness stalled, and skipped the requests that were due. */
   blind(fromMs: number, toMs: number): void;
   /** Called with how late each request was sent, in milliseconds; negative if it was early. */
   sent?(lateMs: number): void;
@@ -30,36 +28,27 @@ interface Request {
   readonly index: number;
   readonly deadlineMs: number;
   cancel: () => void;
-  /** The harness was late for the deadline, so the answer gets one more chance to be read. */
   overdue: boolean;
-  /** The harness noticed its deadline so late that it can't say whether it would have heard an answer in time. */
   unheard: boolean;
 }
 
 /** A request that is later than this is dropped: its result would say more about the harness than about the service. */
 export const tooLateMs = 50;
-/**
- * Requests due within this much of a moment are sent together: waking up for each costs a third of
- * what it takes to send it.
- */
+/** Requests due this close together are sent at once: a wake-up costs a third as much as a send. */
 const togetherMs = 1;
-/** A deadline that is noticed later than this was missed by the harness, so that an answer may lie unread. */
 const lateDeadlineMs = 5;
 /** The time it takes to read answers that arrived before a request was sent. */
 const readMs = 1;
 
 /**
- * Sends requests at times that are fixed in advance (an open loop): a slow answer delays no other request. Latency
- * counts from when a request was *due*, so that neither a slow service nor a late harness makes it look shorter:
- * leaving that out is what Gil Tene named coordinated omission.
- *
- * Memory is bounded by the requests in flight within one timeout. Requests that fell due while the process stalled are
- * not sent: they count as unknown, and the stretch is reported as blind.
+ * An open loop: a slow answer delays no other request. Latency counts from when a request was *due*, to avoid
+ * coordinated omission (Gil Tene). Memory is bounded by the requests in flight within one timeout. Requests due during
+ * a stall are not sent: they count as unknown, and the period as blind.
  */
 export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   const { sender, arrivals, startAtMs, windowMs, timeoutMs, clock } = options;
   const encoder = latencyEncoder();
-  // In the order of sending, which is that of the deadlines too: one timer, for the first of them, serves all.
+  // Insertion order is deadline order, so one timer for the first is enough.
   const inFlight = new Set<Request>();
   const open = new Set<OpenWindow>();
   /** Answers that have arrived and are still being checked. */
@@ -67,7 +56,6 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   let current = new OpenWindow(startAtMs, startAtMs + windowMs);
   open.add(current);
   let next = 0;
-  /** When requests were last sent, and before that. */
   let sentMs = startAtMs;
   let sentBeforeMs = startAtMs;
   let stopped = false;
@@ -79,7 +67,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     let dueMs = startAtMs + arrivals(next);
     for (let nowMs = clock.now(); dueMs <= nowMs + togetherMs; nowMs = clock.now()) {
       const lateMs = nowMs - dueMs;
-      // What is sent before its time counts as if it had been due then.
+      // A request that is sent early counts from then.
       const fromMs = Math.min(dueMs, nowMs);
       const window = windowAt(dueMs, fromMs);
       if (lateMs > tooLateMs) {
@@ -129,7 +117,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   }
 
   function settle(request: Request, said: Outcome | Promise<Outcome>, answer?: HeardAnswer): void {
-    // What comes after the deadline is dropped here.
+    // Drops answers that come after the deadline.
     if (!inFlight.delete(request)) return;
     const nowMs = clock.now();
     if (typeof said === "string") return conclude(request, said, nowMs, answer);
@@ -181,7 +169,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       request.cancel();
     }
     for (const request of inFlight) {
-      // After a stall the sockets are read before the request is given up.
+      // After a stall, read the sockets before giving up.
       takeBackDeadline = clock.schedule(request.overdue ? nowMs + lateDeadlineMs : request.deadlineMs, onDeadline);
       break;
     }
@@ -204,18 +192,10 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   };
 }
 
-/** When requests are due, counted from the beginning: the n-th (from 0), in milliseconds. */
+/** When the n-th request (from 0) is due, in milliseconds from the start. */
 type Arrivals = (n: number) => number;
 
-/**
- * A constant arrival rate, after a ramp on which the rate grows evenly from nothing. The times are fixed in advance: no
- * answer, however slow, moves any of them.
- *
- * On the ramp n(t) = rate t² / (2 ramp) requests are due by the time t, which is solved for t.
- *
- * @param perSecond requests in a second, more than zero
- * @param rampMs how long the ramp is, in milliseconds; 0 for none
- */
+/** A constant rate after a linear ramp from zero. On the ramp, n(t) = rate t² / (2 ramp), solved for t. */
 export function arrivalsAt(perSecond: number, rampMs = 0): Arrivals {
   const perMs = perSecond / 1_000;
   const onRamp = (perMs * rampMs) / 2;

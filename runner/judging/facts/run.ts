@@ -11,7 +11,7 @@ export const bar = z
   .object({ min: endless, max: endless })
   .meta({ id: "bar", description: "An error bar: the true value lies between the two; null means unbounded" });
 export const stretch = { fromMs: instant, toMs: instant };
-/** What a probe, a fault or the platform said at the time, as the journal has it. */
+/** Text from a probe, a fault or the platform, verbatim from the journal. */
 export const recorded = text;
 
 const summary = { p50: endless, p99: endless, "p99.9": endless.optional(), max: endless };

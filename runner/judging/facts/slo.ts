@@ -6,8 +6,7 @@ import { bar, endless, instant, recorded, stretch } from "./run.ts";
 const length = { length: bar, bestMs: endless };
 const outages = z.object({ certain: number, possible: number });
 /**
- * `isLate`: questions were asked all along, and answered late. `stalledMs`: how much of it firedrill itself stalled, if
- * that is most of it.
+ * `isLate`: checks were sent throughout, but answered late. `stalledMs`: set if firedrill stalled for most of the gap.
  */
 const gap = z.object({ stream: text, ...stretch, isLate: z.boolean().optional(), stalledMs: number.optional() });
 /** The stream is named if the probe has several. */
@@ -143,7 +142,6 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
   fact("reading-cut", "Reading events back was cut short"),
 ]);
 
-/** What else there is to know about a recovery. */
 export const recoveryDetails = {
   relapse: z
     .object(stretch)

@@ -74,7 +74,6 @@ function ofAnswers({ probe, window }: SloInput): Counted {
   };
 }
 
-/** The requests that were due in the window, over all streams. */
 function ofRequests({ probe, window }: SloInput): Counted {
   const sums = probe.streams.map((stream) => requestsIn(stream, window));
   const total = (of: (sum: RequestSum) => number): number => sums.reduce((all, sum) => all + of(sum), 0);
@@ -135,10 +134,9 @@ function spentOn(stream: StreamHistory, probe: ProbeHistory, window: Window) {
 }
 
 /**
- * Stretches of the window, longer than two intervals, in which no good answer came. Answers that take long, but come as
- * often as they are asked for, leave none.
+ * Periods of more than two intervals without a good answer. Slow answers leave none, as long as they keep coming.
  *
- * @param isolated when bad answers outside of outages were asked for: each stands between two good ones
+ * @param isolated start times of bad answers outside outages, each between two good ones
  */
 function withoutGood(
   { observations }: StreamHistory,
@@ -157,8 +155,7 @@ function withoutGood(
   for (const came of cameMs.subarray(0, size).sort()) {
     const [from, to] = [Math.max(before, fromMs), Math.min(came, toMs)];
     const isEdge = !Number.isFinite(came - before);
-    // Around a single bad answer, and up to the first one and from the last one on, two intervals may take a little
-    // longer.
+    // Allow a little extra around an isolated bad answer, and at both ends of the window.
     if (
       to - from > 2 * everyMs &&
       (to - from > 2.5 * everyMs || !(isEdge || isolated.some((start) => start > from && start < to)))
@@ -181,12 +178,10 @@ function spentByRequests(stream: StreamHistory, window: Window) {
   return { length, bestMs: failed.min * spacingMs, by, isSure: failed.min > 0 };
 }
 
-/** `always`: no answer in the window was bad. */
 export function judgeAlways(input: SloInput): Finding {
   return judgePresence(input, "bad");
 }
 
-/** `never`: no answer in the window was good. */
 export function judgeNever(input: SloInput): Finding {
   return judgePresence(input, "good");
 }
@@ -235,9 +230,8 @@ function wrongAnswer({ name, outages }: StreamHistory, first: Observation): SloB
 }
 
 /**
- * A wall of the environment: one connection that gets through breaks it. A drill may well have taken the machines from
- * which it is tested: a gap in the checks is only reported, provided that the wall was checked after the fault and up
- * to the end.
+ * One connection that gets through breaks a wall. A drill may take down the machines that test it, so a gap in the
+ * checks is only reported, provided that the wall was checked after the fault and up to the end.
  */
 export function judgeWall({ probe, window }: SloInput): Finding {
   const [stream] = probe.streams;

@@ -15,24 +15,21 @@ import type {
   StreamHistory,
 } from "../run-history.ts";
 
-/** The result of judging one SLO, without its name and probe. */
 export type Finding = Pick<SloFacts, "verdict" | "measure" | "basis" | "used" | "times" | "relapse" | "worstOf">;
 
-/** All that an SLO is judged from. Times count from the first fault, in milliseconds. */
+/** Times are milliseconds from the first fault. */
 export interface SloInput {
   readonly slo: Slo;
   readonly probe: ProbeHistory;
   /** The part of the run that it is about, which ends with the recovery phase at the latest. */
   readonly window: Window;
   readonly faults: readonly FaultHistory[];
-  /** Faults, by their ids in the drill, that other SLOs on the recovery of this probe name. */
+  /** Ids of the faults that other recovery SLOs of this probe name. */
   readonly apart?: ReadonlySet<string>;
   /** How long a streak of good answers must last to be a recovery. */
   readonly stableForMs: number;
   readonly blind: readonly Stall[];
-  /** The checks of the probe's history, if it recorded one. */
   readonly consistency?: JudgedConsistency | undefined;
-  /** The probe's events, if it publishes any. */
   readonly events?: EventHistory | undefined;
 }
 
@@ -54,7 +51,6 @@ export function atMost(measured: Bar, limit: number): VerdictValue {
   return measured.min > limit ? "broken" : "inconclusive";
 }
 
-/** As {@link atMost}, the other way round. */
 export function atLeast(measured: Bar, limit: number): VerdictValue {
   if (measured.min >= limit) return "held";
   return measured.max < limit ? "broken" : "inconclusive";
@@ -85,8 +81,8 @@ export function eachInWindow(
 }
 
 /**
- * Questions that were asked before the first fault and failed after it had begun: a kill takes the requests in flight
- * with it, and may take no others. None for a window that begins later.
+ * Checks sent before the first fault that failed after it began: a kill may hit only the requests in flight. Empty for
+ * a later window.
  */
 export function failedInFlight(stream: StreamHistory, window: Window): Observation[] {
   return window.fromMs > 0 ? [] : badAsItBegan(stream, window);
@@ -126,10 +122,10 @@ export function unheardOf(probe: ProbeHistory, window: Window): string[] {
 }
 
 /**
- * The longest gap that doesn't count as missing data: a question may take up to its deadline
- * to settle, and an occasional missing one hides nothing that could otherwise be seen.
+ * The longest gap that doesn't count as missing data: a question may take until its deadline, and an occasional missing
+ * one hides nothing.
  *
- * @param limitMs of the SLO, where it has one: what lasts longer may hide all that breaks it
+ * @param limitMs the SLO's limit: a longer gap could hide a violation
  */
 export function toleratedMs(
   { everyMs, timeoutMs }: Pick<ProbeHistory, "everyMs" | "timeoutMs">,
@@ -181,7 +177,6 @@ export function unseenIn(stream: StreamHistory, probe: ProbeHistory, window: Win
   return uncovered(stream, probe, window, lateMs).filter(({ from, to }) => stalledMs(blind, from, to) > lateMs);
 }
 
-/** How many questions should have been asked in the window and were not. */
 export function notAsked(stream: StreamHistory, everyMs: number, { fromMs, toMs }: Window): number {
   let missing = 0;
   let before = fromMs;
@@ -196,7 +191,6 @@ export function notAsked(stream: StreamHistory, everyMs: number, { fromMs, toMs 
   return missing;
 }
 
-/** The outages of a stream that were under way at some time of the window. */
 export function outagesIn(stream: StreamHistory, { fromMs, toMs }: Window): Outage[] {
   return stream.outages.filter(({ start, end }) => start.max <= toMs && (end?.max ?? Infinity) > fromMs);
 }
@@ -231,7 +225,7 @@ export function silencesIn(stream: StreamHistory, { everyMs }: ProbeHistory, win
   ];
 }
 
-/** When each good answer was asked for and came; of windows of requests, the first and the last good one in each. */
+/** Start and arrival of each good answer; for a window of requests, of its first and last. */
 function eachGood(
   { observations, requests }: StreamHistory,
   visit: (asked: number, first: number, last: number) => void,
@@ -255,7 +249,7 @@ export function countOutages(outages: readonly Outage[]): OutageCount {
   return { certain, possible: outages.length - certain };
 }
 
-/** A length of time for comparing runs, with the middle of its bar as the best figure where no better one is known. */
+/** For comparing runs; the best estimate defaults to the middle of the error bar. */
 export function timeOf(of: string, length: Bar, bestMs = (length.min + length.max) / 2): MeasuredTime {
   return { of, length, bestMs: length.max === Infinity ? Infinity : bestMs };
 }
@@ -263,7 +257,6 @@ export function timeOf(of: string, length: Bar, bestMs = (length.min + length.ma
 /** Orders verdicts: the worst is the highest. */
 export const rank: Readonly<Record<VerdictValue, number>> = { broken: 2, inconclusive: 1, held: 0 };
 
-/** An SLO that can't be judged by what was measured, and why. */
 export function undecided(measure: Measure, basis: SloBasis): Finding {
   return { verdict: "inconclusive", measure, basis, used: null };
 }
@@ -276,10 +269,7 @@ export function noData(stream: string): Finding {
   return notMeasured({ code: "no-data", stream });
 }
 
-/**
- * The requests that were due in a stretch of time. Those of windows on its edges may belong to it or not: they make
- * bars.
- */
+/** The requests due in a period. Windows that straddle its edges widen the error bars. */
 export interface RequestSum {
   readonly ok: Bar;
   readonly failed: Bar;
@@ -318,7 +308,7 @@ export function requestsIn(stream: StreamHistory, window: Window): RequestSum {
     windows.reduce((total, one) => total + of(one), 0);
   const ok = sum(whole, (one) => one.ok);
   const failed = sum(whole, failedIn);
-  // In a window that is cut, failures between times inside are inside for sure; the others may be.
+  // In a window that straddles an edge, failures are certainly inside only if all their times are.
   const failedInside = sum(
     cut.filter(({ bad }) => bad && bad.firstMs >= window.fromMs && bad.lastMs < window.toMs),
     failedIn,
@@ -330,7 +320,6 @@ export function requestsIn(stream: StreamHistory, window: Window): RequestSum {
   };
 }
 
-/** How many requests were due at times that no window covers. */
 function missing({ windows, spacingMs }: RequestHistory, { fromMs, toMs }: Window): number {
   let reachedMs = fromMs;
   let missingMs = 0;

@@ -4,7 +4,6 @@ import type { Measure, SloBasis } from "../facts/slo.ts";
 import { hitBar } from "../history.ts";
 import { notMeasured, undecided, unheardOf, usedOf, type Finding, type SloInput } from "./finding.ts";
 
-/** The result for the events sent in the window; `broken` and `unsure` give the reason, if any. */
 interface Reading {
   readonly measure: Measure;
   readonly used: number;
@@ -12,7 +11,6 @@ interface Reading {
   readonly unsure?: SloBasis | undefined;
 }
 
-/** `lossless`: every event that was acknowledged has arrived. */
 export function judgeLossless(input: SloInput): Finding {
   return judgeFates(input, ({ acked, lost }) => ({
     measure: { code: "lost", events: lost.length, of: acked },
@@ -20,7 +18,6 @@ export function judgeLossless(input: SloInput): Finding {
   }));
 }
 
-/** `duplicates`: at most so many repeated deliveries. */
 export function judgeDuplicates(input: SloInput): Finding {
   const most = input.slo.duplicates!;
   return judgeFates(input, ({ again, arrived }) => ({
@@ -55,7 +52,6 @@ function judgeFates({ probe, events, window }: SloInput, read: (fates: Fates) =>
   return { verdict: "held", measure, basis: { code: "arrived", events: fates.arrived, of: fates.acked }, used };
 }
 
-/** A single one of these events breaks the SLO. */
 function noneOf(numbers: readonly number[], input: SloInput): Pick<Reading, "used" | "broken"> {
   const [n] = numbers;
   if (n === undefined) return { used: 0 };

@@ -36,9 +36,9 @@ const judges: Record<SloForm, (input: SloInput) => Finding> = {
 };
 
 /**
- * Judges one SLO on what its probe saw. An SLO that can't be judged is inconclusive, with the reason.
+ * An SLO that can't be judged is inconclusive, with the reason.
  *
- * @param input its window is null when the run has not the part that the SLO is about
+ * @param input its window is null if the run lacks the part that the SLO is about
  */
 export function judgeSlo({
   window,
@@ -74,8 +74,8 @@ function downBefore({ streams }: ProbeHistory): SloBasis | undefined {
 }
 
 /**
- * Judges an SLO whose probe lags behind the platform, as an alarm does. It is held only by all the answers that may be
- * about its part of the run, and broken only by those that must be.
+ * For a probe that lags, like an alarm: held only by all answers that may be about the SLO's part of the run, broken
+ * only by those that must be.
  *
  * @param part null when the run has no such part
  */
@@ -118,11 +118,9 @@ export function unwatched(slo: SloFacts, { rules, ended }: Pick<History, "rules"
 }
 
 /**
- * The part of the run that an SLO is about. `fault` is from the beginning of the first injection until the last fault
- * is over; what lies between two faults is a part of it. `recovery` is the rest.
+ * `fault` lasts from the first injection until the last fault is over, including pauses; `recovery` is the rest.
  *
- * @param recoveries how each target came back
- * @returns null when the run has no such part: no fault was over before the run was
+ * @returns null if the run has no such part, because no fault ended before the run did
  */
 export function partOf(
   history: Pick<History, "phases" | "endMs" | "faults">,
@@ -240,7 +238,6 @@ function awayIn(probe: ProbeHistory, history: History, recoveries: readonly Reco
   });
 }
 
-/** How an SLO differs from what was expected of it, if it does. */
 export function surpriseOf(slo: SloFacts, expected: Expectation): Surprise | undefined {
   // An unknown result is no surprise.
   if (slo.verdict === "inconclusive") return undefined;

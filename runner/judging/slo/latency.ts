@@ -124,7 +124,7 @@ function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
   const all = good + unknown;
   return {
     quantile(q, limitMs) {
-      // The q-th of all is one of the good ones, with all that are unknown faster, or all slower.
+      // The overall quantile is one of the good ones, with the unknown ones all faster or all slower.
       const slowest = q * all <= good ? latencies.quantile((q * all) / good).max : Infinity;
       const widest = wider.quantile(q).max;
       const fastest = q * all > unknown ? latencies.quantile((q * all - unknown) / good).min : 0;
@@ -169,7 +169,6 @@ function deliveries(events: EventHistory, { window, blind }: Pick<SloInput, "win
   };
 }
 
-/** Latencies with their error bars, and the number of samples. */
 interface Told {
   quantile(q: number, limitMs: number): Bar;
   among(limitMs: number): { counts: "answers" | "requests" | "events"; of: number; unknown: number };

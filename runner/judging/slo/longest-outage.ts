@@ -24,9 +24,8 @@ import {
 } from "./finding.ts";
 
 /**
- * `longestOutage`: the longest outage that overlaps the window; with several streams, of the worst one. It can't have
- * been longer than the longest stretch without a good answer, whatever the reason for that: this is the upper end of
- * the error bar, so a gap in the data never counts as uptime. The report shows the same bar that decides.
+ * The longest outage of any stream that overlaps the window. The upper bound is the longest period without a good
+ * answer, for whatever reason, so a gap in the data never counts as uptime.
  */
 export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Finding {
   const limit = slo.longestOutage!;
@@ -76,7 +75,7 @@ interface Measured {
   readonly length: Bar;
   readonly bestMs: number;
   readonly verdict: VerdictValue;
-  /** The stretch without a good answer that decides, if that is no outage. */
+  /** Set if a gap rather than an outage decides. */
   readonly gap?: Gap | undefined;
 }
 
@@ -114,7 +113,7 @@ function measureOf({
   const length = { min: certainMs, max: widest?.length.max ?? 0 };
   const bestMs = Math.max(0, ...outages.map(({ lengthMs }) => lengthMs));
   if (verdict === "broken") {
-    // A longer one may have fallen into a stretch of which nothing is known.
+    // A gap in the data may hide a longer one.
     const hiddenMs = isOpen ? Infinity : silentMs;
     if (hiddenMs <= length.max) return { ...base, outage: longest, length, bestMs };
     return {
@@ -145,7 +144,6 @@ function unseenOf(outage: Outage | undefined, blind: SloInput["blind"]): number 
   return outage ? stalledMs(blind, outage.start.max, outage.end?.min ?? outage.start.max + outage.length.min) : 0;
 }
 
-/** How far apart questions are, or requests. */
 function intervalMs({ requests }: StreamHistory, { everyMs }: ProbeHistory): number {
   return requests?.spacingMs ?? everyMs;
 }

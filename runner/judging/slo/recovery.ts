@@ -5,14 +5,13 @@ import { outagesBetween } from "../outages.ts";
 import type { FaultHistory, ProbeHistory, StreamHistory } from "../run-history.ts";
 import { badAsItBegan, inWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
 
-/** When a stream recovered for good. */
 export interface Recovered {
   /** On the run's clock; `max` is infinite if it never recovered. The window's start if it never went bad. */
   readonly at: Bar;
   readonly wasBad: boolean;
   /** The last possible answer was bad. */
   readonly endsBad: boolean;
-  /** And it can't become good again, however long one waits. */
+  /** It can never become good again. */
   readonly isLost?: boolean;
   /** The last answer, if it was wrong. */
   readonly last?: { readonly value: "bad" | "unknown"; readonly why: string } | undefined;
@@ -23,19 +22,16 @@ export interface Recovered {
 /** For a whole probe, with the last stream to recover and those that ended bad. */
 export type ProbeRecovered = Recovered & { readonly stream: string; readonly down: readonly string[] };
 
-/** The part of a run in which a recovery is looked for. */
 export interface Since extends Window {
   /** Another fault begins at its end, and may have caused later answers. */
   readonly isCut?: boolean;
-  /** How long it may take, where that is limited: see {@link toleratedMs}. */
+  /** The SLO's limit, if any: see {@link toleratedMs}. */
   readonly limitMs?: number | undefined;
 }
 
 /**
- * When a probe recovered from a fault. If it went bad and was back before the next fault, later trouble belongs to that
- * one. The next part of a rolling fault only begins once all is good.
- *
- * @returns with where it was looked for; the recovery is null when nothing is known
+ * If a probe went bad and was back before the next fault, later trouble belongs to that one. The next part of a rolling
+ * fault only begins once all is good. The recovery is null without data.
  */
 export function recoveryFrom(
   fault: FaultHistory,
@@ -69,11 +65,8 @@ export function recoveryFrom(
 }
 
 /**
- * When all streams of a probe were good again and stayed so: the beginning of the streak of good answers that lasted
- * until the end of the window, and for `stableForMs` at least.
- *
- * @param since from the beginning of what may have made it bad
- * @returns null when nothing is known of any
+ * The start of the streak, at least `stableForMs` long, in which all streams stayed good to the end of the window. Null
+ * if no stream has data.
  */
 export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: number): ProbeRecovered | null {
   const found = probe.streams.map((stream) => measure(stream, probe, since, stableForMs));
@@ -151,10 +144,7 @@ function isNearEnd({ start, end }: Observation, { everyMs, timeoutMs }: ProbeHis
   return toMs - start <= 2.5 * everyMs + 2 * Math.min(end - start, timeoutMs);
 }
 
-/**
- * Stretches without anything known, longer than tolerated. At the end a question may have been under way for its whole
- * deadline.
- */
+/** Gaps in the data that are longer than tolerated. At the end, a question may be pending for its whole timeout. */
 function stretchesUnknown(
   asked: readonly Observation[],
   probe: ProbeHistory,
@@ -168,17 +158,17 @@ function stretchesUnknown(
   return toMs - last > tolerated + probe.everyMs ? [...found, { from: last, to: toMs }] : found;
 }
 
-/** A journal rounds its times, so that a streak of just the length that ended the run may look a trifle shorter. */
+/** The journal rounds times, so the streak that ended the run may look slightly too short. */
 const roundedMs = 0.01;
 
 interface Streaks {
-  /** By start. */
+  /** Sorted by start. */
   readonly answers: readonly Observation[];
   readonly stream: StreamHistory;
   readonly window: Since;
   readonly stableForMs: number;
   isWrong(one: Observation): boolean;
-  /** Whether it is part of a stretch without anything known that is longer than tolerated. */
+  /** Whether it lies in a gap that is longer than tolerated. */
   isLong(one: Observation): boolean;
 }
 
@@ -232,10 +222,7 @@ function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: S
   return { at: { min: sinceMs, max: Infinity }, wasBad, endsBad, last: wrong, ...told };
 }
 
-/**
- * Good in the end, but asked while there were no answers for longer than `lateMs`: it shows the outage, not the
- * recovery.
- */
+/** A good answer to a question that sat through more than `lateMs` of silence shows the outage, not the recovery. */
 function waitedOut(one: Observation, stream: StreamHistory, lateMs: number): boolean {
   return outagesBetween(stream.outages, one.start, one.start).some(
     ({ start, end, length }) =>

@@ -14,12 +14,10 @@ const shape = {
 } as const;
 const usPerMs = 1_000;
 
-/** Writes latencies down as HdrHistograms, one after another with the same memory. */
+/** Reuses its memory between histograms. */
 export interface LatencyEncoder {
   /**
-   * @param latenciesMs milliseconds, not negative
-   * @returns an HdrHistogram of microseconds in its interchange format (V2, compressed, base64), which the HdrHistogram
-   *   libraries of all languages read; undefined when there is none
+   * An HdrHistogram of microseconds in the standard interchange format (V2, compressed, base64); undefined if empty.
    */
   encode(latenciesMs: readonly number[]): string | undefined;
 }
@@ -36,10 +34,10 @@ export function latencyEncoder(): LatencyEncoder {
   };
 }
 
-/** Latencies of any number of requests, in a space that does not grow with them. Milliseconds. */
+/** Any number of latencies in constant memory. Milliseconds. */
 export class Latencies {
   readonly #histogram = build(shape) as JsHistogram;
-  /** The most that the harness was late with any of them: that much may not be the service's fault. */
+  /** The harness's longest delay in sending: that much may not be the service's fault. */
   lateMs = 0;
 
   get count(): number {
@@ -66,7 +64,7 @@ export class Latencies {
     this.lateMs = 0;
   }
 
-  /** For a report, to a hundredth of a millisecond; null where there is none. */
+  /** Rounded to a hundredth of a millisecond; null if empty. */
   summary(): LatencySummary | null {
     if (this.count === 0) return null;
     const at = (q: number): number => Math.round(this.quantile(q).max * 100) / 100;
@@ -86,16 +84,11 @@ export class Latencies {
     return counts;
   }
 
-  /** @param latencyMs milliseconds, not negative */
   record(latencyMs: number): void {
     this.#histogram.recordValue(within(Math.round(latencyMs * usPerMs)));
   }
 
-  /**
-   * The latency that at least the part `q` of them doesn't exceed: its error bar is the bucket that it fell into.
-   *
-   * @param q 0 to 1
-   */
+  /** The error bar is the bucket's width. `q` is from 0 to 1. */
   quantile(q: number): Bar {
     const value = this.#histogram.getValueAtPercentile(q * 100);
     return {
@@ -136,22 +129,20 @@ function within(us: number): number {
   return Math.min(shape.highestTrackableValue, Math.max(0, us));
 }
 
-/** Requests over time, for a picture of them. */
 interface RequestsOverTime {
   readonly slices: readonly RequestSlice[];
-  /** Coarser: a percentile of few requests would be chance. */
+  /** Coarser, as a percentile of few requests is noise. */
   readonly latencies: readonly LatencySlice[];
-  /** Of all that succeeded; null when none did. */
+  /** Successful requests only; null if there were none. */
   readonly latency: LatencySummary | null;
 }
 
 /** A chart can't show more. */
 const most = { slices: 600, latencies: 300 };
-/** A slice has at least so many requests, where they are that many: a share of fewer says little. */
+/** Per slice: a share of fewer says little. */
 const fewestRequests = 10;
 const shortestLatencyMs = 1_000;
 
-/** Cuts windows of requests into slices, each of whole windows. */
 export function requestsOverTime({ windows, spacingMs }: RequestHistory): RequestsOverTime {
   const first = windows[0];
   if (!first) return { slices: [], latencies: [], latency: null };
@@ -207,7 +198,6 @@ function rounded(ms: number): number {
   return Math.round(ms * 10) / 10;
 }
 
-/** What a report shows of a probe's requests: their sums, and how they went over time. */
 export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "name" | "segments" | "outages"> {
   const { windows } = requests;
   const sum = (of: (window: RequestWindow) => number): number =>

@@ -15,14 +15,14 @@ import { latenciesIn, type LatencyEncoder } from "./latencies.ts";
 /** A shorter wait is ordinary latency. */
 const shortestWaitMs = 10;
 
-/** A window while its requests are under way. Holds a few numbers for each of them until all are settled. */
+/** A window with requests in flight. */
 export class OpenWindow {
   readonly fromMs: number;
   readonly toMs: number;
   readonly #dueMs: number[] = [];
   readonly #outcomes: (Outcome | undefined)[] = [];
   readonly #endMs: number[] = [];
-  /** By request: when another had last been sent before its answer came. */
+  /** By request: the last time any request was sent before its answer came. */
   readonly #sentMs: number[] = [];
   #pending = 0;
   #lateMs = 0;
@@ -36,7 +36,7 @@ export class OpenWindow {
     return this.#pending === 0;
   }
 
-  /** @returns what the request is called in {@link settle} */
+  /** @returns the request's index for {@link settle} */
   add(dueMs: number, lateMs: number): number {
     this.#pending += 1;
     this.#lateMs = Math.max(this.#lateMs, lateMs);
@@ -45,7 +45,7 @@ export class OpenWindow {
     return this.#dueMs.push(dueMs) - 1;
   }
 
-  /** @param sentMs when a request had last been sent before, with time to read what had come by then */
+  /** @param sentMs the last send that left enough time to read earlier answers */
   settle(index: number, outcome: Outcome, endMs: number, sentMs = endMs): void {
     this.#sentMs[index] = sentMs;
     this.#outcomes[index] = outcome;
@@ -53,7 +53,7 @@ export class OpenWindow {
     this.#pending -= 1;
   }
 
-  /** Counts it all; undefined where nothing was due. */
+  /** Undefined if nothing was due. */
   close(encoder: LatencyEncoder): RequestWindow | undefined {
     const dueMs = this.#dueMs;
     if (dueMs.length === 0) return undefined;
@@ -120,11 +120,7 @@ export class OpenWindow {
   }
 }
 
-/**
- * A window in the journal's format, from which every figure can be recomputed.
- *
- * @param at turns a time of the clock into the journal's
- */
+/** The journal's format, from which every figure can be recomputed. `at` converts clock time to journal time. */
 export function rawWindow(window: RequestWindow, at: (ms: number) => number): RawRequests {
   const { toMs, ok, failed, unknown, lateMs, latencies, good, bad, unsure } = window;
   return {
@@ -138,7 +134,7 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
   };
 }
 
-/** @param at turns a time of the journal into the reader's */
+/** `at` converts journal time to the reader's. */
 export function readWindow(start: number, end: number, raw: RawRequests, at: (ms: number) => number): RequestWindow {
   const { to, ok, failed = {}, unknown = 0, late = 0, hdr, good, bad, unsure } = raw;
   return {
@@ -195,15 +191,14 @@ function readSent(sent: number | undefined, at: (ms: number) => number): { reado
   return sent === undefined ? {} : { sentMs: at(sent) };
 }
 
-/** A window, and what it says as one answer. */
 export interface ValuedWindow {
   readonly window: RequestWindow;
   readonly value: Value;
 }
 
-/** How many windows before an outage tell what answers usually take. */
+/** How many windows before an outage determine the usual latency. */
 const usualFrom = 10;
-/** Timers and reads are late by about as much at the best of times. */
+/** Timers and reads are this late even on an idle machine. */
 const slackMs = 1.5;
 
 /**
@@ -228,7 +223,7 @@ export function findRequestOutages(windows: readonly ValuedWindow[], spacingMs: 
   return { outages, silences: silencesOf(windows, spacingMs) };
 }
 
-/** Where a run of bad windows ends. Windows of which nothing is known don't end it. */
+/** Unknown windows don't end a run of bad ones. */
 function lastOfRun(windows: readonly ValuedWindow[], first: number): number {
   let last = first;
   for (let next = first + 1; next < windows.length; next++) {
@@ -298,12 +293,12 @@ interface Answered {
 }
 
 /**
- * Requests that were kept waiting show when the service was back: at the first answer to any that were due after the
- * last failure. As requests were sent throughout, they also show until when it was certainly silent.
+ * Waiting requests show when the service was back: at the first answer to any that was due after the last failure. As
+ * requests were sent throughout, they also show until when it was certainly silent.
  *
  * @param due the first of them
- * @param windows from that of the last failure on
- * @param sureMs a service that is back has answered the next request by then
+ * @param windows starting with that of the last failure
+ * @param sureMs a service that is back answers within this time
  */
 function silenceBefore(
   due: Answered,
@@ -332,7 +327,7 @@ function usualBefore(windows: readonly ValuedWindow[], index: number): { medianM
   return { medianMs: latencies.quantile(0.5).max, sureMs: 2 * latencies.maxMs + slackMs };
 }
 
-/** Stretches between good requests in which others were not sent or not heard, or that no window tells of. */
+/** Periods between good requests in which others were unsent or unread, or that no window covers. */
 function silencesOf(windows: readonly ValuedWindow[], spacingMs: number): Silence[] {
   const silences: Silence[] = [];
   let lastGoodMs: number | undefined;

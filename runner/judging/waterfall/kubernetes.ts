@@ -20,9 +20,8 @@ import {
 const source = "kubernetes";
 
 /**
- * How a pod that was killed is replaced: gone, replacement created, scheduled, started, ready, and an address of its
- * Service where it was one. One that lives through its fault becomes ready again, or never was otherwise. A DaemonSet's
- * pod of a node that was lost comes up on the node that takes its place, if one does.
+ * A killed pod is gone, then its replacement is created, scheduled, started, ready and added to its Service. A survivor
+ * only has to be ready again. A DaemonSet's pod on a lost node comes up on that node's replacement, if any.
  */
 export function podSteps(target: Target, begun: Bar, input: WaterfallInput): WayBack {
   const { milestones } = input;
@@ -87,9 +86,9 @@ function find(
 }
 
 /**
- * Who replaced whom: of the pods of the same workload that were created after the kill, the first that is not taken
- * yet. A DaemonSet's is on the same node or on the one that took its place, a StatefulSet's has the same name. Those
- * that never became ready and went away again replaced nobody, unless a fault hit them.
+ * A pod's replacement is the first unassigned pod of its workload created after the kill: for a DaemonSet on the same
+ * node or its replacement, for a StatefulSet with the same name. Pods that vanished without becoming ready don't count,
+ * unless a fault hit them.
  *
  * @returns the replacement's uid, by target and fault
  */
@@ -143,10 +142,7 @@ function fits(
   return !target.workload?.startsWith("statefulset/") || subject === target.name;
 }
 
-/**
- * How a node whose machine was lost is replaced: the machine gone, the cluster aware of it, another machine running,
- * its node registered, ready.
- */
+/** The machine is gone, the cluster notices, another machine runs, and its node registers and becomes ready. */
 export function nodeSteps(target: Target, begun: Bar, input: WaterfallInput): WayBack {
   const after = input.milestones.filter(({ seen }) => seen >= begun.min);
   const gone = after.find(
@@ -185,12 +181,11 @@ export function nodeSteps(target: Target, begun: Bar, input: WaterfallInput): Wa
   };
 }
 
-/** A node that was lost with its machine. */
 interface LostNode {
   readonly atMs: number;
-  /** Whether a group brings another machine. */
+  /** Whether a group launches another machine. */
   readonly replaced: boolean;
-  /** The name of the node that came in its place; undefined where none was seen to. */
+  /** The name of the replacement node, if one was seen. */
   readonly heir: string | undefined;
 }
 

@@ -16,11 +16,7 @@ import {
   type WaterfallInput,
 } from "./steps.ts";
 
-/**
- * How a machine that was killed is replaced. A killed instance that no group replaces has steps that can't come.
- *
- * @param own the target's milestones from the fault on
- */
+/** If no group replaces the instance, some steps never come. `own` is the target's milestones from the fault on. */
 export function replacementSteps(target: Target, own: readonly Milestone[], begun: Bar, input: WaterfallInput): Step[] {
   const find = (facet: Milestone["facet"], matches: (milestone: Milestone) => boolean) =>
     own.find((milestone) => milestone.facet === facet && matches(milestone));
@@ -54,20 +50,14 @@ export function replacementSteps(target: Target, own: readonly Milestone[], begu
 /** The final steps for a machine that survives its fault; each that occurs has to be seen. */
 export const survivorEnds: readonly string[] = ["volume attached", "machine running again", "node ready", "restored"];
 
-/**
- * Whether the very machine that was stopped runs again: where its group was told to leave it alone, nothing replaces
- * it.
- */
+/** If its group was told to leave it alone, the same machine runs again instead of a replacement. */
 export function runsAgain(target: Target, own: readonly Milestone[]): boolean {
   const { back } = stopOf(target, own);
   return back !== undefined;
 }
 
 /**
- * How a machine came back that nothing replaces: stopped, and running again; gone for Kubernetes, and ready again;
- * where neither of them saw anything, when the undo had looked that all was as before.
- *
- * @param own the target's milestones from the fault on
+ * For a machine that isn't replaced: it runs again, or its node is ready again; failing both, the undo was verified.
  */
 export function survivorSteps(
   target: Target,
@@ -112,11 +102,7 @@ function stopOf(
     : { stopped: states[stopped], back: states.slice(stopped).find(({ state }) => state === "running") };
 }
 
-/**
- * How an etcd member came back whose process had died.
- *
- * @param own the member's milestones from the fault on
- */
+/** For an etcd member whose process died. */
 export function restartSteps(own: readonly Milestone[], begun: Bar): Step[] {
   const states = own.filter(({ facet }) => facet === "member");
   const down = states.findIndex(({ state }) => state === "down");
@@ -136,11 +122,7 @@ export function restartSteps(own: readonly Milestone[], begun: Bar): Step[] {
   return down < 0 ? steps.map((step) => ({ ...step, remark: { code: "never-down" } })) : steps;
 }
 
-/**
- * How an etcd member came back that was alive but cut off: unreachable for its clients, or closed to new connections.
- *
- * @param own the member's milestones from the fault on
- */
+/** For an etcd member that was alive but unreachable, or closed to new connections. */
 export function reunionSteps(own: readonly Milestone[], begun: Bar): Step[] {
   const member = stretch(own, "member", ["down", "behind"], "up");
   const door = stretch(own, "door", ["closed"], "open");
@@ -174,7 +156,6 @@ export function reunionSteps(own: readonly Milestone[], begun: Bar): Step[] {
   return [...steps, { step: "member caught up", at, source: "etcd", remark: back ? { code: "kept-peers" } : notSeen }];
 }
 
-/** With the reason it gave, if any. */
 function notBack(own: readonly Milestone[]): Step {
   const last = own.findLast(({ facet }) => facet === "member");
   const why = last?.state === "down" ? last.detail?.["why"] : undefined;
@@ -205,7 +186,7 @@ function lagOf(started: Milestone | undefined, caughtUp: Milestone | undefined):
     : undefined;
 }
 
-/** Who led, and when writes were acknowledged again. That needs a leader, so each of the two bounds the other. */
+/** Writes need a leader, so the election and the first write bound each other. */
 export function electionSteps(target: Target, fault: FaultHistory, begun: Bar, input: WaterfallInput): Step[] {
   const steps = [...leaderSteps(target, fault, input), ...firstWrite(begun, input)];
   const elected = steps.find(({ step }) => step === "leader elected")?.at;
@@ -252,7 +233,6 @@ function leaderSteps(target: Target, fault: FaultHistory, { milestones, faults }
   ];
 }
 
-/** When writes were acknowledged again, by the first probe that writes. */
 function firstWrite(begun: Bar, input: WaterfallInput): Step[] {
   const writes = writesOf(input);
   if (!writes) return [];

@@ -5,19 +5,16 @@ import { hitBar } from "../history.ts";
 import type { RecoveryFacts, StepFacts } from "../judged-run.ts";
 import type { History } from "../run-history.ts";
 
-/** A step before it is sorted and given its duration. */
 export type Step = Omit<StepFacts, "tookMs">;
 
-/** How a target came back, or why it needn't. */
 export interface WayBack {
   readonly steps: readonly Step[];
-  /** The name of the last step that must come. */
+  /** The name of the last required step. */
   readonly last: string;
   /** Why nothing has to come in its place, where that is so. */
   readonly notReplaced?: RecoveryFacts["notReplaced"];
 }
 
-/** The data that steps are derived from. */
 export type WaterfallInput = Pick<
   History,
   "started" | "faults" | "milestones" | "probes" | "phases" | "endMs" | "changes"
@@ -25,15 +22,11 @@ export type WaterfallInput = Pick<
 
 export const notSeen: Remark = { code: "not-seen" };
 
-/** A name or the platform's own words as a remark, if there are any. */
 export function detailOf(detail: unknown): Remark | undefined {
   return typeof detail === "string" && detail !== "" ? { code: "detail", detail } : undefined;
 }
 
-/**
- * Whether a milestone's subject is that target. Names are short ones; an etcd member's may be written out, or be its
- * id, or its address and port.
- */
+/** Subjects are short names; for an etcd member also its full name, its id, or its address and port. */
 export function isOf(subject: string, { name, etcdMember, etcdHost }: Target): boolean {
   if (etcdHost !== undefined && (subject === shortName(etcdHost) || subject.startsWith(`${etcdHost}:`))) return true;
   return subject === name || shortName(subject) === name || (etcdMember !== undefined && subject === etcdMember);
@@ -64,7 +57,7 @@ export function newsOf(target: Target, milestones: readonly Milestone[]): Milest
   return milestones.filter((one) => (one.facet === "volume" ? disks.has(one.detail?.["id"]) : isNamesake(one, target)));
 }
 
-/** When a change of state happened: after it was last seen not to have, and after the fault that caused it. */
+/** A change happened after the old state was last seen, and after the fault that caused it. */
 export function barOf({ notYet, seen }: Milestone, begun: Bar): Bar {
   return { min: Math.min(seen, Math.max(notYet ?? begun.min, begun.min)), max: seen };
 }
@@ -80,20 +73,15 @@ export function stepOf(
   return { step, at: barOf(milestone, begun), source: milestone.source, ...(remark && { remark }) };
 }
 
-/** Something that was lost and is to be replaced. */
 export interface Lost {
   readonly key: string;
   readonly atMs: number;
-  /** Whether this could be what replaced it. */
   fits(newcomer: Milestone): boolean;
 }
 
 /**
- * Pairs each loss, in order, with the first later newcomer that fits. Nothing records what replaced what, so this is
- * the order in which the waits ended.
- *
- * @param newcomers by time
- * @returns by the key of what was lost
+ * Pairs each loss, in order, with the first later newcomer that fits, as nothing records what replaced what.
+ * `newcomers` must be sorted by time.
  */
 export function inTurn(
   lost: readonly Lost[],
