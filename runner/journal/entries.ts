@@ -29,8 +29,8 @@ import {
 /** The journal's format; readers take this and every older one. */
 export const journalVersion = 1;
 /**
- * The rules by which a run is judged. From 2 on, a run has recorded what its services answered, and what its faults did
- * until they ended. A run that hasn't is judged as it was at the time.
+ * From 2 on, a run records what its services answered, and what its faults did until they ended. Older runs are judged
+ * by the rules of their time.
  */
 export const judgingRules = 2;
 
@@ -47,8 +47,7 @@ const undo: z.ZodType<UndoRecord> = z.record(text, z.unknown());
 /** It happened between these two. */
 const between = { notYet: number, seen: number };
 /**
- * Stands beside its text. A newer version may know more codes, which doesn't make the entry damaged: its text is read
- * then.
+ * Accompanies a text. An unknown code from a newer version doesn't make the entry damaged: the text is used instead.
  */
 const coded = <Fact>() => passedOn<Fact>({ code: text });
 
@@ -100,8 +99,8 @@ export const milestoneSchema = z
   .describe("A change of state on the platform");
 
 /**
- * When the first and the last were due, when the first was settled; the good requests before and after, their first
- * answer, the last send before it.
+ * A run of failures: first and last due, first settled; the good requests before and after, their first answer, the
+ * last send before it.
  */
 const hole = z.tuple([
   number,
@@ -123,19 +122,15 @@ const requests = z.object({
   late: number.optional(),
   /** Latencies of those that were ok: an HdrHistogram of microseconds (V2, compressed, base64). */
   hdr: text.startsWith("HIST").optional(),
-  /**
-   * Those that were ok: when the first and the last were due, when the first answer came, when others were last sent
-   * before that.
-   */
+  /** For successful requests: first and last due, the first answer, the last send before it. */
   good: z.tuple([number, number, number, number.optional()]).optional(),
   bad: hole.optional(),
   unsure: hole.optional(),
 });
 
 /**
- * One question and its answer, as short as it can be written: start, end, `g`, `b` or `u`, then why, then details, each
- * only if there is one. A window of many requests is one observation, from its beginning until the last of them was
- * settled.
+ * Start, end, `g`, `b` or `u`, then optionally why and details. A window of requests is one observation, which ends
+ * when its last request is settled.
  */
 const observation = z.tuple([
   number,
@@ -163,7 +158,7 @@ export const undoneSchema = z.object({
   hadEnded: list(text).optional().describe("What others had ended early"),
 });
 
-/** Each attempt, once its outcome is known. What probes write in order to ask is not among them. */
+/** Each attempt, once its outcome is known. Probes' own writes are not included. */
 export const changeSchema = z.object({
   service: text as z.ZodType as z.ZodType<ChangedService>,
   action: text.describe("Such as TerminateInstances, or create pods/eviction"),
@@ -177,7 +172,6 @@ export const changeSchema = z.object({
 });
 export const actSchema = z.enum(["plan", "inject", "undo"]);
 
-/** What each type of entry carries. */
 const entrySchemas = {
   "run.started": z.object({
     version: number,
@@ -186,23 +180,20 @@ const entrySchemas = {
     run: text,
     firedrill: text,
     node: text,
-    /** The command that runs it again. */
     command: text,
     seed: number,
     scenario: scenarioSchema,
-    /** Where the scenario was read from, as the user named it. */
     source: text,
     /** Secrets masked. */
     environment: passedOn<Environment>({ name: text }),
     /** The environment's name as it was typed with --allow-protected. */
     allowProtected: text.optional(),
-    /** What distinguishes the platform from others with the same name; left out if nobody could ask. */
+    /** Distinguishes the platform from others with the same name; omitted if it couldn't be read. */
     platform: z.record(text, text).optional(),
     by: runBySchema.optional(),
     drill: drillOriginSchema.optional(),
-    /** The receipt of the run before it on this platform; left out where none was known. */
     previous: text.optional(),
-    /** What `firedrill plan` calls the plan that was run. */
+    /** The id that `firedrill plan` prints. */
     planHash: text.optional(),
     approval: approvalSchema.optional(),
     /** For each connection on which TLS wasn't verified, why not. */
@@ -216,8 +207,8 @@ const entrySchemas = {
   }),
   phase: z.object({ phase: phaseSchema }),
   /**
-   * `observed`: true if `fault.effect` will say whether it took effect; otherwise why nobody can see that.
-   * `respondsTo`: this is a response to the fault with that id, and is treated like a fault in every other way.
+   * `observed`: true if a `fault.effect` follows; otherwise why the effect can't be seen. `respondsTo`: marks a
+   * response to that fault, which is otherwise treated like a fault.
    */
   "fault.intent": z.object({
     fault: text,
@@ -240,8 +231,8 @@ const entrySchemas = {
     hits: z.record(text, z.tuple([number, number]).readonly()).optional(),
   }),
   /**
-   * Whether the fault was seen, from outside, to take effect on one thing; if not, until when somebody looked.
-   * `mayMiss`: only a service that was asked can prove it. `exitCode`: that of a command.
+   * Whether the fault was seen to take effect on one resource; if not, when checking stopped. `mayMiss`: only a probe
+   * of the service can prove it.
    */
   "fault.effect": z.object({
     fault: text,
@@ -257,13 +248,13 @@ const entrySchemas = {
   "fault.over": z.object({ fault: text, id: text, says: text, ...between }),
   /** While firedrill only measures: somebody else is removing something. */
   "others.took": z.object({ fault: text, target: targetSchema, ...between }),
-  /** The injection has learned more about how to undo it: this is the record from now on. */
+  /** Replaces the fault's undo record. */
   "fault.amended": z.object({ fault: text, undo }),
   "fault.failed": z.object({ fault: text, error: text }),
   "fault.undone": undoneSchema.extend({ fault: text }),
   /**
-   * Once all probes were good again, or time was up: what was hit and wasn't back, a clause each, and as facts in
-   * `absent`. `unknown`: why nobody could check.
+   * What was still missing once all probes were good again, or time was up: as clauses, and as facts in `absent`.
+   * `unknown`: why the check failed.
    */
   returned: z.object({ missing: list(text), absent: list(coded<Absence>()).optional(), unknown: text.optional() }),
   /** A probe is about to leave something on the platform; `undo` says how to remove it. */
@@ -305,10 +296,9 @@ const entrySchemas = {
   /** How the answers to an endpoint's requests compared with those to their copies, since the previous entry. */
   shadow: comparedSchema.extend({ load: text, endpoint: text }),
   /**
-   * What happened to a probe's events since the previous entry. `published`: for each its number, when it was sent, and
-   * after how many milliseconds it was acknowledged, or -1; its key is the number modulo `keys`. `arrived`: for each
-   * time that one was read back, its number and when. `ended`, in the last entry: until when somebody read, and how
-   * many events consumers had taken by then without processing them.
+   * A probe's events since the previous entry. `published`: number, time sent, and milliseconds until acknowledged, or
+   * -1; the key is the number modulo `keys`. `arrived`: number and time of each delivery. `ended`, in the last entry:
+   * when reading stopped, and how many events consumers were still processing.
    */
   events: z.object({
     probe: text,

@@ -1,4 +1,4 @@
-/** The journal: what a run writes down as it happens, how it is read again, and its format. */
+/** The journal: its format, and how a run writes it and others read it. */
 export {
   actSchema,
   callsSchema,

@@ -15,7 +15,7 @@ import type { Change, World } from "../platform/index.ts";
 import type { Entry, EntryBodies, EntryType } from "./entries.ts";
 import { journalFileName, parseEntry } from "./read-journal.ts";
 
-/** The journal can no longer be written (a full disk, a folder that went away). Nothing may be broken any more. */
+/** The journal can't be written, as on a full disk: no more faults may be injected. */
 export class JournalFailed extends ExpectedError {
   override readonly name = "JournalFailed";
   constructor(path: string, cause: unknown) {
@@ -23,13 +23,11 @@ export class JournalFailed extends ExpectedError {
   }
 }
 
-/** Where a run's entries go, in order. */
 export interface Journal {
-  /** The folder of the run. */
   readonly folder: string;
-  /** A moment of the clock as milliseconds on the run's clock, which starts with the journal. */
+  /** Converts clock time to milliseconds since the journal began. */
   runTime(clockMs: number): number;
-  /** Adds an entry. It is on its way to disk, not there yet: see {@link commit}. Never throws. */
+  /** Queues an entry; see {@link commit}. Never throws. */
   append<T extends EntryType>(type: T, body: EntryBodies[T]): void;
   /** Resolves when all entries so far are in the file, or among {@link unwritten}. Never rejects. */
   written(): Promise<void>;
@@ -43,37 +41,32 @@ export interface Journal {
   readonly failed: AbortSignal;
   /** Entries that could not be written, kept so that a verdict can still be given. */
   readonly unwritten: readonly Entry[];
-  /**
-   * Creates a file next to the journal, for a record in another format.
-   *
-   * @throws when there is one of this name, or it can't be made
-   */
+  /** Creates a file next to the journal; throws if it exists. */
   openBeside(name: string): Promise<JournalSink>;
   close(): Promise<void>;
 }
 
-/** What the journal needs of a file; tests hand in one whose disk is full, or one in memory. */
+/** Tests substitute a file in memory, or one on a full disk. */
 export interface JournalSink {
   write(text: string): Promise<void>;
   sync(): Promise<void>;
   close(): Promise<void>;
-  /** Of all that is in it already. */
+  /** The hash of its existing contents. */
   readonly before?: Hash;
 }
 
 export interface JournalOptions {
   readonly folder: string;
   readonly clock: Clock;
-  /** Takes the secrets out of each entry before anybody sees it. */
+  /** Applied to each entry before it is written or shown. */
   readonly mask: Mask;
-  /** Called with each entry as it is added: live output hooks in here. */
+  /** For live output. */
   readonly onEntry?: ((entry: Entry) => void) | undefined;
   readonly openSink?: (path: string) => Promise<JournalSink>;
   /** To continue an existing journal: its last entry. */
   readonly after?: Pick<Entry, "seq" | "t">;
 }
 
-/** @throws ExpectedError when the folder or the file can't be made */
 export async function openJournal({
   folder,
   clock,
@@ -158,14 +151,14 @@ export async function openJournal({
   };
 }
 
-/** Masked, it would restore three asterisks; as it is, it would give the secret away. */
+/** Masked, the undo would restore three asterisks; unmasked, the record would leak the secret. */
 function cannotBeUndone(holder: string): Error {
   return new Error(
     `the undo record of ${holder} holds a secret of this environment, or a name that has it in it; nothing is broken without its undo on disk`,
   );
 }
 
-/** A new file. @throws when there is one, or it can't be made */
+/** Throws if the file exists. */
 export async function openFile(path: string): Promise<JournalSink> {
   await mkdir(dirname(path), privateFolder);
   return sinkOn(await open(path, "wx", privateFile.mode));
@@ -182,10 +175,9 @@ export async function openAgain(path: string): Promise<JournalSink> {
 }
 
 /**
- * Where to continue the journal of a dead run: after its last complete line. A truncated line is not an entry, and must
- * not spoil the next.
+ * A dead run's journal continues after its last complete line, so that a truncated one can't corrupt the next.
  *
- * @returns how many of its bytes stay, and what is written behind them before the next entry
+ * @returns how many bytes to keep, and what to write before the next entry
  */
 export function continued(bytes: Buffer): { readonly keptBytes: number; readonly text: string } {
   const end = bytes.lastIndexOf("\n") + 1;
@@ -201,17 +193,14 @@ function sinkOn(file: FileHandle): JournalSink {
   };
 }
 
-/** Microseconds are below what a timer can tell. */
+/** Timers don't resolve less than a microsecond. */
 function round(timeMs: number): number {
   return Math.round(timeMs * 1_000) / 1_000;
 }
 
 /**
- * Writes entries as the lines of a journal, in their order. Each line ends with a hash of all lines before it and of
- * its own entry, so that editing, removing or inserting a line shows in those that follow.
- *
- * @param before what is in the journal already
- * @returns takes an entry, and gives its line with the line break
+ * Returns a function that turns entries into lines. Each line ends with a hash of itself and all lines before it, so an
+ * edit, removal or insertion shows in those that follow.
  */
 export function hashedLines(before: Hash = createHash("sha256")): (entry: object) => string {
   return (entry) => {
@@ -222,27 +211,19 @@ export function hashedLines(before: Hash = createHash("sha256")): (entry: object
   };
 }
 
-/**
- * The hash of a line: SHA-256 as base64, of the lines before it as they are and of its own without the hash.
- *
- * @param before of all lines before it
- * @param text the line without its hash and its line break
- */
+/** SHA-256, as base64, of all earlier lines and of `text`: this line without its hash and line break. */
 export function lineHash(before: Hash, text: string): string {
   return before.copy().update(`${text}\n`).digest("base64");
 }
 
-/** A line without its hash, and the hash; undefined when it has none. */
 export function splitHash(line: string): { readonly text: string; readonly hash: string } | undefined {
   const [end, hash] = /,"hash":"([\w+/]{43}=)"\}$/.exec(line.slice(-60)) ?? [];
   return end === undefined ? undefined : { text: `${line.slice(0, -end.length)}}`, hash: hash! };
 }
 
 /**
- * From now on, each call that changes something is an entry of the journal; those made while the run was planned come
- * first.
- *
- * @returns what was recorded, which grows
+ * Journals every call that changes something, starting with those made during planning. The returned list keeps
+ * growing.
  */
 export function recordChanges(world: World, journal: Journal): readonly Change[] {
   const { aws, kubernetes } = world.environment;
@@ -256,13 +237,13 @@ export function recordChanges(world: World, journal: Journal): readonly Change[]
   return recorded;
 }
 
-/** What the name of a run says: when it began, and its drill; undefined for one that was named by hand. */
+/** Undefined for a run that was named by hand. */
 export function partsOfRunName(name: string): { readonly stamp: string; readonly drill: string } | undefined {
   const [, stamp, drill] = /^(\d{8}T\d{6}Z)-(.+)-[0-9a-f]{4}$/.exec(name) ?? [];
   return stamp === undefined || drill === undefined ? undefined : { stamp, drill };
 }
 
-/** A run's start time as it begins its name, so that names sort chronologically. */
+/** The prefix of a run's name, which makes names sort chronologically. */
 export function runStamp(wallMs: number): string {
   return new Date(wallMs).toISOString().replaceAll(/[-:]|\.\d+/g, "");
 }
@@ -272,7 +253,6 @@ export function runId(drill: string, wallMs: number): string {
   return `${runStamp(wallMs)}-${drill}-${randomBytes(2).toString("hex")}`;
 }
 
-/** Whether a text is one that {@link runId} could have made. */
 export function isRunId(text: string): boolean {
   return /^\d{8}T\d{6}Z-[a-z][a-z0-9-]*-[0-9a-f]{4}$/.test(text);
 }

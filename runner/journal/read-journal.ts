@@ -8,9 +8,8 @@ import { flawOf, journalVersion, type Entry } from "./entries.ts";
 
 export const journalFileName = "journal.ndjson";
 
-/** A journal that is read as far as it goes, whatever happened to it. */
 interface ReadJournal {
-  /** Read from the file as they are asked for, so that a long journal is never in memory as a whole. For one reader. */
+  /** Streamed, so a long journal is never in memory as a whole. Can be iterated once. */
   readonly entries: Iterable<Entry>;
   /** What was wrong, one line each. Complete when all entries have been read. */
   readonly problems: readonly string[];
@@ -21,11 +20,11 @@ const chunkBytes = 1 << 20;
 const mostTold = 5;
 
 /**
- * Reads as much of a journal as it can: lines that aren't entries, or don't fit their schema, are skipped and reported,
- * and so are entries that are missing. A last line that is cut short is no damage: the process died while it wrote it.
+ * Reads as much of a journal as it can; invalid lines are skipped and reported, as are missing entries. A truncated
+ * last line is not damage: the process died while writing it.
  *
- * @param folder the folder of a run, or the path of the journal itself
- * @throws ExpectedError when there is none, it is empty, or it is not a journal at all; also while it is read
+ * @param folder a run's folder, or the path of its journal
+ * @throws ExpectedError when it is missing, empty or not a journal; also during iteration
  */
 export function readJournal(folder: string): ReadJournal {
   const path = journalPath(folder);
@@ -61,7 +60,7 @@ function* entriesOf(path: string, problems: string[]): Generator<Entry> {
     const entry = parseEntry(line);
     if (!entry) {
       if (torn) continue;
-      // What is not a journal from its first line on is somebody else's file.
+      // If the first line isn't an entry, this isn't a journal.
       if (!before)
         throw new ExpectedError(
           `${path} is not a journal of a run: line ${number} is ${JSON.stringify(line.slice(0, 60))}; give the folder of a run`,
@@ -116,7 +115,7 @@ function toldOf(problems: string[], rest: (count: number) => string): { tell(pro
   };
 }
 
-/** The lines of a file, without their ends; the last one is torn when it has none. */
+/** A last line without a line break is torn. */
 export function* linesOf(path: string): Generator<{ line: string; torn: boolean }> {
   const file = reading(path, () => openSync(path, "r"));
   try {
@@ -170,10 +169,7 @@ export function parseJournal(text: string, path: string): Entry[] {
   return entries;
 }
 
-/**
- * One line of a journal; undefined when it is not an entry. Its keys aren't checked: an undo has to make use of
- * whatever is left.
- */
+/** Undefined if the line isn't an entry. Keys aren't checked: an undo has to use whatever is left. */
 export function parseEntry(line: string): Entry | undefined {
   let value: unknown;
   try {
@@ -219,10 +215,9 @@ export function entryOrder(): (seq: number) => { readonly isRepeated: boolean; r
   };
 }
 
-/** Clocks that are kept right drift by less in a run. */
+/** A synchronized clock drifts by less during a run. */
 const setBackMs = 1_000;
 
-/** What a journal says of an entry's time. */
 interface Timed {
   /** UTC, by the wall clock. */
   readonly at: string;
@@ -233,8 +228,8 @@ interface Timed {
 /**
  * When an entry was written, in UTC. The wall clock may be changed during a run; elapsed time can't.
  *
- * @param wasSet whether the run has noticed that: otherwise a clock that is ahead means that the journal was taken up
- *   again later
+ * @param wasSet whether the run noticed such a change; otherwise a clock that is ahead means that the journal was
+ * resumed later
  */
 export function timeOf({ at, t }: Timed, first: Timed, wasSet = false): string {
   const leastMs = Date.parse(first.at) + t - first.t;
@@ -242,7 +237,6 @@ export function timeOf({ at, t }: Timed, first: Timed, wasSet = false): string {
   return leastMs - Date.parse(at) > setBackMs ? new Date(leastMs).toISOString() : at;
 }
 
-/** What was added to a journal. */
 export interface Followed {
   readonly entries: readonly Entry[];
   /** The file was replaced or truncated: these are its first entries, and all earlier ones are void. */
@@ -252,16 +246,12 @@ export interface Followed {
 interface FollowOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** How often to look, in milliseconds. */
   readonly everyMs?: number;
 }
 
 /**
- * Tails a journal from its beginning, waiting for the file if it doesn't exist yet. It only reads, so
- * the writer is unaffected. Waits for the end of a partial line, and skips lines that aren't entries. Ends when
- * `signal` aborts.
- *
- * @throws the system's error when the file is there and can't be read
+ * Tails a journal from its beginning until `signal` aborts. Waits for a missing file and for the end of a partial line,
+ * and skips lines that aren't entries. Throws if the file can't be read.
  */
 export async function* followJournal(
   path: string,
@@ -319,11 +309,11 @@ async function openIfThere(path: string): Promise<FileHandle | undefined> {
 export interface ReadOnce<T> {
   /** The result of `read` for a run's folder, cached while the folder is unchanged. Errors aren't cached. */
   of(run: string, read: (folder: string) => Promise<T>): Promise<T>;
-  /** Keeps all of it for the next process, if the folder of runs can be written. */
+  /** Saves the cache for the next process, if the folder of runs is writable. */
   keep(): Promise<void>;
 }
 
-/** Stands for what JSON has no number for. */
+/** JSON has no infinity. */
 const endless = "\uFDD0";
 
 /**
@@ -369,14 +359,14 @@ export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T
           .join("");
         replaceFile(path, all + sealOf(all));
       } catch {
-        // Read-only, full, or somebody else's: what is not kept is read again.
+        // The cache is optional: the folder may be read-only, full, or someone else's.
         return;
       }
     },
   };
 }
 
-/** The same JSON: a long text without other characters takes half the room, and a fraction of the time to read. */
+/** Long ASCII strings take half the memory, and parse much faster. */
 function inAscii(json: string): string {
   return json.replaceAll(/[\u0080-\uffff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
@@ -392,7 +382,7 @@ function stateOf(folder: string): string | undefined {
       });
     return files.length === 0 ? undefined : JSON.stringify(files);
   } catch {
-    // Whoever reads it says what is wrong with it.
+    // The reader reports the error.
     return undefined;
   }
 }

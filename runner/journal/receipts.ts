@@ -28,13 +28,11 @@ import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
 export interface Receipt {
   readonly run: string;
   readonly lines: number;
-  /** In hexadecimal. */
   readonly sha256: string;
   /** Where it was found, to follow `the receipt`: `in webhook.log`. */
   readonly from: string;
 }
 
-/** All receipts in any text, such as a webhook's log or the export of a chat. */
 export function receiptsIn(text: string, from: string): Receipt[] {
   const found = text.matchAll(/(\d{8}T\d{6}Z-[a-z0-9-]{1,250})\.([1-9]\d{0,11})\.([0-9a-f]{64})/g);
   return [
@@ -47,11 +45,7 @@ export function receiptsIn(text: string, from: string): Receipt[] {
   ];
 }
 
-/**
- * The receipt of a journal as it is now; undefined where it has no beginning.
- *
- * @param folder of a run, or the path of a journal
- */
+/** The receipt of a run's journal as it is now; undefined if it has no first entry. */
 export async function receiptOf(folder: string): Promise<string | undefined> {
   const first: { readonly run?: unknown; readonly day?: unknown } | undefined = firstEntry(folder) as
     | object
@@ -62,7 +56,7 @@ export async function receiptOf(folder: string): Promise<string | undefined> {
   return `${name}.${lines}.${sha256}`;
 }
 
-/** Why a journal is not what a receipt says it was; undefined when it is. */
+/** Why a journal doesn't match a receipt; undefined if it does. */
 export async function whyNotAsIn(receipt: Receipt, folder: string): Promise<string | undefined> {
   const { lines, sha256 } = await hashOfLines(journalPath(folder), receipt.lines);
   if (lines < receipt.lines)
@@ -95,11 +89,10 @@ const mostLookedAt = 200;
 
 const keptSchema = z.object({
   receipt: z.string(),
-  /** Of the run or the day, without links. */
+  /** The run's or game day's, with symlinks resolved. */
   folder: z.string(),
   /**
-   * Only where a run has ended by itself: a new record begins in this folder, and the next run on that platform follows
-   * it.
+   * Only set by a run at its own end: a new record begins in this folder, and the next run on that platform follows it.
    */
   platform: z.string().optional(),
 });
@@ -126,12 +119,10 @@ async function readKept(variables: NodeJS.ProcessEnv): Promise<Kept[]> {
 }
 
 /**
- * Stores the journal's current receipt on this machine. The record is valid without it, so a problem with storing it is
- * reported but isn't a failure.
+ * Stores the journal's current receipt on this machine, and returns it. A failure is only reported, as the record is
+ * valid without it.
  *
- * @param folder of a run, or the path of a journal
  * @param ranOn given by the run itself, at its end
- * @returns undefined when there is none
  */
 export async function keepReceipt(
   folder: string,
@@ -156,9 +147,7 @@ export async function keepReceipt(
   return receipt;
 }
 
-/**
- * The receipts that this user has kept of what was written in a folder of runs, by the name of each one's folder there.
- */
+/** This user's stored receipts for a folder of runs, by subfolder name. */
 export async function keptReceipts(out: string, variables: NodeJS.ProcessEnv): Promise<Map<string, Receipt[]>> {
   const within = realpathSync(out);
   const found = new Map<string, Receipt[]>();
@@ -171,10 +160,8 @@ export async function keptReceipts(out: string, variables: NodeJS.ProcessEnv): P
 }
 
 /**
- * The receipt of the run before this one on its platform: the last that this user has kept, or a later one in the
- * folder of runs.
- *
- * @returns undefined where none is known, as on a fresh CI runner
+ * The receipt of the previous run on this platform: this user's last, or a later one in the folder of runs. Undefined
+ * if none is known, as on a fresh CI runner.
  */
 export async function previousReceipt(
   run: string,
@@ -203,32 +190,27 @@ export async function previousReceipt(
   return last === undefined ? kept : receiptOf(join(out, last));
 }
 
-/** The previous run's receipt, as recorded in this run. */
 export function previousOf(folder: string): Receipt | undefined {
   const started = firstEntry(folder);
   return started?.type === "run.started" ? receiptsIn(String(started.previous), `in run ${started.run}`)[0] : undefined;
 }
 
-/** A signature next to a journal, and the result of checking it. */
 export interface JournalSignature {
   readonly file: string;
   /** It covers the journal up to this line. */
   readonly lines: number;
-  /** The fingerprint of the key, `SHA256:…`; null when it doesn't fit these lines. */
+  /** The key's fingerprint, `SHA256:…`; null if the signature doesn't match. */
   readonly key: string | null;
-  /** Who that is by the file of allowed signers. */
+  /** The key's owner, according to the file of allowed signers. */
   readonly signer: string | null;
   /** The file allows the key at the time that the journal gives, but not now. */
   readonly expired?: true;
 }
 
 /**
- * Signs a journal as it is now, beside it: `journal.57.sig` is a signature of its first 57 lines, so that what is
- * appended later doesn't invalidate it.
+ * Signs a journal with an SSH key, and returns the signature's path. `journal.57.sig` covers the first 57 lines, so
+ * appending doesn't invalidate it.
  *
- * @param folder of a run, or the path of a journal
- * @param key an SSH key
- * @returns the path of the signature
  * @throws ExpectedError when it can't be signed
  */
 export async function signJournal(folder: string, key: string): Promise<string> {
@@ -239,20 +221,13 @@ export async function signJournal(folder: string, key: string): Promise<string> 
   return signature;
 }
 
-/**
- * A key that can't sign is better found before anything is broken.
- *
- * @throws ExpectedError if the environment's key can't sign
- */
+/** Throws ExpectedError if the environment's key can't sign, so that this shows before anything is broken. */
 export async function requireSigning({ signingKey }: Pick<Environment, "signingKey">): Promise<void> {
   if (signingKey !== undefined) await signWithSsh("", signingKey);
 }
 
 /**
- * Signs a finished journal, if its environment has a signing key. The record is valid
- * without a signature, so a problem with signing is reported but isn't a failure.
- *
- * @param say takes a line for people
+ * Signs a finished journal, if its environment has a key. A failure is only reported, as the record is valid unsigned.
  */
 export async function signEnd(
   folder: string,
@@ -268,10 +243,10 @@ export async function signEnd(
 }
 
 /**
- * Looks at all signatures beside a journal, in the order of their lines.
+ * Checks all signatures beside a journal, in line order.
  *
- * @param signers a file of allowed signers; left out: any key will do
- * @param atMs when the journal was written, milliseconds since 1970
+ * @param signers a file of allowed signers; without it, any key is accepted
+ * @param atMs when the journal was written, in Unix time
  * @throws ExpectedError when ssh-keygen or the file of signers is missing
  */
 export async function checkSignatures(

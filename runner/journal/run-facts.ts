@@ -96,7 +96,7 @@ export type Absence = z.output<typeof absenceSchema>;
 export type Ending = z.output<typeof endingSchema>;
 export type RunNote = z.output<typeof runNoteSchema>;
 
-/** The text that is written beside each fact, for those who read the journal itself; `reports/words` provides it. */
+/** The text written next to each fact, for people who read the raw journal; `reports/words` provides it. */
 export interface JournalWords {
   ending(fact: Ending): string;
   absence(fact: Absence): string;

@@ -8,7 +8,6 @@ import { lineHash, splitHash } from "./journal-file.ts";
 import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
 import { checkSignatures, whyNotAsIn, type JournalSignature, type Receipt } from "./receipts.ts";
 
-/** Whether the record of a run or game day is unmodified, and the evidence for that. */
 export interface VerifiedRun extends Pick<JournalCheck, "run" | "lines" | "sha256"> {
   /** Each modification, in one sentence; empty if none was detected. */
   readonly changes: readonly string[];
@@ -16,11 +15,11 @@ export interface VerifiedRun extends Pick<JournalCheck, "run" | "lines" | "sha25
   readonly proof: "signature" | "hashes" | "none";
   /** The valid signature that covers the most lines; null if there is none. */
   readonly signature: JournalSignature | null;
-  /** The receipts that it fits; left out where there is none. */
+  /** The receipts that it matches, if any. */
   readonly receipts?: readonly Pick<Receipt, "lines" | "from">[];
-  /** What limits the answer, one sentence each. */
+  /** Caveats, one sentence each. */
   readonly notes: readonly string[];
-  /** The files beside the journal that it names, without those that lie elsewhere. */
+  /** The files that the journal names, if they are beside it. */
   readonly files: readonly string[];
 }
 
@@ -118,9 +117,8 @@ function afterSignature(signature: JournalSignature, lines: number): string {
     : `lines ${from} to ${lines} were added after it was signed`;
 }
 
-/** What the hashes in a journal say of it, and of the files that it names. */
 interface JournalCheck {
-  /** What the run, or the game day, is called; null when the journal has lost its beginning. */
+  /** The name of the run or game day; null if the journal has lost its beginning. */
   readonly run: string | null;
   /** Complete lines only. */
   readonly lines: number;
@@ -139,22 +137,15 @@ interface JournalCheck {
   readonly files: readonly NamedFile[];
 }
 
-/** A file beside the journal that an entry names. */
 interface NamedFile {
   readonly file: string;
-  /** What is wrong with it; null when it is as it was written. */
+  /** Null if it is unchanged. */
   readonly why: string | null;
   /** Whether the entry has its hash; those of early versions of firedrill lack it. */
   readonly hashed: boolean;
 }
 
-/**
- * Checks each line of a journal against its hash. Hashes can't reveal that whole lines were cut off the end:
- * that takes a signature.
- *
- * @param folder the folder of a run, or the path of its journal
- * @throws ExpectedError when it is not a journal, or can't be read
- */
+/** Hashes can't reveal that whole lines were cut off the end: that takes a signature. */
 async function checkJournal(folder: string): Promise<JournalCheck> {
   const path = journalPath(folder);
   const before = createHash("sha256");
@@ -193,7 +184,6 @@ const ends: ReadonlyMap<string, boolean> = new Map([
   ["day.resumed", false],
 ]);
 
-/** What an entry calls the run, or the game day, that begins with it. */
 function nameIn(entry: { readonly type: string; readonly run?: string; readonly day?: string }): string | undefined {
   return { "run.started": entry.run, "day.started": entry.day }[entry.type];
 }
@@ -224,7 +214,6 @@ async function checkFile(folder: string, { file, sha256 }: Extract<Entry, { type
   return { file, hashed, why: hashed && (await fileHash(path)) !== sha256 ? "was changed" : null };
 }
 
-/** SHA-256 of a file, in hexadecimal. */
 export async function fileHash(path: string): Promise<string> {
   const hash = createHash("sha256");
   await pipeline(createReadStream(path), hash);

@@ -7,7 +7,6 @@ import { namesOf } from "./shared/counts.ts";
 import { GroupSizes, requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 import { eachProspect } from "./shared/prospects.ts";
 
-/** Does every group have its desired number of instances, counting only those that really exist? */
 export default defineProbe({
   summary: "checks that Auto Scaling Groups are at full capacity",
   description:
@@ -81,7 +80,6 @@ export default defineProbe({
   },
 });
 
-/** @throws ExpectedError when the selection matches no group */
 function requireGroups(groups: readonly Group[], select: Select, probe: string): void {
   if (matchGroups(groups, select).length > 0) return;
   const all = groups.map((group) => shortName(group.name));

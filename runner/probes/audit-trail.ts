@@ -13,10 +13,8 @@ const usualPatienceMs = { cloudtrail: 15 * 60_000, kubernetes: 30_000 } as const
 /** How far AWS's clock may be from ours. */
 const clockToleranceMs = 5 * 60_000;
 
-/** A call that must appear in an audit log. */
 type Audited = Change & { readonly requestId: string };
 
-/** Does the platform's audit log record everything that the run did? */
 export default defineProbe<{ patience?: number }>({
   summary: "checks that audit logs record every change the run made",
   description: "Reads CloudTrail and the Kubernetes audit log.",
@@ -48,7 +46,6 @@ export default defineProbe<{ patience?: number }>({
   },
 });
 
-/** @throws ExpectedError when the environment has nothing with an audit log */
 function requireLogs(environment: Environment, probe: string): Pick<Environment, "aws" | "kubernetes"> {
   if (environment.aws || environment.kubernetes) return environment;
   throw new ExpectedError(
@@ -153,23 +150,14 @@ function answer(log: string, missing: readonly Audited[], patienceMs: number, no
   return missing.length === 0 ? { value: "good" } : { value: "unknown", why: `not yet in ${log}` };
 }
 
-/** A Kubernetes audit log that is read as it grows. */
 interface AuditLog {
-  /**
-   * Reads what has been appended.
-   *
-   * @returns the `auditID`s of all of the run's events so far
-   * @throws when a file can't be read
-   */
+  /** Reads what was appended, and returns the `auditID`s of all of the run's events so far. */
   read(signal: AbortSignal): Promise<ReadonlySet<string>>;
 }
 
 /**
- * Follows an audit log from its current end, across rotations: in a folder, all files that end in `.log`; for a file,
- * also those that the API server names after it (`audit-<time>.log`).
- *
- * @param mark a string in the user agent of the run's calls; other events are skipped
- * @throws when it can't be read
+ * Follows an audit log from its current end, across rotations: all `*.log` files of a folder, or a file and its
+ * `audit-<time>.log` siblings. Skips events without `mark` in their user agent.
  */
 async function followAuditLog(path: string, mark: string): Promise<AuditLog> {
   const found = new Set<string>();

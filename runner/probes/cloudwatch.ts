@@ -34,7 +34,6 @@ const schema = z.strictObject({
 });
 type Spec = z.output<typeof schema>;
 
-/** What does CloudWatch say? */
 export default defineProbe<Spec>({
   summary: "watches a CloudWatch alarm, or compares a metric",
   description: "Good while the alarm is `OK`, or while the metric satisfies `is`. Unknown if there is no data.",

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { defineProbe } from "../kinds/index.ts";
 
-/** Are the consumers keeping up? */
 export default defineProbe<{ topic: string; groups: string[]; atMost: number }>({
   summary: "watches how many events consumers have not processed yet",
   description:
@@ -34,7 +33,7 @@ export default defineProbe<{ topic: string; groups: string[]; atMost: number }>(
     return {
       streams: groups.map((group) => ({
         name: groups.length === 1 ? name : `${name}/${group}`,
-        // The figure comes from the brokers, so no answer says nothing about the group.
+        // The figure comes from the brokers: their silence says nothing about the group.
         indirect: true,
         async ask() {
           const backlog = await log.backlog(topic, group);

@@ -29,7 +29,6 @@ const schema = z.strictObject({
 });
 type Spec = z.output<typeof schema>;
 
-/** What does Datadog say? */
 export default defineProbe<Spec>({
   summary: "watches a Datadog monitor, or compares a query",
   description:

@@ -7,7 +7,6 @@ import { namesOf } from "./shared/counts.ts";
 import { answerOf, countOf, Standings, type Standing } from "./shared/kubernetes/standing.ts";
 import { podsIfAllowed, requireKubernetes, watchedStream } from "./shared/watches.ts";
 
-/** Where would a Service send its requests? */
 export default defineProbe<{ atLeast: number }>({
   summary: "checks that Services have enough ready addresses",
   description:
@@ -77,7 +76,6 @@ export default defineProbe<{ atLeast: number }>({
   },
 });
 
-/** @throws ExpectedError when none is named */
 function servicesOf(select: Select | undefined, probe: string): string[] {
   const services = [...new Set(select?.names)];
   if (services.length === 0) throw new ExpectedError(`probe ${probe}: select.names must list the Services to watch`);
@@ -92,7 +90,6 @@ function scopeOf(services: readonly string[], { namespace }: Select): WatchScope
   };
 }
 
-/** @throws ExpectedError when a Service has none */
 function requireSlices(
   slices: readonly WatchedSlice[],
   services: readonly string[],

@@ -14,7 +14,6 @@ import { defineProbe, type ProbeContext } from "../kinds/index.ts";
 import { Workload } from "./shared/etcd/workload.ts";
 import { dialTimeoutMs, folderUndo, ownFolder } from "./shared/etcd/keys.ts";
 
-/** Is etcd consistent? The recorded history is judged after the run. */
 export default defineProbe<{ clients: number; keys: number; rate: number }>({
   summary: "records what etcd answers, to check its consistency",
   description: "Good while operations are answered. The SLO `consistent: true` judges what was recorded.",
@@ -105,7 +104,6 @@ function tally(): { count(record: OperationRecord): void; answer(): Answer } {
   };
 }
 
-/** Writes a history to its file as it is recorded. */
 class HistoryWriter {
   readonly #file: JournalSink;
   readonly #mask: Mask;
@@ -120,10 +118,7 @@ class HistoryWriter {
     this.#mask = mask;
   }
 
-  /**
-   * @param openFile creates a file in the run's folder
-   * @throws ExpectedError when the file can't be created, or already exists: a run has one history
-   */
+  /** Throws if the file already exists: a run has one history. */
   static async create(openFile: ProbeContext["openFile"], head: HistoryHead, mask: Mask): Promise<HistoryWriter> {
     let file: JournalSink;
     try {

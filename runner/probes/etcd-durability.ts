@@ -9,7 +9,6 @@ const hedgeMs = 200;
 const mostEntries = 5000;
 const digits = 8;
 
-/** Is every write that was acknowledged still there? */
 export default defineProbe({
   summary: "checks that every acknowledged etcd write can be read",
   description: "Keeps a numbered ledger in etcd. Unknown while nothing can be read.",
@@ -105,17 +104,12 @@ export default defineProbe({
 interface Failover {
   readonly members: readonly EtcdMemberClient[];
 
-  /** How long to wait for a member before also asking the next. */
   readonly hedgeMs: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
 
-/**
- * Asks like a client with failover: one member, then the next if that fails or is silent, until one answers.
- *
- * @throws Error with the last failure, when all have failed or time is up
- */
+/** Tries one member, then the next if that fails or is silent. Throws the last failure if none answers in time. */
 function askAny<T>(
   { members, hedgeMs, timeoutMs, clock }: Failover,
   ask: (member: EtcdMemberClient, leftMs: number) => Promise<T>,

@@ -5,7 +5,6 @@ import type { EtcdHash } from "../platform/index.ts";
 import { EtcdVoters } from "./shared/etcd/voters.ts";
 import { namesOf } from "./shared/counts.ts";
 
-/** Do all members hold the same data? */
 export default defineProbe({
   summary: "checks that all etcd voters have the same data",
   description: "Compares their hashes at the same revision. Unknown while a voter is down.",

@@ -6,7 +6,6 @@ import { agreedOn, EtcdVoters, type VoterAnswer } from "./shared/etcd/voters.ts"
 import { namesOf } from "./shared/counts.ts";
 import { eachProspect } from "./shared/prospects.ts";
 
-/** Is every member up, following the same leader and caught up? */
 export default defineProbe<{ behind: number }>({
   summary: "checks that every etcd voter answers and has caught up",
   description: "All of them must follow the same leader.",
@@ -75,7 +74,6 @@ function followOne(answers: readonly VoterAnswer[]): boolean {
 /** `behind`: it answers, but lacks entries or has no leader. */
 type MemberState = "up" | "behind" | "down";
 
-/** A round of requests, one to each member. */
 interface Round {
   readonly startMs: number;
   /** The highest log index known to be committed when the round began; a member that lacks it is behind. */
@@ -97,7 +95,6 @@ interface Known {
   readonly absence: Absence;
 }
 
-/** What has been reported about a member since it went down. */
 interface Absence {
   /** Each distinct reason: it may time out first and refuse connections later. */
   readonly whys: Set<string>;
@@ -111,10 +108,8 @@ interface Absence {
  * time.
  */
 const answerMs = 200;
-/** The most restarts that are reported for a crash-looping process. */
 const mostStarts = 20;
 
-/** Tracks each member's state over time, and reports each change. */
 export class MemberHistory {
   readonly #context: Pick<ProbeContext, "milestone" | "clock">;
   readonly #maxLag: number;

@@ -12,7 +12,6 @@ import { majorityProspect } from "./shared/prospects.ts";
  */
 const patienceMs = 250;
 
-/** Does a majority of voters agree on a leader and a term? */
 export default defineProbe<{ election: number }>({
   summary: "checks that a majority of etcd agrees on leader and term",
   description: "The leader must be part of that majority.",

@@ -4,7 +4,7 @@ import { defineProbe } from "../kinds/index.ts";
 import type { EtcdMemberClient } from "../platform/index.ts";
 import { namesOf } from "./shared/counts.ts";
 
-/** Does every member accept new connections? Open ones may survive whatever blocks new ones. */
+/** Tries new connections, since open ones may survive whatever blocks those. */
 export default defineProbe({
   summary: "checks that every etcd endpoint accepts connections",
   description: "Opens a new TCP connection to each.",

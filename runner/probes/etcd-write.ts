@@ -7,7 +7,6 @@ import { throughAnyMember } from "./shared/etcd/any-member.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "./shared/etcd/keys.ts";
 import { majorityProspect, refusalProspect } from "./shared/prospects.ts";
 
-/** Can a client write? */
 export default defineProbe<{ hedge?: number | undefined; via: "any" | "each" }>({
   summary: "checks that a quorum of etcd acknowledges a small write",
   example: { every: "20ms" },

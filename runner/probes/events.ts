@@ -39,7 +39,6 @@ type Spec = z.output<typeof schema>;
 
 const defaults = { everyMs: 100, timeoutMs: 2000 };
 
-/** Does every published event arrive, once, in order and on time? */
 export default defineProbe<Spec>({
   summary: "publishes events and reads them back",
   description:
@@ -86,7 +85,6 @@ export default defineProbe<Spec>({
   },
 });
 
-/** @throws ExpectedError when the environment doesn't allow it, or some windows would have no event */
 function check(
   { topic, rate: perSecond, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined },
   name: string,
@@ -116,7 +114,6 @@ interface EventFlowInput {
   readonly topic: string;
   /** The body to publish, with `{id}` and `{key}` placeholders. */
   readonly text: string;
-  /** The unique prefix of these events' ids. */
   readonly prefix: string;
   readonly keys: number;
   /** An acknowledged event that hasn't arrived after this long is overdue. */

@@ -29,7 +29,6 @@ type Spec = z.output<typeof schema>;
 
 const defaults = { everyMs: 100, timeoutMs: 1000 };
 
-/** Do requests succeed, and how fast? */
 export default defineProbe<Spec>({
   summary: "sends HTTP requests at a constant rate",
   description: "Each window of length `every` gives one answer: bad if more than `badAbove` of its requests failed.",
@@ -73,11 +72,7 @@ export default defineProbe<Spec>({
   },
 });
 
-/**
- * The request rate per node.
- *
- * @throws ExpectedError when some windows would have no request
- */
+/** The request rate per node; throws if some windows would have no request. */
 function share(
   { rate: all, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined },
   nodes: number,

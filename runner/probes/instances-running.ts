@@ -6,7 +6,6 @@ import { namesOf } from "./shared/counts.ts";
 import { GroupSizes, requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 import { eachProspect } from "./shared/prospects.ts";
 
-/** Is every machine that was running at the start still running, or replaced? */
 export default defineProbe({
   summary: "checks that as many EC2 instances are up as at the start",
   description: "Replacements with the same group or name count; with `zone`, only those in the same zone.",

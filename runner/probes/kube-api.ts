@@ -16,7 +16,6 @@ import { requireKubernetes, requireNamespace } from "./shared/watches.ts";
 const openDeadlineMs = 10_000;
 const cleanDeadlineMs = 5_000;
 
-/** Does the API answer, all the way through to its storage? */
 export default defineProbe<{ namespace?: string }>({
   summary: "checks that the Kubernetes API answers reads and writes",
   description: "Reads and writes its own Lease, as two streams: `<name>/read` and `<name>/write`.",

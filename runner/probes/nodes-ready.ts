@@ -7,7 +7,6 @@ import { answerOf, countOf, Standings } from "./shared/kubernetes/standing.ts";
 import { eachProspect } from "./shared/prospects.ts";
 import { matchingNodes, requireKubernetes, watchedStream } from "./shared/watches.ts";
 
-/** Are as many nodes ready as when the run began? */
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that as many nodes are ready as at the start",
   description: "Lost nodes never count, but their replacements do.",

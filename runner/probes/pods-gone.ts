@@ -3,9 +3,7 @@ import { defineProbe, inCluster, inNamespaces } from "../kinds/index.ts";
 import { Standings } from "./shared/kubernetes/standing.ts";
 import { requireKubernetes, requireNamespace, watchedStream } from "./shared/watches.ts";
 
-/**
- * Are the killed pods really gone? A pod stuck in Terminating keeps its volumes, its name and its place on the node.
- */
+/** A pod stuck in Terminating keeps its volumes, its name and its place on the node. */
 export default defineProbe({
   summary: "checks that killed pods are gone, not stuck Terminating",
   example: { select: { namespace: "shop" } },

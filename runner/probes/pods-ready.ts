@@ -26,7 +26,6 @@ import { answerOf, isAlive, PodTally, type Count } from "./shared/kubernetes/sta
 import { podsProspect } from "./shared/prospects.ts";
 import { requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
 
-/** Are enough pods ready, not counting killed ones? */
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods ready",
   description: "Killed pods never count, but their replacements do.",
@@ -131,7 +130,6 @@ function nothingMeant(select: Select, probe: string): ExpectedError {
 
 type Zones = ReadonlyMap<string | undefined, string>;
 
-/** A pod's zone is its node's. */
 function zonesOf(nodes: Iterable<Pick<WatchedNode, "name" | "zone">>): Zones {
   return new Map([...nodes].map(({ name, zone }) => [name, zone]));
 }

@@ -20,7 +20,6 @@ const pauseMs = 250;
 /** A stopped AWS FIS experiment restores the network soon, but not at once. */
 const experimentEndsMs = 60_000;
 
-/** Compares the current state with the one at the start. */
 interface Comparison {
   /** @returns a function that lists the drift, leaving out what firedrill is known to have changed by then */
   look(signal: AbortSignal): Promise<() => readonly string[]>;
@@ -55,7 +54,6 @@ const ofBuckets = ["s3:GetBucketPolicy", "s3:GetBucketPublicAccessBlock"];
 const machinesMeant = ({ select, buckets }: Spec): Select | undefined =>
   select === undefined && buckets ? undefined : selectsPods(select ?? {}) ? undefined : (select ?? {});
 
-/** Are the network and access rules unchanged? */
 export default defineProbe<z.output<typeof schema>>({
   summary: "checks that access rules are the same as at the start",
   description:
@@ -143,7 +141,7 @@ async function compareThings(read: (signal?: AbortSignal) => Promise<Things>): P
   };
 }
 
-/** @throws ExpectedError when a bucket doesn't exist, as there would be nothing to compare */
+/** Without the bucket there would be nothing to compare. */
 async function requireBuckets(buckets: readonly string[], world: World, probe: string): Promise<void> {
   const there = await readBuckets(world, buckets);
   const missing = buckets.find((bucket) => !there.has(`bucket ${bucket}`));
@@ -171,7 +169,7 @@ async function comparePackets(
   };
 }
 
-/** @throws ExpectedError when there are none, as there would be nothing to compare */
+/** Without machines there would be nothing to compare. */
 function requireMachines(instances: readonly Instance[], select: Select, probe: string): Instance[] {
   const found = machinesOf(instances, select);
   if (found.length === 0)

@@ -8,7 +8,6 @@ const schema = z.strictObject({
 });
 type Spec = z.output<typeof schema>;
 
-/** What does Prometheus say? */
 export default defineProbe<Spec>({
   summary: "compares the result of a PromQL query with a number",
   description: "Good while every value satisfies `is`. Unknown if there is no data.",

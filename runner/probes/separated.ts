@@ -33,7 +33,6 @@ const staleMs = 15_000;
 const workloads = ["deployments", "statefulsets", "daemonsets", "replicasets"];
 const podRules = [...clusterRules, inNamespaces("", ["pods"], ["list"]), inNamespaces("apps", workloads, ["list"])];
 
-/** Does the wall between two parts of a platform hold? */
 export default defineProbe<Spec>({
   summary: "checks that one part of the platform can't reach another",
   description:
@@ -163,10 +162,7 @@ function endsOf(neighbours: readonly Neighbour[], ports: readonly number[]): Far
   );
 }
 
-/**
- * @returns everything behind the wall
- * @throws ExpectedError when either side is empty, or there are too many connections to try
- */
+/** Returns everything behind the wall. */
 async function requireSides(
   { select = {}, to, hosts = [], ports }: Spec & { readonly select?: Select | undefined },
   { name, world, instances }: Pick<ProbeContext, "name" | "world"> & { readonly instances: readonly Instance[] },

@@ -17,7 +17,6 @@ import type { LoadBalancingClient, PlatformWatch, RegisteredTarget, TargetGroup 
 import { atLeastSchema, countText, namesOf, wantedOfThoseThere, type AtLeast } from "./shared/counts.ts";
 import { watchedStream } from "./shared/watches.ts";
 
-/** Does a load balancer have enough targets to send traffic to? */
 export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   summary: "checks that target groups have enough healthy targets",
   description:
@@ -138,7 +137,6 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   },
 });
 
-/** A report on a group. */
 interface Look {
   readonly group: TargetGroup;
   readonly targets: readonly RegisteredTarget[];
@@ -192,11 +190,7 @@ function turnedAfter(before: Look | undefined, { group, targets }: Look, answers
 
 const isHealthy = ({ state }: RegisteredTarget): boolean => state === "healthy";
 
-/**
- * The selected target groups, each with its healthy targets.
- *
- * @throws ExpectedError when there is none, or one that is named has no healthy target
- */
+/** Throws if no group matches, or a named one has no healthy target. */
 async function groupsWithTargets(
   client: LoadBalancingClient,
   { names }: Select,
@@ -236,7 +230,6 @@ interface Machine {
   readonly ranges: BlockList;
 }
 
-/** Identifies a target within its group, for direct checks. */
 function targetKey({ arn }: Pick<TargetGroup, "arn">, { id, port }: Pick<RegisteredTarget, "id" | "port">): string {
   return `${arn} ${id} ${port ?? ""}`;
 }
@@ -259,7 +252,6 @@ class TargetStandings {
     this.#context = context;
   }
 
-  /** Takes a report on a group. */
   saw(group: TargetGroup, targets: readonly RegisteredTarget[], askedMs: number): void {
     for (const instance of this.#context.platform?.latest()?.instances ?? []) this.#learn(instance);
     const healthy = new Set(

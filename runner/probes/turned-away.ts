@@ -24,11 +24,9 @@ const schema = z.strictObject({
 });
 type Spec = z.output<typeof schema>;
 
-/** The fault whose rule turns such requests away. */
 const ruleKind = "edge-rule";
 const defaults = { everyMs: 250, timeoutMs: 5_000 };
 
-/** Is a flood refused at the edge, without affecting anyone else? */
 export default defineProbe<Spec>({
   summary: "checks that marked requests are refused at the edge",
   description: `Sends requests marked with the run's \`${markHeader}\` header, and ordinary ones. Good while the edge refuses all marked requests and the ordinary ones succeed. In a drill with the fault \`${ruleKind}\`, marked requests only have to be refused while its rule is in place.`,
@@ -82,7 +80,6 @@ function onlyWhile(counts: (sentMs: number) => boolean, sender: Sender, clock: C
   };
 }
 
-/** @throws ExpectedError when some windows would have no request */
 function requireEnough(
   { rate: marked, ordinary, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined },
   name: string,

@@ -13,7 +13,6 @@ import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
 import { namesOf } from "./shared/counts.ts";
 import { requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 
-/** Is every data volume attached to a running machine? */
 export default defineProbe({
   summary: "checks that data volumes are attached to running instances",
   description: "Watches the volumes that the selected instances had when the run began.",
@@ -61,11 +60,7 @@ export default defineProbe({
   },
 });
 
-/**
- * The selected data volumes by id, each with a description that names its machine.
- *
- * @throws ExpectedError when there are none
- */
+/** The selected data volumes by id, each with a description that names its machine. */
 function volumesOf(instances: readonly Instance[], select: Select, probe: string): Map<string, string> {
   const selected = matchInstances({ instances }, select);
   const found = new Map(

@@ -21,10 +21,7 @@ import { answerOf, PodTally, type Count } from "./shared/kubernetes/standing.ts"
 import { podsProspect } from "./shared/prospects.ts";
 import { podsIfAllowed, requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
 
-/**
- * Does every workload have the replicas that it wanted at the start, according to both its controller and its pods'
- * standing?
- */
+/** A replica counts only if both its controller and the pod's own standing say that it is ready. */
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods available",
   description:
@@ -119,7 +116,6 @@ function scopesOf({ namespace, labels, owner }: Select): WatchScope<"deployments
   return wanted.map((collection) => ({ collection, namespace, labelSelector: labelSelectorOf(labels) }));
 }
 
-/** @throws ExpectedError when the selection matches nothing */
 function requireSome(workloads: readonly WatchedWorkload[], select: Select, probe: string): readonly WatchedWorkload[] {
   if (workloads.length > 0) return workloads;
   throw new ExpectedError(

@@ -2,12 +2,10 @@ import { z } from "zod";
 import { share } from "../../../scenarios/select.ts";
 import { ExpectedError, listed } from "../../core/index.ts";
 
-/** Names for a reason: all if there are few, otherwise the first ones. */
 export function namesOf(names: readonly string[]): string {
   return names.length === 0 ? "" : listed(names, 5);
 }
 
-/** A number, or a percentage of the expected total. */
 export type AtLeast = number | `${number}%`;
 
 export const atLeastSchema = z.union([z.int().min(1), share], {
@@ -28,7 +26,6 @@ export function wantedOfThoseThere(atLeast: AtLeast | undefined, there: number):
 /** Larger counts are given as percentages, so that the same cause produces the same text. */
 const mostCounted = 100;
 
-/** Such as `4 of 6 ready`. */
 export function countText(have: number, wanted: number, what: string): string {
   if (wanted <= mostCounted) return `${have} of ${wanted} ${what}`;
   return `${Math.floor((have / wanted) * 100)} % of ${wanted} ${what}`;

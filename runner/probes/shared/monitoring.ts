@@ -26,9 +26,7 @@ export const comparisonSchema = z
 
 export type Asking = Pick<ProbeContext, "world" | "clock" | "name" | "timeoutMs">;
 
-/** What a probe repeatedly asks a monitoring service. */
 export interface Question {
-  /** How far the answers may lag behind the platform, in milliseconds. */
   readonly delayMs?: number;
   ask(signal: AbortSignal): Promise<Answer>;
 }
@@ -78,7 +76,6 @@ export function monitoring<P extends object>(
   };
 }
 
-/** Good if every sample satisfies the comparison `is`. */
 export function compared(samples: readonly Sample[], is: string): Answer {
   if (samples.length === 0) return { value: "unknown", why: "no data" };
   // For example a ratio of 0 / 0.

@@ -13,7 +13,6 @@ export interface Neighbour {
   readonly hosts: readonly string[];
 }
 
-/** A place to connect from. */
 export interface Place {
   readonly id: string;
   readonly name: string;
@@ -45,7 +44,6 @@ async function podsOf(select: Select, { world, signal }: Looking): Promise<Pod[]
   return matchPods(cluster, select);
 }
 
-/** Everything that is currently behind the wall. */
 export async function farSide(select: WallSide, looking: Looking): Promise<Neighbour[]> {
   if (selectsPods(select)) {
     return (await podsOf(select, looking)).map(({ uid, name, address, addresses = [] }) => ({
@@ -63,7 +61,6 @@ export async function farSide(select: WallSide, looking: Looking): Promise<Neigh
   );
 }
 
-/** All places that we can currently connect from. */
 export async function nearSide(select: Select, looking: Looking): Promise<Place[]> {
   const { world } = looking;
   if (selectsPods(select)) {
@@ -142,9 +139,7 @@ export interface FarEnd {
   readonly port: number;
 }
 
-/** The result of trying connections from one place. */
 export interface Knocked {
-  /** The connections that succeeded. */
   readonly open: readonly FarEnd[];
   /** Why the result of one of the others is unknown; undefined if all are known. */
   readonly doubt: string | undefined;
@@ -152,7 +147,6 @@ export interface Knocked {
 
 /** The connect timeout: a lost packet is resent after a second, and a busy machine starts its tools late. */
 const connectSeconds = 3;
-/** How many connections are tried in parallel. */
 const atOnce = 32;
 
 /**
@@ -189,7 +183,6 @@ try() {
   echo "$1 unknown $(echo "$said" | tail -n 1)"
 }`;
 
-/** A `/bin/sh` script that tries them all and prints a line for each. */
 export function knockingScript(ends: readonly FarEnd[]): string {
   const tries = ends.map(
     ({ host, port }, index) => `try ${index} ${quoted(host)} ${port} &${index % atOnce === atOnce - 1 ? "\nwait" : ""}`,

@@ -22,11 +22,9 @@ import {
 export interface WatchedStreamInput {
   readonly name: string;
   readonly clock: Clock;
-  /** How long a check may take. */
   readonly timeoutMs: number;
   /** Everything that `judge` reads. */
   readonly collections: readonly Followed[];
-  /** The answer for the current state of the collections. */
   judge(): Answer;
   /** What the faults have hit so far, if `judge` excludes that from its count. */
   hit?(): readonly HitTarget[];
@@ -44,7 +42,6 @@ export function watchedStream({
   judge,
   hit = () => [],
 }: WatchedStreamInput): ProbeStream {
-  /** The last known answer, and its time. */
   let last: Answer | undefined;
   let lastMs = -Infinity;
   /** Since when the answer may have flipped unnoticed. */
@@ -115,7 +112,6 @@ export function watchedStream({
   };
 }
 
-/** @throws ExpectedError when the environment has no Kubernetes */
 export function requireKubernetes({
   name,
   kubernetes,
@@ -148,7 +144,6 @@ export async function podsIfAllowed(
   }
 }
 
-/** @throws ExpectedError when the namespace is missing or terminating */
 export function requireNamespace({ kubernetes }: Inventory, namespace: string, probe: string): void {
   const all = kubernetes?.namespaces ?? [];
   const found = all.find(({ name }) => name === namespace);
@@ -159,11 +154,6 @@ export function requireNamespace({ kubernetes }: Inventory, namespace: string, p
   if (found.terminating) throw new ExpectedError(`probe ${probe}: namespace ${namespace} is terminating`);
 }
 
-/**
- * The nodes that match a probe's selection.
- *
- * @throws ExpectedError when none does
- */
 export function matchingNodes<T extends Parameters<typeof matchesNode>[0]>(
   all: readonly T[],
   select: Select,

@@ -17,7 +17,6 @@ export function withoutKilled(hit: readonly HitTarget[], judge: (killed: readonl
   return judge(sure).value === "bad" ? answer : { value: "unknown", why: "a fault is being injected" };
 }
 
-/** @throws ExpectedError when the environment has no AWS */
 export function requirePlatform({ name, platform, world }: ProbeContext): PlatformWatch {
   if (platform) return platform;
   throw new ExpectedError(
@@ -56,7 +55,6 @@ export class GroupSizes {
     this.#context = context;
   }
 
-  /** @param activities the recent scaling activities */
   saw(groups: readonly Group[], activities: readonly Activity[]): void {
     const { clock, inForce } = this.#context;
     const isOurs = inForce("command")?.some(({ toMs }) => toMs === Infinity) ?? false;

@@ -17,7 +17,7 @@ export interface PacketPolicies {
 /** Whether AWS FIS put it in place for the duration of an experiment. */
 export const isOfExperiment = ({ tags }: NetworkAcl): boolean => tags["managedByFIS"] === "true";
 
-/** Reads all of it from EC2, in four calls. @param known VPCs to include even if they currently have no machine */
+/** Four EC2 calls. The `known` VPCs are included even if they currently have no machine. */
 export async function packetPolicies(
   ec2: Ec2Client,
   instances: readonly Instance[],
@@ -43,11 +43,7 @@ export async function packetPolicies(
   return { vpcs, machines, acls, tables, groups };
 }
 
-/**
- * What has changed, field by field.
- *
- * @param own the ids of what firedrill itself put in place
- */
+/** @param own the ids of what firedrill itself put in place */
 export function packetDrift(before: PacketPolicies, now: PacketPolicies, own: ReadonlySet<string>): string[] {
   const subnets = [...new Set([...before.machines, ...now.machines].map(({ subnet }) => subnet))];
   const nameOf = (id: string): string => {
@@ -145,7 +141,6 @@ function aclFields({ acls }: PacketPolicies, id: string | undefined): Record<str
 const groupFields = (group: GroupRules | undefined): Record<string, string> | undefined =>
   group && Object.fromEntries(group.rules.map((rule) => [rule, "allowed"]));
 
-/** Resources by name, each with the values of its fields. */
 export type Things = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
 const profileName = (arn: string | undefined): string => arn?.split("/").at(-1) ?? "none";

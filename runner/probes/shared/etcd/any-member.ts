@@ -22,17 +22,14 @@ const readMs = 1;
 const mostBeside = 0.4;
 /** The share of answers that are slower than the "definitely late" threshold. */
 const sureShare = 0.05;
-/** How many times of asking all members are remembered. */
 const keptTimes = 20;
 
 interface Question {
   readonly startMs: number;
-  /** The index of the member that is asked first. */
   readonly first: number;
   readonly resolve: (answer: Answer) => void;
   readonly whys: string[];
   tries: number;
-  /** It has been waiting longer than usual. */
   isLate: boolean;
   takeBack: () => void;
 }

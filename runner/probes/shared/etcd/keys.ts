@@ -3,10 +3,8 @@ import { messageOf } from "../../../core/index.ts";
 import type { Probe, ProbeContext } from "../../../kinds/index.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../../platform/index.ts";
 
-/** How long to wait for connections to the members before the first check. */
 export const dialTimeoutMs = 3000;
 const cleanTimeoutMs = 2000;
-/** How many members are tried for the cleanup before giving up. */
 const cleanTries = 4;
 
 /**
@@ -14,7 +12,6 @@ const cleanTries = 4;
  * recovered.
  */
 export interface OwnFolder {
-  /** The prefix of its keys. */
   readonly prefix: string;
   /** Deletes the keys if possible, and records whether that worked. */
   clean(): Promise<void>;
@@ -22,7 +19,7 @@ export interface OwnFolder {
   unused(): void;
 }
 
-/** Resolves once the prefix is recorded in the journal. */
+/** Resolves once the prefix is in the journal. */
 export async function ownFolder(
   fleet: EtcdFleet,
   { world, run, name, note, leaves }: Pick<ProbeContext, "world" | "run" | "name" | "note" | "leaves">,
@@ -62,10 +59,9 @@ export const folderUndo: Required<Pick<Probe, "undo" | "byHand">> = {
     String(prefix).startsWith(etcd?.prefix ?? "") ? [`etcdctl del --prefix ${quoted(String(prefix))}`] : [],
 };
 
-/** Writes individual keys under a probe's prefix. */
 export interface OwnKeys {
   readonly folder: string;
-  /** As {@link EtcdMemberClient.put}; `key` is the part below the folder. */
+  /** `key` is relative to the prefix. */
   put(member: EtcdMemberClient, key: string, value: string, timeoutMs: number): Promise<void>;
   /** Deletes the keys if possible, once no write is in flight that could bring one back. */
   close(): Promise<void>;
@@ -89,11 +85,6 @@ export async function ownKeys(fleet: EtcdFleet, context: Parameters<typeof ownFo
   };
 }
 
-/**
- * Deletes all keys with this prefix, trying a few members in turn.
- *
- * @throws Error with each member's error
- */
 async function deleteBelow({ members }: EtcdFleet, prefix: string): Promise<void> {
   const whys: string[] = [];
   for (const member of members.slice(0, cleanTries)) {

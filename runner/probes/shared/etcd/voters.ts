@@ -9,7 +9,6 @@ import {
   type EtcdSelf,
 } from "../../../platform/index.ts";
 
-/** A voting member, according to the live member list. */
 export interface Voter {
   readonly id: string;
   readonly name: string;
@@ -21,13 +20,11 @@ export interface Voter {
 export interface VoterAnswer {
   readonly voter: Voter;
   readonly status: EtcdSelf | undefined;
-  /** Why there is no status. */
   readonly why: string;
   /** A different member answers at its endpoint: waiting won't bring it back. */
   readonly isReplaced?: true;
 }
 
-/** How often the member list is refreshed. */
 const refreshMs = 5000;
 
 /** The voters as the members report them; the last list is kept while none answers. Learners are not voters. */
@@ -45,7 +42,6 @@ export class EtcdVoters {
     this.#askedMs = clock.now();
   }
 
-  /** @throws ExpectedError when no member returns the list, or no voter has an endpoint */
   static async open({ world, clock, name }: Pick<ProbeContext, "world" | "clock" | "name">): Promise<EtcdVoters> {
     const voters = new EtcdVoters(world, clock);
     try {
@@ -111,14 +107,12 @@ export class EtcdVoters {
   }
 }
 
-/** What one member reports: its leader and term. */
 export interface Vote {
   readonly id: string;
   readonly leader: string | undefined;
   readonly term: number;
 }
 
-/** A leader and term that a majority agrees on, including the leader itself. */
 interface Agreed {
   readonly leader: string;
   readonly term: number;
@@ -146,7 +140,6 @@ export function mostVotes(votes: readonly Vote[]): number {
   return Math.max(0, ...counts.values());
 }
 
-/** Tracks the leader over time, and reports each change. */
 export class LeaderHistory {
   /** The start of the newest check that found a leader; initially, when the history began. */
   agreedMs: number;

@@ -20,7 +20,6 @@ export class Client {
     this.#lastRevision = input.firstRevision;
   }
 
-  /** Sends the next request that the chooser picks. */
   async next(): Promise<OperationRecord> {
     const { chooser, client, clock, firstRevision } = this.#input;
     const memory = { mods: this.#mods, firstRevision, lastRevision: this.#lastRevision, lease: this.#lease };
@@ -72,7 +71,6 @@ interface AskInput {
   readonly request: Request;
   readonly timeoutMs: number;
   readonly clock: Clock;
-  /** Converts a clock time to the history's time, in milliseconds. */
   time(clockMs: number): number;
 }
 
@@ -137,7 +135,6 @@ type Request =
   | { readonly op: "grant"; readonly lease: string; readonly ttl: number }
   | { readonly op: "revoke"; readonly lease: string };
 
-/** What a client has learned from its own responses. */
 interface Memory {
   /** By key: the last mod_revision that it saw; 0 for a missing key. */
   readonly mods: ReadonlyMap<string, number>;
@@ -154,7 +151,6 @@ export const allKeys = { k: "k", end: "m" } as const;
 export const fenceKey = "k-last";
 const leaseTtlSeconds = 5;
 
-/** The relative frequency of each kind of request. */
 const weights = {
   put: 20,
   get: 18,
@@ -172,17 +168,11 @@ const choices = Object.keys(weights) as Choice[];
 const sum = Object.values(weights).reduce((total, weight) => total + weight, 0);
 
 interface Chooser {
-  /** A client's next request. */
   next(client: number, memory: Memory, nowMs: number): Request;
-  /** A unique value. */
   value(client: number): string;
 }
 
-/**
- * Picks the clients' requests: every kind, on few keys so that they conflict. Every value is unique.
- *
- * @param keys the number of keys
- */
+/** Picks every kind of request, on few keys so that they conflict. Every value is unique. */
 export function chooser(rng: Rng, keys: number): Chooser {
   let written = 0;
   const names = Array.from({ length: keys }, (_, index) => `k${index}`);

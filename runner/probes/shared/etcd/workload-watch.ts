@@ -34,7 +34,6 @@ export class MemberWatch {
     this.#running = this.#run();
   }
 
-  /** The newest revision that it has delivered. */
   get toldUpTo(): number {
     return this.#toldUpTo;
   }

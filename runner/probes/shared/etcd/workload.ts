@@ -24,9 +24,7 @@ export interface WorkloadInput {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly rng: Rng;
-  /** Creates the sink for the records. */
   begin(head: HistoryHead): Promise<(record: HistoryRecord) => void>;
-  /** Called as each operation ends. */
   onOperation(record: OperationRecord): void;
 }
 
@@ -85,7 +83,7 @@ export class Workload {
     this.#running = Promise.all(this.#clients.map((client, index) => this.#keepAsking(client, index)));
   }
 
-  /** @throws Error when no member answers the initial read, or keys already exist */
+  /** Throws when no member answers the initial read, or keys already exist. */
   static async start(input: WorkloadInput): Promise<Workload> {
     const { fleet, clock, prefix, clients, timeoutMs } = input;
     const membersOf = memberOfClient(fleet);
@@ -176,7 +174,6 @@ async function writesAlone({ fleet, prefix, perSecond, timeoutMs, clock }: Workl
   return took;
 }
 
-/** Assigns members to clients round-robin. */
 function memberOfClient({ members }: EtcdFleet) {
   return (client: number) => members[client % members.length]!;
 }
@@ -185,7 +182,6 @@ function timeFrom(originMs: number): (clockMs: number) => number {
   return (clockMs) => Math.round((clockMs - originMs) * 1_000) / 1_000;
 }
 
-/** Whether a successful operation created a new revision. */
 function changed(operation: OperationRecord): boolean {
   if (operation.is !== undefined) return false;
   if (operation.op === "put") return true;

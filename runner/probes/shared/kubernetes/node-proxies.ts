@@ -5,7 +5,6 @@ import type { Sender } from "../../../platform/index.ts";
 import { Standings } from "./standing.ts";
 import { matchingNodes, requireKubernetes } from "../watches.ts";
 
-/** Sends requests through the proxy on one node, with the name of its stream. */
 export interface NodeSender {
   readonly name: string;
   readonly sender: Sender;
@@ -18,14 +17,11 @@ interface NodeProxies {
   through(proxy: string): Sender;
 }
 
-/** How often to check that a stream's node still exists. */
 const lookEveryMs = 100;
 
 /**
- * The proxies of the selected nodes, at their InternalIP. When a node is lost, its requests move to another node's
- * proxy, as they would for a service that is rescheduled.
- *
- * @throws ExpectedError when no node matches, or one has no address
+ * The proxies of the selected nodes, at their InternalIP. A lost node's requests move to another node's proxy, as they
+ * would for a rescheduled service.
  */
 export async function nodeSenders(
   { select = {}, proxyPort, through }: NodeProxies,

@@ -28,7 +28,6 @@ interface Hit {
   readonly struckMs: number;
 }
 
-/** The standing of nodes and pods, based on everything known about them. */
 export class Standings {
   readonly #context: StandingContext;
   readonly #nodes: ReadonlyMap<string, WatchedNode>;
@@ -135,7 +134,6 @@ export class Standings {
     return this.#seen.some(({ silenced }) => silenced);
   }
 
-  /** Why something may be unknown. */
   get why(): string {
     return this.#seen.some(({ isUnsure }) => isUnsure)
       ? "a fault is being injected"
@@ -190,13 +188,11 @@ function grouped<T>(entries: readonly (readonly [string, T])[]): ReadonlyMap<str
   return new Map([...Map.groupBy(entries, ([key]) => key)].map(([key, all]) => [key, all.map(([, one]) => one)]));
 }
 
-/** How many are good, and how many are unknown. */
 export interface Count {
   readonly good: number;
   readonly unknown: number;
 }
 
-/** Good if enough are good, unknown if there may be enough, otherwise bad. */
 export function answerOf({ good, unknown }: Count, wanted: number, what: string, whyUnknown: string): Answer {
   if (good >= wanted) return { value: "good" };
   return good + unknown >= wanted
@@ -215,7 +211,6 @@ function addStanding(count: { good: number; unknown: number }, standing: Standin
   else if (standing === "unknown") count.unknown += by;
 }
 
-/** Neither finished nor terminating. */
 export function isAlive({ phase, terminating }: WatchedPod): boolean {
   return !terminating && phase !== "Succeeded" && phase !== "Failed";
 }
@@ -230,7 +225,6 @@ interface TallyInput {
 
 /** Counts pods by standing, incrementally: there may be thousands of pods and changes. */
 export class PodTally {
-  /** Everything that the counts depend on. */
   readonly collections: readonly Followed[];
   readonly #input: TallyInput;
   readonly #standings: Standings;
@@ -258,12 +252,10 @@ export class PodTally {
     this.#touchAll();
   }
 
-  /** Why the standing of some pods is unknown. */
   get why(): string {
     return this.#standings.why;
   }
 
-  /** The counts by key. */
   counts(): ReadonlyMap<string, Count> {
     const hit = this.#standings.takeHits();
     if (hit.some(({ kind }) => kind !== "pod")) this.#touchAll();
