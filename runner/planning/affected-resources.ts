@@ -18,11 +18,10 @@ export interface AffectedResource {
   readonly kind: Target["kind"] | "group";
   /** For display: `peer-3 (i-1)`. */
   readonly says: string;
-  /** All names and ids that it goes by. */
   readonly names: readonly string[];
   /** Its tags (machines, AWS) or labels (Kubernetes); undefined if unknown. */
   readonly marks: Labels | undefined;
-  /** Of pods and workloads; undefined: not known. */
+  /** For pods and workloads; undefined if unknown. */
   readonly namespace?: string | undefined;
   readonly namespaceLabels?: Labels | undefined;
   /** What it goes down with: its machine or its workload. */
@@ -35,11 +34,7 @@ export interface AffectedResources {
   readonly opaque: readonly string[];
 }
 
-/**
- * Everything a fault touches, as far as this inventory knows it.
- *
- * @param onAws whether the nodes of the cluster are machines of this AWS account
- */
+/** @param onAws whether the cluster's nodes are machines of this AWS account */
 export function affectedBy(
   { targets, bystanders = [], groups = [] }: PlannedFault,
   inventory: Inventory,
@@ -96,7 +91,6 @@ export function affectedBy(
   return { things: withoutDoubles([...things, ...named]), opaque: machines.map(({ name }) => name) };
 }
 
-/** A machine, its group, its node, and the pods on it. */
 function machineThings(target: Target, inventory: Inventory): AffectedResource[] {
   const { kubernetes } = inventory;
   const instance = machinesIn(inventory).instances.find(({ id }) => id === target.id);

@@ -4,33 +4,26 @@ import { approvalRule, commandDigest, platformIdentity, type Environment } from 
 import type { Approval } from "../journal/index.ts";
 import type { Identity } from "../platform/index.ts";
 
-/** An approval passed to a run, with the result of checking it. */
 export interface GivenApproval extends Approval {
   /** Why it proves nothing: the signature is bad, or its signer may not approve. */
   readonly doubt?: string;
   /** Why it counts as self-approval by whoever runs the drill. */
   readonly own?: string;
-  /**
-   * The best of the file's other approvals, where the environment requires two. It may be that of whoever runs the
-   * drill.
-   */
+  /** The best of the file's other approvals, if the environment requires two. It may be the runner's own. */
   readonly cosigner?: GivenApproval;
 }
 
-/** What may need a second person's approval, and the approval given, if any. */
 export interface ToApprove {
   readonly scenario: Scenario;
   readonly environment: Environment;
-  /** What `firedrill plan` calls the plan; undefined for a drill that has none yet. */
   readonly planHash: string | undefined;
   /** `later` for a plan that is only shown. */
   readonly approval: GivenApproval | "later" | undefined;
-  /** Milliseconds since 1970. */
+  /** Unix time. */
   readonly nowMs: number;
 }
 
 const hourMs = 3_600_000;
-/** How far the clocks of two machines may differ. */
 const clocksDifferMs = 5 * 60_000;
 
 /** Why this lacks a second person's approval; empty if it has one, or needs none. */
@@ -118,7 +111,6 @@ export function drillFingerprint(scenario: Scenario, environment: Environment): 
   return `${scenario.name}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment)])}`;
 }
 
-/** Without the descriptive text. */
 function whatItDoes({ title: _title, why: _why, failsWhen: _tests, ...drill }: Scenario): unknown {
   return { ...drill, slos: drill.slos.map(asTracked) };
 }

@@ -11,9 +11,8 @@ import { machinesIn } from "../kinds/index.ts";
 import { membersThere, unitsOf } from "../platform/index.ts";
 
 /**
- * Faults that leave a zone its machines and network, however few machines it has: they hit a process, a disk, a clock
- * or their resources. With any other fault, including those whose effect is unknown, a zone is lost with its last
- * machine.
+ * These hit a process, disk, clock or resource, so they never take out a zone, however small. With any other fault, a
+ * zone is lost with its last machine.
  */
 const sparesZones: ReadonlySet<string> = new Set([
   "clock-skew",
@@ -29,7 +28,6 @@ const sparesZones: ReadonlySet<string> = new Set([
   "volume-detach",
 ]);
 
-/** The machines that these faults take from their zones. */
 export function takenFromZones(faults: readonly Pick<PlannedFault, "kind" | "targets">[]): Target[] {
   return faults.flatMap(({ kind, targets }) =>
     sparesZones.has(kind) ? [] : targets.filter((target) => target.kind === "instance" || target.kind === "process"),
@@ -95,18 +93,17 @@ export function largestDraw({ targets, draws }: Pick<PlannedFault, "targets" | "
   return targets.filter(({ id }) => place(id, new Set()));
 }
 
-/** How much of one Auto Scaling Group would be down: what is not in service now, and what is to be taken. */
+/** How much of an Auto Scaling Group would be down: what is out of service now, plus the targets. */
 interface GroupSum {
   readonly group: string;
   /** Whether its instances have weights; if so, all figures are in capacity units. */
   readonly isWeighted: boolean;
   readonly size: number;
-  /** Not in service now, or hit before by this drill; those to be taken are not counted twice. */
+  /** Out of service now, or hit earlier in this drill; excludes `taken`. */
   readonly down: number;
   readonly taken: number;
 }
 
-/** The sums, and the machines and groups for which none can be worked out. */
 interface GroupSums {
   readonly sums: readonly GroupSum[];
   readonly unknown: readonly string[];
@@ -171,23 +168,20 @@ function groupSum(
   };
 }
 
-/** Whether more than this share of the group would be down. */
 export function passesShare({ size, down, taken }: GroupSum, share: `${number}%`): boolean {
   return (down + taken) * 100 > Number.parseFloat(share) * size;
 }
 
-/** How many pods of one workload would be down: those that are not ready now, and those to be taken. */
 interface WorkloadSum {
   readonly namespace: string;
   /** `deployment/web`; `pod/x` for a standalone pod. */
   readonly ref: string;
   readonly desired: number;
-  /** Not ready now; those to be taken are not counted twice. */
+  /** Not ready now; excludes `taken`. */
   readonly down: number;
   readonly taken: number;
 }
 
-/** The sum for each workload that these targets affect. */
 export function workloadSums(targets: readonly Target[], cluster: Cluster): WorkloadSum[] {
   const sums = new Map<string, WorkloadSum>();
   const add = (namespace: string, ref: string, more: number): void => {
@@ -292,7 +286,6 @@ export function indexPods(cluster: Cluster): PodIndex {
   return index;
 }
 
-/** @param ref `deployment/web`; `pod/x` for a standalone pod */
 function ownerKey(namespace: string, ref: string): string {
   return `${namespace}/${ref}`;
 }

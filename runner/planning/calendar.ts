@@ -5,9 +5,9 @@ import { utcOf, wallTimeAt, type PlannedFault, type WallTime } from "../core/ind
 
 export type { Blackout, Calendar, Window } from "../../scenarios/calendar.ts";
 
-/** The current time, and the longest that the work may take from now, both in milliseconds. */
+/** The current time, and the longest that the work may take from now. */
 export interface Span {
-  /** UTC, since 1970. */
+  /** Unix time. */
   readonly wallMs: number;
   readonly takesMs: number;
 }
@@ -17,10 +17,10 @@ const longestSpanMs = 7 * 24 * 3_600_000;
 const minuteMs = 60_000;
 
 /**
- * Why a drill must not run in this span: all of it must be inside the windows and outside the blackouts. Checks local
- * time minute by minute, so hours that repeat or are skipped need no special case.
+ * The whole span must be inside the windows and outside the blackouts. Checks local time minute by minute, so repeated
+ * or skipped hours need no special case.
  *
- * @returns at most one reason for the windows and one for each blackout; empty when it may
+ * @returns at most one reason for the windows and one for each blackout
  */
 export function outsideHours({ timeZone, windows, blackouts = [] }: Calendar, span: Span | undefined): string[] {
   if (!windows && blackouts.length === 0) return [];
@@ -69,7 +69,6 @@ function momentsOf(wallMs: number, takesMs: number): number[] {
   return moments;
 }
 
-/** A local time. */
 interface Shown {
   readonly day: Day;
   /** `09:00` */

@@ -19,13 +19,10 @@ import { absentFrom, haveUndo, rightsOf, type Rights } from "./permissions.ts";
 /** Calls that only add detail to a plan; a plan that does need them reports that itself. */
 const worksWithout: readonly string[] = ["ec2:DescribeInstanceAttribute", "ec2:DescribeNetworkInterfaces"];
 
-/** The result of checking permissions, one line for each finding. */
 export interface Diagnosis {
   /** Platforms that are needed and that the environment file does not name. */
   readonly absent: readonly string[];
-  /** Rights that are needed and not granted. */
   readonly missing: readonly string[];
-  /** Which platforms deny them. */
   readonly deniedBy: readonly Grantor[];
   /** What can't be checked without doing it, with the reason. */
   readonly unknown: readonly string[];
@@ -47,11 +44,11 @@ export interface Unplanned {
 }
 
 /**
- * Asks Kubernetes and AWS whether the harness may do what the rights name. Touches nothing.
+ * Asks Kubernetes and AWS whether the harness has these rights. Touches nothing.
  *
- * @param about the resources to ask AWS about, since permissions may depend on tags. For drills without a plan, its
- *   policy simulator is asked too. That can be wrong, so it is good for advice but not for refusing a run.
- * @throws ExpectedError when an API can't be asked, or these are another account's or cluster's credentials
+ * @param about the resources to ask AWS about, since permissions may depend on tags. For drills without a plan the
+ * policy simulator is asked too; it can be wrong, so it only gives advice and never refuses a run.
+ * @throws ExpectedError when an API can't be asked, or the credentials are for another account or cluster
  */
 export async function examine(
   rights: Rights,
@@ -79,7 +76,6 @@ export function shortcomings({ missing }: Omit<Diagnosis, "deniedBy">): string[]
   return missing.map((line) => `a permission is missing: ${line}; grant it, see firedrill permissions`);
 }
 
-/** Why a drill may not begin, and who would have to grant something. */
 export interface Lacks extends Pick<Diagnosis, "deniedBy" | "untried"> {
   readonly says: readonly string[];
 }
@@ -87,7 +83,6 @@ export interface Lacks extends Pick<Diagnosis, "deniedBy" | "untried"> {
 export interface ToRun {
   readonly scenario: Scenario;
   readonly kinds: Kinds;
-  /** Whether a watchdog will undo what the run leaves if it dies. */
   readonly hasWatchdog: boolean;
 }
 
@@ -162,7 +157,6 @@ async function examineAws({ iam }: Rights, world: World, about: InstancesFor | U
   };
 }
 
-/** Reasons to refuse, and warnings. */
 interface Ends {
   readonly shortcomings: string[];
   readonly warnings: string[];

@@ -10,7 +10,6 @@ import { makePlan } from "./plan.ts";
 import { suitAll } from "./prepare.ts";
 import { optInCommandsFor } from "./target-policy.ts";
 
-/** Whether a drill can be run on a platform. */
 export interface Fit {
   readonly scenario: Scenario;
   /** Why not; undefined when it can. */
@@ -120,10 +119,7 @@ async function planned(
   };
 }
 
-/**
- * What counts against running it first, the worst first: lost writes, what isn't undone, zones, whole machines, the
- * number of targets, and duration.
- */
+/** In order of weight: lost writes, what isn't undone, zones, whole machines, the number of targets, duration. */
 function harmOf(
   { limits, faults }: Scenario,
   { faults: hit, blastRadius: { zonesLost, instances, nodes = 0, pods = 0 } }: Plan,

@@ -29,11 +29,10 @@ import { passedLimits } from "./limits.ts";
 import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from "./plan.ts";
 import { namespaceRefusals, targetPolicyRefusals } from "./target-policy.ts";
 
-/** The guard's input. All of it is live: just read from the platform. */
+/** All of it is live: just read from the platform. */
 export interface GuardInput {
   readonly scenario: Scenario;
   readonly environment: Environment;
-  /** The platform as it is now. */
   readonly inventory: Inventory;
   /** What is about to be broken: the whole plan before the run, one fault before its injection. */
   readonly faults: readonly PlannedFault[];
@@ -42,15 +41,12 @@ export interface GuardInput {
   /** The platform as it was before the first fault; the same as `inventory` before the run. */
   readonly before: Inventory;
   readonly identity: Identity;
-  /** Missing permissions and the like, one line each. */
   readonly shortcomings?: readonly string[];
   /** The plan that somebody has approved, once the run has begun with it. */
   readonly approved?: Plan | undefined;
   /** The environment's name as the user typed it with --allow-protected. */
   readonly allowProtected?: string | undefined;
-  /** Connections whose peer is not verified. */
   readonly unverified?: readonly UnverifiedLink[] | undefined;
-  /** What `firedrill plan` calls the whole plan. */
   readonly planHash?: string | undefined;
   /** A second person's approval; `later` if the plan is only being shown. */
   readonly approval?: GivenApproval | "later" | undefined;
@@ -104,7 +100,7 @@ const refusals: readonly Refusal[] = [
 const selectFewer = "select fewer members";
 const lookAgain = "look again: firedrill plan";
 
-/** Why these faults must not be injected now. Empty: go ahead. */
+/** Why these faults must not be injected now; empty if they may. */
 export function refusalsFor(input: GuardInput): string[] {
   return refusals.flatMap((refusal) => refusal(input) ?? []);
 }
@@ -228,7 +224,6 @@ function lastsTooLong({ scenario, environment, faults }: GuardInput): string[] {
   });
 }
 
-/** Instances that no fault selects, but that would be hit anyway. */
 function bystandersHit({ scenario, faults }: GuardInput): string[] {
   const allowed = scenario.limits.bystanders ?? [];
   return faults.flatMap((fault) => {

@@ -1,7 +1,6 @@
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
 import type { Environment } from "../environment/index.ts";
 
-/** The limits that a drill and its environment may both set. */
 type Shared = "zones" | "instances" | "groupPercent" | "etcdMembersDown" | "pods" | "podsOfWorkload" | "nodes";
 
 /**
@@ -60,7 +59,6 @@ function tighter(one: number | string | undefined, other: number | string): numb
   return Number.parseFloat(String(one)) < Number.parseFloat(String(other)) ? one : other;
 }
 
-/** The parts of an environment file that keep drills within bounds. */
 type Bound = "limits" | "optIn";
 
 /** Those that an environment leaves out. A lab needs none: nobody depends on it. */

@@ -14,7 +14,7 @@ import { discoveryPermissions } from "../undoing/index.ts";
 import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from "./roles.ts";
 import { allowedNamespaces, asksForPods, podsSeenBy } from "./target-policy.ts";
 
-/** What drills need to be allowed to do, and no more. */
+/** The minimum permissions that drills need. */
 export interface Rights {
   /** IAM actions, sorted. */
   readonly iam: readonly string[];
@@ -32,7 +32,6 @@ export const lookActions: readonly string[] = [
   "ec2:DescribeVolumes",
 ];
 
-/** Where the drills will run, and which permissions to include. */
 export interface RightsOptions {
   readonly environment?: Environment | undefined;
   /** Include optional ones, which a drill can do without. */
@@ -165,7 +164,6 @@ export function undoRightsOf(
   return { ...rights, rbac: rules.all() };
 }
 
-/** Whether these drills may leave something to undo. */
 export function haveUndo(scenarios: readonly Scenario[], kinds: Kinds): boolean {
   return scenarios.some((scenario) => actsOf(scenario).some(({ kind }) => kinds.faults[kind]?.undo !== undefined));
 }

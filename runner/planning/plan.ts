@@ -180,7 +180,7 @@ export async function planFault({
   return { ...own, rolling: true, objections: [...plan.objections, ...undone] };
 }
 
-/** The inventory as it will be when these are gone: what was hit once is not chosen again. */
+/** So that no target is chosen twice. */
 export function without(inventory: Inventory, targets: readonly Target[]): Inventory {
   const gone = new Set(targets.map((target) => target.id));
   const members = new Set(targets.flatMap(({ kind, etcdMember }) => (kind === "process" ? (etcdMember ?? []) : [])));
@@ -358,7 +358,6 @@ export function isHealthy(member: EtcdMember, inventory: Inventory): boolean {
   return member.status.leader === leaderOf(inventory);
 }
 
-/** The sum as people write it. */
 export function describeSum(sum: QuorumSum): string {
   const stay = sum.voters - sum.down - sum.taken;
   const { voters, down, taken, needed } = sum;

@@ -40,7 +40,6 @@ import { makePlan, quorumSum, withZones } from "./plan.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { vantageWarnings } from "./foresee.ts";
 
-/** The timeout of one discovery, and how long failures are retried. */
 const lookDeadlineMs = 30_000;
 const lookForMs = 30_000;
 /** Fault kinds make their own queries, and wait until an earlier run's leftovers are no longer reported. */
@@ -48,7 +47,6 @@ const planDeadlineMs = 90_000;
 /** The pauses grow, to back off from an overloaded API. */
 const lookAgainAfterMs = { first: 300, most: 5_000 };
 
-/** How many times etcd is checked before a member counts as unhealthy, and the pause between checks. */
 const looksInDoubt = 3;
 const doubtForMs = 700;
 
@@ -57,7 +55,6 @@ export interface Prepared {
   readonly identity: Identity;
   readonly inventory: Inventory;
   readonly plan: Plan;
-  /** What `firedrill plan` calls it. */
   readonly planHash: string;
   /** Why it must not run; empty when it may. */
   readonly refusals: readonly string[];
@@ -71,16 +68,14 @@ export interface Prepared {
   readonly warnings?: readonly string[];
   /** What can't be tested before something is broken, one sentence each; omitted if there is nothing. */
   readonly untried?: readonly string[];
-  /** Connections whose peer is not verified; omitted if there are none. */
   readonly unverified?: readonly UnverifiedLink[];
   /** The environment's name as the user typed it, for one that is protected. */
   readonly allowProtected?: string | undefined;
-  /** A second person's approval of this plan. */
   readonly approval?: GivenApproval | undefined;
 }
 
 /**
- * Looks at the platform, plans, and asks the guard. Touches nothing.
+ * Discovers the platform, plans, and asks the guard. Touches nothing.
  *
  * @throws ExpectedError when the platform can't be reached (exit 4) or a selection matches nothing (exit 2)
  */
@@ -93,7 +88,6 @@ export async function prepare(input: {
   /** Checks for missing permissions; skipped if omitted. */
   shortcomings?: (instancesFor: InstancesFor) => Promise<Lacks>;
   allowProtected?: string | undefined;
-  /** As {@link requireVerifiedTls} found them. */
   unverified?: readonly UnverifiedLink[];
   /** `later` where the plan is only shown. */
   approval?: GivenApproval | "later" | undefined;
@@ -180,7 +174,6 @@ function untriedOf({ faults, responses = [] }: Plan, kinds: Kinds, { untried: ac
   ];
 }
 
-/** @throws ExpectedError when the drill would stop on a wall that the environment doesn't have */
 function requireWalls({ abort }: Scenario, environment: World["environment"]): void {
   const walls = Object.keys(wallsOf(environment).probes);
   for (const [index, { probe }] of abort.entries()) {
@@ -191,7 +184,7 @@ function requireWalls({ abort }: Scenario, environment: World["environment"]): v
   }
 }
 
-/** @throws ExpectedError when a probe can't work as the drill configures it */
+/** Throws ExpectedError if a probe can't work as configured. */
 export async function suitAll(
   { scenario, world, kinds, clock }: Pick<Parameters<typeof prepare>[0], "scenario" | "world" | "kinds" | "clock">,
   plan: Plan,
@@ -303,7 +296,6 @@ export async function discover(
   }
 }
 
-/** Tries again while the failure may be transient: see {@link discover}. */
 export async function patiently<T>(
   world: World,
   clock: Clock,
@@ -316,7 +308,7 @@ export async function patiently<T>(
       return await withDeadline(clock, deadlineMs, `environment ${world.environment.name}`, look, stop);
     } catch (error) {
       stop?.throwIfAborted();
-      // What the user has to fix doesn't fix itself.
+      // Retrying won't fix a configuration error.
       if (
         error instanceof ExpectedError &&
         (error.exitCode === exitCodes.badInput || error.exitCode === exitCodes.refused)
@@ -377,12 +369,9 @@ function tooLong(id: string, { respond = [] }: Scenario, { name, maxFaultMinutes
 }
 
 /**
- * Finds connections without TLS, or with unverified TLS. Called before any connection is made: credentials can't be
- * unsent.
+ * Returns the connections without verified TLS. Called before any is made: credentials can't be unsent.
  *
- * @param variables those of this process
- * @returns them, where the environment allows them
- * @throws Refused where it is protected
+ * @throws Refused if the environment is protected
  */
 export async function requireVerifiedTls(
   world: World,

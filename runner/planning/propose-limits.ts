@@ -66,7 +66,6 @@ export function boundsFor(input: BoundsInput): string {
   const refusals = (environment: Environment, { scenario, plan: { faults } }: Draw): string[] =>
     refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity });
   const before = drawn.map((draw) => new Set(refusals(environment, draw)));
-  /** Whether the guard raises no new objections to these drills. */
   const stillRuns = (more: Partial<Environment>): boolean =>
     drawn.every((draw, index) =>
       refusals({ ...environment, ...more }, draw).every((reason) => before[index]!.has(reason)),
@@ -138,7 +137,6 @@ function comment(text: string): string {
   return `# ${text.replaceAll(/\s+/g, " ")}\n`;
 }
 
-/** What a drill would hit, in one draw. */
 interface Draw {
   readonly scenario: Scenario;
   readonly plan: Plan;
@@ -162,12 +160,7 @@ const passing = /^(aws:|Name$|firedrill|eks:|karpenter)|hash$|pod-name$|pod-inde
 /** If the targets have nothing in common, the user has to mark what may be hit. */
 const toBeGiven = { chaos: "allowed" };
 
-/**
- * An opt-in from the tags and labels that the targets have in common with all others of their roles.
- *
- * @param stillRuns whether the drills run under it
- * @returns YAML
- */
+/** An opt-in, as YAML, from the tags and labels that the targets share with all others of their roles. */
 function proposeOptIn({ environment, inventory, drawn }: BoundsInput, stillRuns: (optIn: OptIn) => boolean): string {
   const faults = drawn.flatMap(({ plan }) => plan.faults);
   const hit = faults.flatMap((fault) =>

@@ -1,6 +1,5 @@
 import { clusterRules, type RbacRule } from "../kinds/index.ts";
 
-/** A rule, and its scope. */
 export interface ScopedRule {
   readonly apiGroup: string;
   readonly resource: string;
@@ -9,7 +8,6 @@ export interface ScopedRule {
   readonly namespace: string | undefined;
 }
 
-/** Collects rules, without duplicates. */
 export class RuleSet {
   readonly #rules = new Map<string, { readonly rule: Omit<ScopedRule, "verbs">; readonly verbs: Set<string> }>();
 
@@ -98,7 +96,6 @@ export function addWatchdogRules(rules: RuleSet, { lock, watchdog }: HarnessPlac
     ]);
 }
 
-/** An object of the API group `rbac.authorization.k8s.io`, as `kubectl apply` takes it. */
 export interface Role {
   readonly apiVersion: string;
   readonly kind: "Role" | "ClusterRole";
@@ -129,13 +126,12 @@ export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }, nam
   }));
 }
 
-/** A service account, and where it is. */
 export interface Account {
   readonly namespace: string;
   readonly name: string;
 }
 
-/** Who is given roles: a service account, or a user by the name that the API server knows. */
+/** A service account, or a user by the name that the API server knows. */
 export type Subject = Account | { readonly user: string };
 
 const apiGroup = "rbac.authorization.k8s.io";

@@ -176,7 +176,7 @@ function isExtra(name: string, patterns: readonly string[]): boolean {
   return patterns.some((pattern) => matchesPattern(name, pattern));
 }
 
-/** Whose pods a kind needs to know: those of some namespaces, of all, or of none. */
+/** The namespaces whose pods a kind needs to know. */
 export function podsSeenBy({ rbac = [] }: Permissions): "some" | "all" | "none" {
   const lists = rbac.filter(({ resources, verbs }) => resources.includes("pods") && verbs.includes("list"));
   return lists.length === 0 ? "none" : lists.every(({ namespaced }) => namespaced) ? "some" : "all";

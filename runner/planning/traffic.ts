@@ -84,7 +84,6 @@ export function demandsOf({ probes, load = {} }: Pick<Scenario, "probes" | "load
   return [...ofProbes, ...ofLoads];
 }
 
-/** One endpoint of a load: its requests, and how many of them. */
 export interface LoadPart {
   readonly load: string;
   readonly endpoint: string;
@@ -123,11 +122,9 @@ function copyOf({ serverName: _, ...spec }: RequestSpec, to: string): RequestSpe
 /** Operations per second, unless the environment sets a limit. */
 const usualMost = 200;
 
-/** What one probe of a drill would ask of etcd. */
 export interface EtcdDemand {
   /** `probe lies`. */
   readonly who: string;
-  /** Operations per second. */
   readonly perSecond: number;
 }
 
@@ -138,7 +135,6 @@ export function etcdDemandsOf({ probes }: Pick<Scenario, "probes">, kinds: Kinds
   });
 }
 
-/** Why this rate of etcd operations is refused. */
 export function etcdRateRefusal(
   demands: readonly EtcdDemand[],
   { name, etcd }: Pick<Environment, "name" | "etcd">,

@@ -37,7 +37,6 @@ export interface OpenFault {
 
 /** Something harmless that a probe left on the platform: its own keys. */
 export interface Leftover {
-  /** The probe's name. */
   readonly id: string;
   readonly kind: string;
   readonly says: string;
@@ -66,7 +65,6 @@ export class NotBegun extends ExpectedError {
   override readonly name = "NotBegun";
   readonly run: string;
 
-  /** @param run the run's name, by its folder */
   constructor(run: string) {
     super(`run ${run} has left nothing to undo: it crashed during start-up`);
     this.run = run;
@@ -74,10 +72,9 @@ export class NotBegun extends ExpectedError {
 }
 
 /**
- * Reads what a run has left open.
+ * What a run has left open.
  *
- * @param folder the folder of a run
- * @throws NotBegun; ExpectedError when there is no journal, or it doesn't say which run it is
+ * @throws NotBegun; ExpectedError when there is no journal, or it doesn't name its run
  */
 export async function readLeftRun(folder: string): Promise<LeftRun> {
   const path = join(folder, journalFileName);
@@ -90,12 +87,7 @@ export async function readLeftRun(folder: string): Promise<LeftRun> {
   return leftRunIn(text, folder);
 }
 
-/**
- * The same, for a journal that has already been read.
- *
- * @param text all of it
- * @throws NotBegun; ExpectedError when it doesn't say which run it is
- */
+/** The same, from the journal's whole text. */
 export function leftRunIn(text: string, folder: string): LeftRun {
   const path = join(folder, journalFileName);
   if (!text.includes("\n") && (text === "" || text.startsWith("{"))) throw new NotBegun(basename(folder));
@@ -151,11 +143,10 @@ function leftoversOf(entries: readonly Entry[]): Leftover[] {
 }
 
 /**
- * The runs in a folder of runs that have left something open, newest first. Folders without a journal that can be read
- * are left out.
+ * The runs that have left something open, newest first. Skips folders without a readable journal; a missing `out`
+ * counts as empty.
  *
- * @param out the folder of runs; a missing one counts as empty
- * @param environment only runs on this platform; all when left out
+ * @param environment only runs on this platform
  */
 export async function leftRuns(out: string, environment?: Environment): Promise<LeftRun[]> {
   const found: LeftRun[] = [];
@@ -217,16 +208,15 @@ export interface RecoverInput {
     what: { readonly of: "fault" | "response" | "probe"; readonly id: string; readonly kind: string },
     undone: Undone,
   ): void;
-  /** A line for people. */
   note(text: string): void;
 }
 
 /**
- * Undoes what a dead run has left open, last first, and appends it to that run's journal. The caller holds the lock of
- * the environment, and has made sure that this is the run's platform. A second time there is nothing left to do.
+ * Undoes what a dead run left open, last first, and appends that to its journal. The caller holds the environment's
+ * lock, and has checked that this is the run's platform. Idempotent.
  *
  * @returns what could not be undone, with what a human must do
- * @throws ExpectedError when this is another account or cluster (exit 3), or the journal can't be written
+ * @throws ExpectedError for another account or cluster (exit 3), or when the journal can't be written
  */
 export async function recover(input: RecoverInput): Promise<string[]> {
   const {
@@ -395,7 +385,6 @@ class WrongCluster extends ExpectedError {
   override readonly name = "WrongCluster";
 }
 
-/** How to undo what a run has left, in one line. */
 export function howToRecover({ folder, open, started }: LeftRun): string {
   const faults = open.map(({ id }) => id).join(", ");
   return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;

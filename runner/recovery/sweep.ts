@@ -28,7 +28,6 @@ import { environmentIn, secretPrefix, type SecretName } from "./watchdog/secret.
 export interface FoundFault {
   readonly run: string;
   readonly drill: string;
-  /** The fault's id in that drill. */
   readonly fault: string;
   readonly kind: string;
   /** UTC, when the last of its resources was marked. */
@@ -36,7 +35,6 @@ export interface FoundFault {
   readonly things: readonly SeenThing[];
 }
 
-/** Something that a human must look at. */
 export interface ForHuman {
   readonly what: string;
   readonly why: string;
@@ -45,7 +43,6 @@ export interface ForHuman {
 }
 
 export interface Swept {
-  /** The faults verified as undone. */
   readonly undone: readonly FoundFault[];
   readonly forHuman: readonly ForHuman[];
   /** Resources whose tags name another environment; they were left alone. */
@@ -65,7 +62,6 @@ export interface SweepInput {
    * show up.
    */
   readonly died?: readonly { readonly run: string; readonly renewed: string }[];
-  /** Called for each fault once it is undone, or its undo has failed. */
   onUndone(found: FoundFault, undone: Undone): void;
   note(text: string): void;
 }
@@ -80,15 +76,13 @@ const lookAgainMs = 1_000;
 const answersWithinMs = 30_000;
 /** How long AWS may still report ownership tags on a restored resource; after that it is restored again. */
 const tagsGoWithinMs = 15_000;
-/** How many times to restore a resource whose ownership tags don't go away. */
 const mostTries = 3;
 
 /**
- * Finds everything in this environment that carries our ownership tags, whatever the run, and restores it, last
- * injected first, until a search finds nothing more. The caller holds the environment's lock, so no run of it is alive.
- * A second time there is nothing left to do.
+ * Restores everything in this environment that carries our ownership tags, last injected first, until a search finds
+ * nothing more. The caller holds the environment's lock, so none of its runs is alive. Idempotent.
  *
- * @throws ExpectedError when this is another account or cluster (exit 3); nothing was touched then
+ * @throws ExpectedError for another account or cluster (exit 3), before anything is touched
  */
 export async function sweep({ world, kinds, clock, died = [], onUndone, note }: SweepInput): Promise<Swept> {
   await requireAccount(world);
@@ -191,7 +185,7 @@ function stillToCome(awaited: readonly (readonly [run: string, untilMs: number])
 }
 
 interface Undoable {
-  /** The same for the same fault of the same run. */
+  /** Identifies the run and the fault. */
   readonly key: string;
   readonly found: FoundFault;
   readonly fault: Fault;
@@ -309,12 +303,10 @@ function stillTagged(found: FoundFault, { environment }: World): ForHuman {
   };
 }
 
-/** The display name of a fault that was found. */
 export function titleOf({ run, fault, kind }: FoundFault): string {
   return `fault ${fault} (${kind}) of run ${run}`;
 }
 
-/** A Lease of a probe that nobody renews any more. */
 interface LeftLease {
   readonly name: string;
   readonly namespace: string;
@@ -375,7 +367,6 @@ export async function deleteLeftLeases(world: World, nowMs: number): Promise<Lef
   return { leases, ...(look.only && { only: look.only }) };
 }
 
-/** The Secret of a watchdog whose run is dead. */
 interface LeftSecret extends SecretName {
   readonly run: string;
   /** Why it could not be deleted; undefined when it was. */
@@ -443,11 +434,9 @@ function isOfOurs(shared: unknown, { name, lock }: Environment): boolean {
 
 const etcdTimeoutMs = 5_000;
 
-/** What probes of a run have written into etcd. */
 interface LeftKeys {
   readonly run: string;
   readonly count: number;
-  /** The command that deletes them. */
   readonly todo: string;
 }
 

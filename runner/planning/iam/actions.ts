@@ -3,7 +3,7 @@ import type { TagPatterns } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { Kinds } from "../../kinds/index.ts";
 
-/** The resource types of AWS actions, as the Service Authorization Reference names them. */
+/** As in the AWS Service Authorization Reference. */
 export type ResourceType =
   | "ALB"
   | "NLB"
@@ -31,24 +31,18 @@ export type ResourceType =
   | "webacl";
 
 /**
- * Which resources an action may be applied to.
- *
- * - `target`: what drills may hit, by the environment's tags
- * - `new`: what is made by the call, and marked as ours at once
- * - `ours`: what carries our ownership tags
- * - `named`: those that the drills or the environment name
- * - `any`: those of the account and region, as far as `aws.policy` doesn't narrow them
+ * Which resources an action may apply to. `target`: what drills may hit, by the environment's tags. `new`: created and
+ * tagged by the call. `ours`: carries our ownership tags. `named`: named by the drills or the environment. `any`: all
+ * in the account and region, unless `aws.policy` narrows them.
  */
 export type Whose = "target" | "new" | "ours" | "named" | "any";
 
 export type About = Readonly<Partial<Record<ResourceType, Whose>>>;
 
 /**
- * The resources of every action that changes something, or that AWS can restrict. A call is allowed only if it is
- * allowed for each resource that it involves. An action that isn't listed is allowed on all resources, as AWS requires
- * where it can't restrict it.
- *
- * `test/runner/planning/iam-actions.test.ts` compares it with AWS's reference.
+ * The resources of every action that changes something, or that AWS can restrict. A call must be allowed for each
+ * resource that it involves. Unlisted actions get all resources, as AWS requires.
+ * `test/runner/planning/iam-actions.test.ts` compares this with AWS's reference.
  */
 export const actions: Readonly<Record<string, About>> = {
   "ec2:DescribeInstanceAttribute": { instance: "target" },
@@ -57,7 +51,7 @@ export const actions: Readonly<Record<string, About>> = {
   "ec2:StopInstances": { instance: "target" },
   "ec2:TerminateInstances": { instance: "target" },
 
-  // Volumes and interfaces seldom have the tags of their instance, which is asked for beside them.
+  // Volumes and interfaces seldom have their instance's tags, but the instance is checked too.
   "ec2:AttachVolume": { instance: "target", volume: "any" },
   "ec2:DetachVolume": { instance: "target", volume: "any" },
   "ec2:ModifyInstanceAttribute": { instance: "target", volume: "any" },
@@ -110,7 +104,7 @@ export const actions: Readonly<Record<string, About>> = {
   "arc-zonal-shift:StartZonalShift": { ALB: "named", NLB: "named" },
 
   "wafv2:GetWebACL": { webacl: "any" },
-  // It has to name all that its rules refer to.
+  // It needs permission for everything that its rules refer to.
   "wafv2:UpdateWebACL": {
     webacl: "named",
     ipset: "any",
@@ -139,7 +133,7 @@ export const taggingActions: readonly string[] = [
   "fis:TagResource",
 ];
 
-/** By how the name of a region begins; all others are in `aws`. */
+/** By region prefix; all others are in `aws`. */
 const partitions = {
   "cn-": "aws-cn",
   "us-gov-": "aws-us-gov",
@@ -150,12 +144,11 @@ const partitions = {
   "eusc-": "aws-eusc",
 } as const;
 
-/** The partition of a region, which every ARN names. */
 export function partitionOf(region: string): string {
   return Object.entries(partitions).find(([start]) => region.startsWith(start))?.[1] ?? "aws";
 }
 
-/** As policies name a service: `ec2.amazonaws.com`, in China with another ending. */
+/** `ec2.amazonaws.com`; China has another suffix. */
 export function serviceName(service: string, region: string): string {
   return `${service}.amazonaws.com${partitionOf(region) === "aws-cn" ? ".cn" : ""}`;
 }
@@ -167,7 +160,6 @@ export function viaEc2(region: string): string {
 
 const ofFirewalls: readonly ResourceType[] = ["ipset", "managedruleset", "regexpatternset", "rulegroup", "webacl"];
 
-/** The ARNs of all things of a type in this account and region. */
 export function arnsOf(
   type: ResourceType,
   { region, accountId }: Pick<NonNullable<Environment["aws"]>, "region" | "accountId">,
@@ -198,10 +190,7 @@ export function narrowedArns(type: ResourceType, aws: NonNullable<Environment["a
   return type === "key" && kmsKeys ? kmsKeys : [all];
 }
 
-/**
- * The ARNs of those that the drills or the environment name; of all, where a drill names none. Of roles there are only
- * those that are named.
- */
+/** The ARNs that the drills or the environment name. If a drill names none, all of that type, except for roles. */
 export function namedArns(
   type: ResourceType,
   scenarios: readonly Scenario[],
@@ -231,12 +220,12 @@ export function namedArns(
   ];
 }
 
-/** By condition keys such as `aws:ResourceTag/role`: what the tag has to be, one of these. All of them have to hold. */
+/** Allowed values by condition key, such as `aws:ResourceTag/role`. Every key has to match one of its values. */
 export type TagCondition = Readonly<Record<string, string | readonly string[]>>;
 
 /**
- * The tags of what drills may hit by an action: those of `optIn.tags`, and of the roles that the drills select. Any one
- * of them is enough. Without such tags in the environment there is one that asks for nothing.
+ * The tags of what an action may hit: `optIn.tags` and those of the selected roles. Any one pattern is enough; without
+ * such tags, the only pattern is empty.
  */
 export function targetPatterns(
   action: string,
@@ -258,7 +247,6 @@ export function targetPatterns(
   return widest.length === 0 ? [optIn?.tags ?? {}] : widest;
 }
 
-/** The same as conditions of IAM. */
 export function targetTags(...about: Parameters<typeof targetPatterns>): TagCondition[] {
   return inOne(targetPatterns(...about).map(conditionOn));
 }
@@ -270,7 +258,7 @@ export function conditionOn(tags: TagPatterns): TagPatterns {
   );
 }
 
-/** Conditions on the same tags that differ in one are one condition with several values. */
+/** Merges conditions that differ in only one tag's value. */
 function inOne(conditions: readonly TagPatterns[]): TagCondition[] {
   const [first = {}] = conditions;
   const keys = Object.keys(first);

@@ -29,9 +29,8 @@ import {
 
 /** Sample targets to ask about: what AWS allows may depend on their tags. */
 export interface Examples {
-  /** The id of one instance; any that runs when empty, as nothing is known of them; undefined when none may be hit. */
+  /** One instance's id; empty for any running instance; undefined if none may be hit. */
   instancesFor(action: string): readonly string[] | undefined;
-  /** One that runs and may be hit. */
   instanceFor(action: string): Pick<Instance, "id" | "name" | "tags"> | undefined;
   groupFor(action: string): Pick<Group, "name" | "arn" | "tags"> | undefined;
   /** The ARNs of the keys that volumes of such instances are encrypted with. */
@@ -96,14 +95,12 @@ async function seen<T>(looking: Promise<readonly T[]>): Promise<readonly T[]> {
 /** The resources that are created with our ownership tags. */
 const makesMarked: readonly string[] = ["ec2:CreateLaunchTemplate", "ec2:CreateNetworkAcl", "ec2:CreateSecurityGroup"];
 
-/** How many dry runs are in flight at once. */
 const atOnce = 4;
 
 /**
- * Asks EC2 which of these actions are allowed. Touches nothing.
+ * Asks EC2 which of these actions are allowed; other services have no dry run.
  *
- * @param iam such as `ec2:StopInstances`; those of other services have no dry run
- * @param instancesFor what an action is about, as {@link Ec2DryRun.examples} takes it; none at all when undefined
+ * @param instancesFor as for {@link Ec2DryRun.examples}; undefined means no instance
  * @throws DryRunIgnored if EC2 carried out a dry run for real
  */
 export async function dryRuns(
@@ -165,10 +162,8 @@ export interface Simulated {
 }
 
 /**
- * Asks AWS's policy simulator about actions that have no dry run. Its answer isn't final: it knows neither the policies
- * of a session nor those of a resource.
- *
- * @returns an answer for each; never rejects because of a missing permission or answer
+ * For actions without a dry run. The simulator's answer isn't final: it knows neither session nor resource policies.
+ * Never rejects because of a missing permission or answer.
  */
 export async function simulate(
   asked: readonly string[],
@@ -239,7 +234,7 @@ interface Question {
   readonly on: string;
 }
 
-/** The simulator has to be told what a call would be about, tags included. Undefined where there is no such thing. */
+/** The simulator needs the call's resource and its tags. Undefined if there is no such resource. */
 function questionOn(
   action: string,
   { instanceFor, groupFor, keysFor, named }: Examples,
@@ -256,8 +251,7 @@ function questionOn(
   };
   if (about.length === 0)
     return action === "ec2:RunInstances" ? undefined : { action, calls: { resources: ["*"], context }, on: "" };
-  // What a fault makes, with its ownership tags, it will also change and delete. Experiments of FIS are alike, and so
-  // are web ACLs.
+  // A fault later changes and deletes what it created and tagged. The same goes for FIS experiments and web ACLs.
   if (about.every(([, whose]) => whose === "ours") || /^(fis|wafv2|arc-zonal-shift):/.test(action)) {
     return {
       action,
@@ -305,7 +299,7 @@ const requestTags = {
   ...Object.fromEntries(Object.entries(ownTags).map(([key, value]) => [`aws:RequestTag/${key}`, value])),
 };
 
-/** Services have a name of their own for the same. */
+/** Services have their own condition keys for resource tags. */
 function resourceTags(service: string, tags: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(tags).flatMap(([key, value]) => [
@@ -320,7 +314,7 @@ function verdictOn({ action, isAllowed, deniedBy, missing }: SimulatedRight, on:
   const open = missing.filter((key) => isOnlyInCalls(key, action));
   if (open.length > 0)
     return { answer: "unknown", says: `policies ask for ${open.join(", ")}, which only a real call has` };
-  // The simulator doesn't tell what those ask for.
+  // The simulator doesn't reveal the conditions of an organization's policies.
   if (deniedBy === "organization")
     return {
       answer: "unknown",

@@ -34,8 +34,8 @@ export interface Policy {
 }
 
 /**
- * As an IAM policy for any account and all resources, without the right to pass a role, which would be any; null when
- * nothing of AWS is touched.
+ * An IAM policy for any account and all resources; null if AWS isn't used. Leaves out passing a role, as that would
+ * allow any role.
  */
 export function policyFor({ iam }: Pick<Rights, "iam">): Policy | null {
   if (iam.length === 0) return null;
@@ -48,11 +48,7 @@ export function policyFor({ iam }: Pick<Rights, "iam">): Policy | null {
 }
 
 /**
- * The least privilege for these drills in this environment: restricted by region, account and tags, and to our own tag
- * keys.
- *
- * @param rights what the drills need, see `rightsOf`
- * @returns none where nothing of AWS is touched
+ * Least privilege for these drills: restricted by region, account, tags and our own tag keys. Empty if AWS isn't used.
  */
 export function statementsFor(
   { iam }: Pick<Rights, "iam">,
@@ -141,7 +137,7 @@ function launches(iam: readonly string[], { region, accountId }: NonNullable<Env
   ];
 }
 
-/** `undo` goes on in `undo.2`. An opt-in may begin with our name as well: only these keys are ours. */
+/** `undo` continues in `undo.2`. An opt-in tag may have our prefix too, so the keys are listed. */
 const ownKeys = [...Object.values<string>(ownershipTagKeys), `${ownershipTagKeys.undo}.*`];
 /** Deleting tags without naming any deletes them all, and a condition on all keys is true of an empty list. */
 const onlyOurKeys: Condition = {
@@ -184,8 +180,7 @@ export function unusedNarrowing({ iam }: Pick<Rights, "iam">, { aws }: Environme
 function conditionsOfActions(action: string, whose: Whose, region: string): Condition {
   if (taggingActions.includes(action)) return onlyOurKeys;
   if (action === "iam:PassRole") return { StringEquals: { "iam:PassedToService": serviceName("ec2", region) } };
-  // Whoever may change the user data of a machine is root on it. The attribute is spelled in two ways, and a dry run
-  // may have none.
+  // Changing a machine's user data gives root on it. The attribute has two spellings, and a dry run may have none.
   if (action === "ec2:ModifyInstanceAttribute" && whose === "target")
     return { StringEqualsIgnoreCaseIfExists: { "ec2:Attribute": "blockDeviceMapping" } };
   if (!action.startsWith("kms:")) return {};
@@ -220,7 +215,7 @@ const verbs: Readonly<Record<Whose, string>> = {
   any: "Any",
 };
 
-/** Such as `TagTargetInstance`: letters and digits are all that IAM takes. */
+/** Such as `TagTargetInstance`: IAM only accepts letters and digits. */
 function sidOf(whose: Whose, types: readonly ResourceType[], allowed: readonly string[]): string {
   const named = types
     .map((type) => type.replaceAll(/(?:^|-)(\w)/g, (_all, letter: string) => letter.toUpperCase()))
@@ -238,10 +233,9 @@ function numbered(statements: readonly Statement[]): Statement[] {
   });
 }
 
-/** What IAM takes for one managed policy, in characters without white space. */
+/** IAM's limit for a managed policy, in characters without white space. */
 const longestPolicy = 6_144;
 
-/** As few policies as hold all statements. */
 export function inPolicies(statements: readonly Statement[]): Policy[] {
   const policies: Statement[][] = [];
   for (const one of statements) {

@@ -73,12 +73,7 @@ function writeHoldFile(path: string, hold: Hold | undefined): Promise<void> {
   );
 }
 
-/**
- * Gives `work` exclusive access to a lock file.
- *
- * @param work gets a function that writes or removes the record
- * @throws ExpectedError when that can't be done, and what `work` throws
- */
+/** Gives `work` exclusive access to a lock file, through a function that writes or removes the record. */
 export async function alone<T>(
   path: string,
   clock: Clock,
@@ -138,11 +133,8 @@ async function readRecord(path: string): Promise<LockRecord | undefined> {
 }
 
 /**
- * A record left half-written by a crash is ignored. Any other file that isn't a lock is left alone: it may be somebody
- * else's.
- *
- * @param text of the file; undefined if it doesn't exist
- * @throws ExpectedError
+ * A record left half-written by a crash is ignored. Any other file that isn't a lock is an error and is left alone: it
+ * may be somebody else's.
  */
 function recordIn(text: string | undefined, path: string): LockRecord | undefined {
   if (text === undefined) return undefined;
@@ -167,7 +159,7 @@ async function textOf(path: string): Promise<string | undefined> {
   }
 }
 
-/** Milliseconds since 1970; infinity if the file is gone. */
+/** Unix time in milliseconds; infinity if the file is gone. */
 async function changedAt(path: string): Promise<number> {
   try {
     return (await stat(path)).mtimeMs;
@@ -181,13 +173,12 @@ const lockOrHold = /^(firedrill-[0-9a-f]{16}\.lock)(?:\.hold)?$/;
 const lookAgainMs = 20;
 
 /**
- * An environment's lock on this machine: a file in a folder private to this user, with a copy in the shared temporary
- * folder. Version 0.1 reads the copy, and it tells other users that a drill is running. Only the owner and age of their
- * copies are trusted. A hold is kept in a folder that survives a reboot, also with a shared copy, so that it applies to
- * all users.
+ * An environment's lock on this machine: a file in the user's private folder, with a copy in the shared temporary
+ * folder. Version 0.1 reads the copy, and it tells other users that a drill is running; only the owner and age of their
+ * copies are trusted. A hold is kept where it survives a reboot, also with a shared copy, so that it applies to all
+ * users.
  *
- * @param name of the file, by the platform: {@link lockName}
- * @param variables of this process, which locate the user's private folder
+ * @param name see {@link lockName}
  */
 export function machineStore(name: string, variables: NodeJS.ProcessEnv, clock: Clock): LockStore {
   // Looked up every time: a folder created at login is removed at logout, and the run may outlast it.

@@ -27,10 +27,8 @@ interface Content {
 }
 
 /**
- * A lock in a `coordination.k8s.io` Lease, visible from every machine that can reach the cluster. While the API is down
- * nobody can take it, and its holder keeps it.
- *
- * @param connect makes the connection when it is first needed
+ * A lock in a Lease, visible from every machine that can reach the cluster. While the API is down nobody can take it,
+ * and its holder keeps it.
  */
 export function leaseStore(
   lease: { readonly namespace: string; readonly name: string },
@@ -133,7 +131,7 @@ function holdOf(lease: Lease | undefined): Hold | undefined {
   return holdIn(text, { by: writer?.manager ?? "somebody", since: writer?.time });
 }
 
-/** As the API writes a MicroTime. */
+/** The API's MicroTime format. */
 function micro(at: string): string {
   return at.replace("Z", "000Z");
 }

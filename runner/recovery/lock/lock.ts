@@ -30,7 +30,6 @@ import {
   type UntaggedFault,
 } from "./record.ts";
 
-/** How often its holder renews it, in milliseconds. */
 const usualRenewalMs = 10_000;
 /** How long a lock lasts after `leave`: longer than the pause between two attempts to undo. */
 const leftLastsMs = 3 * 60_000;
@@ -138,10 +137,7 @@ export async function takeLock(input: LockInput): Promise<Lock> {
   return lock;
 }
 
-/**
- * @returns the run that died holding the lock and has left nothing; undefined when there is none
- * @throws Refused when it may have left something
- */
+/** Returns the run that died holding the lock, if any. Throws Refused if it may have left something broken. */
 async function overAndUndone(store: LockStore, clock: Clock): Promise<string | undefined> {
   const held = await store.read();
   if (!held || !isOver(held, clock)) return undefined;
@@ -252,12 +248,7 @@ function keep(
   };
 }
 
-/**
- * Asks the holder to end its run and undo.
- *
- * @param by who asks
- * @returns what was held, or undefined when nobody holds it
- */
+/** Asks the holder to end its run and undo. Returns the lock's record; undefined if nobody holds it. */
 export async function askToStop(store: LockStore, by: string, clock: Clock): Promise<LockRecord | undefined> {
   return store.change((held) =>
     held ? { ...held, stop: held.stop ?? { by, at: new Date(clock.wall()).toISOString() } } : held,
@@ -284,7 +275,6 @@ export async function freeDeadLock(store: LockStore, run: string, clock: Clock):
   await store.change((held) => (held?.run === run && !isAlive(held, clock) ? held.displaced : held));
 }
 
-/** The state of the lock for a run that wanted to take it now. */
 interface LockStanding {
   /**
    * Why nothing may be broken yet, each with a remedy: dead runs may have left something behind, wherever their
@@ -345,11 +335,7 @@ function whatItLeft({ run, host, folder, environment }: LockRecord, { where }: P
 /** After this long without a renewal, a process with that pid is assumed to be a different one. */
 const believedMs = 60 * 60_000;
 
-/**
- * Whether a lock may be taken over.
- *
- * @param fixes the run to be recovered, if that is the purpose
- */
+/** @param fixes the run to be recovered, if that is the purpose */
 function mayTake(held: LockRecord, fixes: string | undefined, clock: Clock): boolean {
   if (isAlive(held, clock)) return false;
   const here = held.host === hostname();
@@ -392,7 +378,6 @@ export function whyNot(held: LockRecord, store: LockStore, clock: Clock): string
   return `${died}; undo what it may have left: firedrill recover ${quoted(held.folder)}`;
 }
 
-/** Who holds it, in words. */
 export function describe({ run, pid, host, since, environment }: LockRecord): string {
   return `run ${run} (process ${pid} on ${host}, since ${since}) is in progress in environment ${environment}`;
 }

@@ -33,7 +33,6 @@ export const lockRecord = z.object({
   get displaced() {
     return lockRecord.optional();
   },
-  /** Somebody wants the run to end. */
   stop: z.object({ by: z.string(), at: z.string() }).optional(),
 });
 
@@ -60,12 +59,10 @@ function withDisplaced(held: LockRecord): readonly LockRecord[] {
   return [held, ...(held.displaced ? withDisplaced(held.displaced) : [])];
 }
 
-/** How long a lock lasts without a renewal, in milliseconds. */
 export const lastsMs = 60_000;
 
 /** Another user's file at the lock's path on this machine. */
 export interface OthersLock {
-  /** Whether it was renewed recently. */
   readonly isAtWork: boolean;
   /** For people: whose it is, and what to do. */
   readonly says: string;
@@ -82,7 +79,6 @@ const holdSchema = z.object({
 /** Somebody wants no drill to run in an environment, until they release it. */
 export type Hold = Readonly<z.output<typeof holdSchema>>;
 
-/** Where a lock is kept. */
 export interface LockStore {
   /** For people: `lock /tmp/x.lock`, `Lease ops/firedrill`. */
   readonly where: string;

@@ -19,7 +19,6 @@ import type { LockStore } from "../lock/record.ts";
 import { annotationOf, ownershipTagKeys } from "../../undoing/index.ts";
 import { secretPrefix, sharedSecret, type SecretName, type SharedSecret, type UndoRecords } from "./secret.ts";
 
-/** A watchdog in the cluster that watches this run. */
 export interface WatchedJob {
   /** Where the undo records have to be before anything is broken. */
   readonly records: UndoRecords;
@@ -33,7 +32,6 @@ export interface WatchedJob {
 
 export interface WatchdogJobOptions {
   readonly world: World;
-  /** The names of the nodes that the drill will hit. */
   readonly hit: readonly string[];
   /** A line for people, when it is gone or can't be removed. */
   say(line: string): void;
@@ -218,12 +216,10 @@ export function ownJob(
 }
 
 /**
- * The Job that runs `firedrill watchdog` in the cluster. Its pod meets the `restricted` Pod Security Standard.
+ * The Job that runs `firedrill watchdog`. Its pod meets the `restricted` Pod Security Standard.
  *
- * @param settings of the environment file
- * @param secret what it shares with the harness
- * @param hit the names of the nodes that the drill will hit: it avoids them if it can
- * @param called the Job's name; that of the Secret when left out
+ * @param hit nodes that the drill will hit, which the pod avoids if it can
+ * @param called the Job's name; defaults to the Secret's
  */
 export function watchdogJob(
   { image, serviceAccount }: JobSettings,
@@ -273,7 +269,6 @@ export function watchdogJob(
   };
 }
 
-/** Starts it. */
 async function createJob(
   job: object,
   { namespace }: SecretName,
@@ -340,12 +335,10 @@ const goneAfterMs = 5_000;
 const readLeaseEveryMs = 500;
 
 /**
- * Waits until a remote harness is gone: its lock still exists, but is no longer renewed. Measured on this machine's
- * clock, from the last change seen. Concludes nothing while the lock is unreadable, since the harness can't renew it
- * then either.
+ * Waits until a remote harness stops renewing its lock, measured on this machine's clock from the last change seen.
+ * Concludes nothing while the lock is unreadable, since the harness can't renew it then either.
  *
- * @param say a line for people
- * @returns `gone`, or `ended` when it has released the lock, or another holds it
+ * @returns `gone`, or `ended` if the lock was released or has another holder
  */
 export async function untilGone(
   store: LockStore,

@@ -13,24 +13,19 @@ const beatEveryMs = 1_000;
 /** How many replacements are started in one run: if they all exit, one more won't help. */
 const mostNew = 3;
 
-/** A watchdog that watches this process. */
 export interface Watched {
   /** Aborted when the watchdog is gone and its replacements died too. */
   readonly lost: AbortSignal;
-  /** Tells it that nothing is left to do. */
   end(): void;
   /** Hands over whatever could not be undone: from now on this process counts as gone. */
   leave(): void;
 }
 
 /**
- * Starts a watchdog as a separate process that outlives this one. It runs in its own session, and learns that this
- * process is gone, for whatever reason, when its standard input closes. If it dies, it is replaced.
+ * Starts a watchdog in its own session, so that it outlives this process; it learns that this process is gone when its
+ * standard input closes. If it dies, it is replaced.
  *
- * @param command the watchdog's command line, to which the run's folder is appended: `firedrill watchdog`, with its
- *   platform
- * @param folder the run's folder; the watchdog logs to `watchdog.log` there
- * @param note called when the watchdog is gone
+ * @param folder the run's folder: appended to `command`, and the place of `watchdog.log`
  */
 export function startWatchdog(
   [program = "", ...words]: readonly string[],
@@ -106,7 +101,6 @@ export function startWatchdog(
 const silentMs = 5_000;
 const lookEveryMs = 1_000;
 
-/** What a watchdog hears from its harness. */
 export class Hearing {
   readonly ended: Promise<"farewell" | "gone">;
   readonly #clock: Clock;
@@ -131,7 +125,6 @@ export class Hearing {
     this.#said = (this.#said + text).replaceAll(beat, "");
   }
 
-  /** Nothing more will come. */
   end(): void {
     this.#end(this.#said === farewell ? "farewell" : "gone");
   }

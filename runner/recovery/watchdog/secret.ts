@@ -7,7 +7,6 @@ const environmentKey = "environment.json";
 const runKey = "run";
 const readyKey = "ready";
 
-/** The prefix of all their names. */
 export const secretPrefix = "firedrill-watchdog-";
 
 export interface SecretName {
@@ -23,7 +22,7 @@ interface Secret {
 export interface SharedSecret extends UndoRecords {
   /** @param environment as the watchdog is to read it */
   create(run: string, environment: object): Promise<void>;
-  /** What is in it; undefined when it is gone. */
+  /** Undefined if it is gone. */
   read(): Promise<
     | {
         readonly run: string;
@@ -144,7 +143,6 @@ export interface UndoRecords {
   add(entry: Entry): Promise<void>;
 }
 
-/** The entries as a journal's text, `run.started` first. */
 export function journalText(entries: readonly Entry[]): string {
   return entries.map((entry) => `${JSON.stringify(entry)}\n`).join("");
 }
@@ -152,12 +150,8 @@ export function journalText(entries: readonly Entry[]): string {
 const nothing = (): void => {};
 
 /**
- * A journal whose undo records are also stored elsewhere: `commit` resolves only once they are both on disk and in the
- * copy. A fault whose record can't be copied must not be injected, so that fails the commit.
- *
- * @param journal the journal itself
- * @param copy where the second copy goes
- * @returns the journal to write to, and the callback for each entry (the journal's `onEntry`)
+ * Stores undo records in a second place too: `commit` resolves only once they are on disk and in the copy. A fault
+ * whose record can't be copied must not be injected, so that fails the commit.
  */
 export function copyTo(copy: UndoRecords): { onEntry(entry: Entry): void; committing(journal: Journal): Journal } {
   let storing: Promise<void> = Promise.resolve();
