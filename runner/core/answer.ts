@@ -1,9 +1,8 @@
 import { formatDuration } from "../../scenarios/duration.ts";
 
-/** Good, bad or unknown; unknown never counts as good. */
+/** Unknown never counts as good. */
 export type Value = "good" | "bad" | "unknown";
 
-/** The result of one check. */
 export interface Answer {
   readonly value: Value;
   /** Why it is bad or unknown, in a few words that are the same for the same cause: reasons are counted and shown. */
@@ -38,11 +37,10 @@ const sampleSize = 200;
 const heldUpAfterMs = 20;
 
 /**
- * Estimates the usual latency from the last {@link sampleSize} good answers, excluding those that waited out an outage.
+ * Returns a function that gives the usual latency before the nth answer, from the last {@link sampleSize} good ones,
+ * excluding those that waited out an outage.
  *
- * @param latencies of the good answers, in order of arrival; in milliseconds
- * @param everyMs the probe's interval
- * @returns a function that gives the usual latency before the nth answer
+ * @param latencies of the good answers, in milliseconds, in order of arrival
  */
 export function usualLatencies(latencies: Float64Array, everyMs: number): (n: number) => UsualLatency {
   const overall = quantile(latencies.toSorted(), 0.5) ?? 0;
@@ -74,13 +72,7 @@ export function usualLatencies(latencies: Float64Array, everyMs: number): (n: nu
   };
 }
 
-/**
- * The smallest of the values that at least `q` of them don't exceed.
- *
- * @param sorted ascending
- * @param q 0 to 1
- * @returns undefined when there are none
- */
+/** The smallest value that at least the share `q` (0 to 1) of them don't exceed; undefined if there are none. */
 export function quantile(sorted: ArrayLike<number>, q: number): number | undefined {
   return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)];
 }

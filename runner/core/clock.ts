@@ -1,6 +1,5 @@
 import { uptime } from "node:os";
 
-/** A machine's time sources, in milliseconds. */
 interface TimeSources {
   /** Can't be set. On Linux it pauses while the machine sleeps. */
   monotonicMs(): number;
@@ -50,7 +49,6 @@ export interface Clock {
   now(): number;
   /** UTC, milliseconds since 1970. */
   wall(): number;
-  /** How long the machine has slept since this clock started. */
   slept(): number;
   /**
    * Resolves after `durationMs` (at once when it isn't positive).
@@ -134,7 +132,6 @@ export async function withDeadline<T>(
   }
 }
 
-/** A request that was not answered in time. */
 export class DeadlineExceeded extends Error {
   override readonly name = "DeadlineExceeded";
   constructor(what: string, deadlineMs: number) {
@@ -192,12 +189,7 @@ const minuteMs = 60_000;
 const dayMs = 24 * 60 * minuteMs;
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/**
- * The local time in a time zone at a given moment.
- *
- * @param timeZone an IANA name
- * @param atMs UTC, milliseconds since 1970
- */
+/** The local time in an IANA time zone at a Unix time. */
 export function wallTimeAt(timeZone: string, atMs: number): WallTime {
   const parts = Object.fromEntries(
     formatOf(timeZone)
@@ -207,7 +199,6 @@ export function wallTimeAt(timeZone: string, atMs: number): WallTime {
   return `${parts["year"]}-${parts["month"]}-${parts["day"]}T${parts["hour"]}:${parts["minute"]}`;
 }
 
-/** When a local time occurs, and how often it does on that day. */
 export interface Moment {
   /**
    * Its first occurrence; if it is skipped, the moment when the clocks go forward past it. UTC, milliseconds since

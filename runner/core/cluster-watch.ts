@@ -1,6 +1,5 @@
 import type { PodQuestion } from "./inventory.ts";
 
-/** The collections that can be watched, by their API names. */
 export type CollectionName =
   | "pods"
   | "nodes"
@@ -11,7 +10,6 @@ export type CollectionName =
   | "endpointslices"
   | "leases";
 
-/** What is watched: a whole collection, or the part that matches a selector. */
 export interface WatchScope<C extends CollectionName = CollectionName> {
   readonly collection: C;
   /** All namespaces when left out. */
@@ -20,7 +18,6 @@ export interface WatchScope<C extends CollectionName = CollectionName> {
   readonly labelSelector?: string | undefined;
 }
 
-/** The fields that are kept for every object. */
 export interface WatchedObject {
   readonly uid: string;
   readonly name: string;
@@ -41,7 +38,6 @@ export interface WatchedPod extends WatchedObject {
   /** Each of its containers has run. */
   readonly started: boolean;
   readonly ready: boolean;
-  /** It is being deleted. */
   readonly terminating: boolean;
   /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */
   readonly apart?: true;
@@ -91,7 +87,6 @@ export interface WatchedWorkload extends WatchedObject {
 
 /** Some of the addresses of a Service. */
 export interface WatchedSlice extends WatchedObject {
-  /** The Service's name. */
   readonly service: string | undefined;
   readonly endpoints: readonly Endpoint[];
 }
@@ -103,7 +98,6 @@ export interface Endpoint {
   readonly ready: boolean;
 }
 
-/** What each collection holds. */
 export interface WatchedObjects {
   readonly pods: WatchedPod;
   readonly nodes: WatchedNode;
@@ -130,7 +124,6 @@ export interface Change<T> {
   readonly after: T | undefined;
   /** The last moment at which it is known not to have happened yet. */
   readonly notYetMs: number;
-  /** When it arrived. */
   readonly seenMs: number;
   /**
    * It came from a watch that was known to have no gaps. Otherwise it was found after a gap, possibly with other

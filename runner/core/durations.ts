@@ -1,15 +1,10 @@
-// The report page's script has these functions too, so this file imports nothing and exports all that it has.
+// The report page's script embeds these functions, so this file imports nothing and exports everything.
 
 export type Rounding = "near" | "up" | "down";
 
-/** The placeholder for a missing value. */
 export const nothing = "–";
 
-/**
- * A duration for people: `64 ms`, `1.24 s`, `12.96 s`, `2 min 5 s`, `5 s`.
- *
- * @param ms milliseconds; infinity is a duration that hasn't ended
- */
+/** A duration for people: `64 ms`, `1.24 s`, `2 min 5 s`. Infinity is one that hasn't ended. */
 export function time(ms: number, rounding: Rounding = "near"): string {
   if (ms === Infinity) return "no end";
   if (!Number.isFinite(ms)) return nothing;
@@ -48,7 +43,6 @@ export function clockTime(durationMs: number): string {
     : `${Math.floor(minutes / 60)}:${two(minutes % 60)}:${two(seconds % 60)}`;
 }
 
-/** Rounds to this many decimal places. */
 export function rounded(value: number, digits: number, rounding: Rounding = "near"): number {
   const scale = 10 ** digits;
   // Floating-point noise must not round up: 0.02 × 100 is slightly more than 2.

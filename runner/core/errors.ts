@@ -37,14 +37,12 @@ export class BadSetting extends ExpectedError {
 /** A drill's selection matches nothing: it may be written for another platform. */
 export class NothingSelected extends ExpectedError {}
 
-/** The systems that grant or deny permissions. */
 export type Grantor = "aws" | "kubernetes";
 
 /** The guard said no. Nothing was touched. */
 export class Refused extends ExpectedError {
   override readonly name = "Refused";
   readonly reasons: readonly string[];
-  /** The systems in which permissions are missing, if any. */
   readonly deniedBy: readonly Grantor[];
   constructor(reasons: readonly string[], deniedBy: readonly Grantor[] = []) {
     super(reasons.map((reason) => `refused: ${reason}`).join("\n"), exitCodes.refused);

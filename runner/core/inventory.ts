@@ -15,7 +15,6 @@ export interface Inventory {
 }
 
 export interface Instance {
-  /** `i-…` */
   readonly id: string;
   /** The `Name` tag; otherwise the name of its Auto Scaling Group, which its replacement shares; otherwise the id. */
   readonly name: string;
@@ -36,9 +35,7 @@ export interface Instance {
   /** The ARN of its instance profile; absent if it has none, or it is not reported. */
   readonly profile?: string;
   readonly tags: Readonly<Record<string, string>>;
-  /** The roles from the environment file that its tags match. */
   readonly roles: readonly string[];
-  /** The name of the Auto Scaling Group it belongs to. */
   readonly group: string | undefined;
   readonly volumes: readonly InstanceVolume[];
 }
@@ -49,13 +46,11 @@ export interface InstanceVolume {
   readonly deleteOnTermination: boolean;
   /** The index of the EBS card that it is attached to, unless it is the first. */
   readonly card?: number;
-  /** It is the root volume. */
   readonly isRoot?: true;
 }
 
 export interface Group {
   readonly name: string;
-  /** Absent if not reported. */
   readonly arn?: string;
   readonly min: number;
   readonly max: number;
@@ -89,7 +84,6 @@ export interface Volume {
   readonly zone: string;
   /** `creating`, `available`, `in-use`, … */
   readonly state: string;
-  /** The key that it is encrypted with, if any. */
   readonly kmsKey?: string;
   /** It may be attached to several instances, of which `attachment` is only one. */
   readonly isMultiAttach?: true;
@@ -107,7 +101,6 @@ export interface EtcdMember {
   readonly endpoint?: string;
   /** Undefined when it did not answer. */
   readonly status: EtcdStatus | undefined;
-  /** Why it did not answer. */
   readonly silence: string | undefined;
   /** The instance that hosts it, when one was found by its name or address. */
   readonly instanceId: string | undefined;
@@ -145,12 +138,10 @@ export interface EtcdState {
   readonly strangers?: readonly EtcdStranger[];
 }
 
-/** The subnets of all its interfaces. */
 export function subnetsOf({ subnet, otherSubnets = [] }: Pick<Instance, "subnet" | "otherSubnets">): readonly string[] {
   return subnet === undefined ? otherSubnets : [subnet, ...otherSubnets];
 }
 
-/** An instance's volumes other than its root volume. */
 export function dataVolumes({ volumes }: Instance): Instance["volumes"] {
   return volumes.filter(({ isRoot }) => !isRoot);
 }
@@ -195,7 +186,6 @@ export interface Pod {
   /** `Pending`, `Running`, `Succeeded`, `Failed`, `Unknown`. */
   readonly phase: string;
   readonly ready: boolean;
-  /** It is being deleted. */
   readonly terminating: boolean;
   /** The mirror of a static pod, which only its node's kubelet can stop. */
   readonly mirror: boolean;
@@ -266,7 +256,6 @@ export const keptByFinalizer = "Finalizer";
 export type TagPatterns = Readonly<Record<string, string>>;
 type Tags = Readonly<Record<string, string>>;
 
-/** Whether the tags match all patterns. */
 export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
   return Object.entries(patterns).every(([key, pattern]) => {
     const value = tags[key];
@@ -292,7 +281,6 @@ export function matchesPattern(value: string, pattern: string): boolean {
   return value.length - last.length >= from && value.endsWith(last);
 }
 
-/** The roles from the environment file that these tags match. */
 export function rolesOf(tags: Tags, roles: Readonly<Record<string, TagPatterns>>): string[] {
   return Object.keys(roles).filter((role) => matchesPatterns(tags, roles[role]!));
 }

@@ -1,7 +1,6 @@
 import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
 import { ExpectedError } from "./errors.ts";
 
-/** The replacement for a secret. */
 export const masked = "***";
 
 /** Shorter values occur in almost any text: masking them would leave nothing readable. */
@@ -52,7 +51,6 @@ export interface Mask {
 }
 
 export function createMask(): Mask {
-  /** What to search for, and its replacement. */
   const needles = new Map<string, string>();
   let longestFirst: [needle: string, shownAs: string][] | undefined;
   const remembered = new Map<string, string>();
@@ -139,7 +137,6 @@ export function whyNotMaskable(secret: string): string | undefined {
   return undefined;
 }
 
-/** All forms in which a secret may appear. */
 function formsOf(secret: string): Set<string> {
   const forms = new Set([secret]);
   const add = (form: string): void => {

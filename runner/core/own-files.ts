@@ -26,10 +26,7 @@ export const appendHere = constants.O_WRONLY | constants.O_CREAT | constants.O_A
 type Content = string | Iterable<string>;
 
 /**
- * Writes a temporary file next to the target and renames it. Readers never see a partial file, and a symlink is
- * replaced, not followed.
- *
- * @throws the system's error
+ * Writes a temporary file and renames it: readers never see a partial file, and a symlink is replaced, not followed.
  */
 export function replaceFile(path: string, content: Content, { mode }: { readonly mode: number } = privateFile): void {
   const beside = join(dirname(path), `.${basename(path).slice(0, 100)}.${randomBytes(6).toString("hex")}`);
@@ -48,8 +45,6 @@ export function replaceFile(path: string, content: Content, { mode }: { readonly
  * The same for a path that the user named. What they or root put there is intentional: a pipe or device, such as
  * `/dev/stdout`, is written to, and a file keeps its mode. Other symlinks are replaced, since those from a checkout
  * also belong to the user.
- *
- * @throws the system's error
  */
 export function writeNamedFile(
   path: string,
@@ -82,7 +77,6 @@ function writeInto(file: number, content: Content): void {
   }
 }
 
-/** Something at a path that is not a regular file of this user. */
 export interface NotOurs {
   /** As in `/tmp/x belongs to another user (uid 1000)`. */
   readonly why: string;
@@ -90,22 +84,14 @@ export interface NotOurs {
   readonly changedMs: number;
 }
 
-/**
- * Checks whether a path can be trusted: it is this user's own file, or doesn't exist. Symlinks are not followed.
- *
- * @throws the system's error when the path can't be checked
- */
+/** Undefined if a path can be trusted: it is this user's own file, or doesn't exist. Symlinks are not followed. */
 export function notOurs(path: string): NotOurs | undefined {
   const found = lstatSync(path, { throwIfNoEntry: false });
   const why = found && whyNotOurs(found);
   return why === undefined ? undefined : { why, changedMs: found!.mtimeMs };
 }
 
-/**
- * Reads a file in a folder that others can write to; undefined if it is missing or not this user's own.
- *
- * @throws the system's error when it can't be read
- */
+/** Reads a file in a folder that others can write to; undefined if it is missing or not this user's own. */
 export function readOwn(path: string): Promise<string | undefined> {
   return readPlain(path, (found) => whyNotOurs(found) === undefined);
 }

@@ -6,7 +6,6 @@ export interface Rng {
   sample<T>(from: readonly T[], count: number): T[];
 }
 
-/** A 32-bit seed for a run that was given none. */
 export function randomSeed(): number {
   return Math.floor(Math.random() * 2 ** 32);
 }
@@ -19,10 +18,7 @@ export function seedFor(seed: number, label: string): number {
 }
 
 /**
- * Mulberry32 (Tommy Ettinger, public domain): 32 bits of state, passes the usual statistical tests at this size, which
- * is ample for drawing targets.
- *
- * @param seed a whole number; its low 32 bits count
+ * Mulberry32 (Tommy Ettinger, public domain), which is ample for drawing targets. Only the seed's low 32 bits count.
  */
 export function seeded(seed: number): Rng {
   let state = seed >>> 0;

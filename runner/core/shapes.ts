@@ -1,7 +1,5 @@
 import { z } from "zod";
 
-// The building blocks of the journal and report schemas.
-
 export const text = z.string();
 export const number = z.number();
 /** Present and true, or left out. */
@@ -69,7 +67,6 @@ export const targetSchema = z
   })
   .meta({ id: "target" });
 
-/** One thing that a fault hits. */
 export type Target = Readonly<z.output<typeof targetSchema>>;
 
 const expectedTime = z.object({

@@ -13,7 +13,6 @@ const usualNamespace = "firedrill";
 /** An agent that waits for confirmation may never answer, and a run has to end. */
 const usualDeadlineMs = 60_000;
 
-/** What is signed: a string, or a stream for a large file. */
 export type Signed = string | Readable;
 
 interface How {
@@ -22,7 +21,6 @@ interface How {
   readonly deadlineMs?: number;
 }
 
-/** The result of checking a signature. */
 export interface SignatureCheck {
   /** The fingerprint of the signing key, `SHA256:…`; null if the signature doesn't match the data. */
   readonly key: string | null;
@@ -31,12 +29,10 @@ export interface SignatureCheck {
 }
 
 /**
- * Signs as `ssh-keygen -Y sign -n firedrill` does.
+ * Signs as `ssh-keygen -Y sign -n firedrill` does, and returns the signature.
  *
  * @param key a private key, or a public key whose private key is in the SSH agent
- * @param how `asks`: a person is present and may be prompted for a passphrase on the terminal
- * @returns the signature, as multi-line text
- * @throws ExpectedError when that can't be done
+ * @param how `asks`: a person is present and may be prompted for a passphrase
  */
 export async function signWithSsh(signed: Signed, key: string, how: How = {}): Promise<string> {
   const { code, output, errors } = await sshKeygen(
@@ -56,9 +52,9 @@ export async function signWithSsh(signed: Signed, key: string, how: How = {}): P
 /**
  * Finds out who signed something.
  *
- * @param signature the file that it is in
+ * @param signature the signature's path
  * @param signers a file of allowed signers, in git's format; without it, any key is accepted and the signer is unknown
- * @param atMs when it was signed, milliseconds since 1970: keys that have expired since were valid then
+ * @param atMs when it was signed: keys that have expired since were valid then
  * @throws ExpectedError when ssh-keygen or one of the files is missing
  */
 export async function checkSshSignature(

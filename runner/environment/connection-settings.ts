@@ -143,7 +143,6 @@ export const eventsSchema = z
 
 export type EventSettings = z.output<typeof eventsSchema>;
 
-/** Machines that no API lists. */
 export const machinesSchema = z
   .array(
     z.strictObject({

@@ -8,17 +8,13 @@ import { isMapping, pathText, type Path, type Report } from "../../scenarios/yam
 import { masked, whyNotMaskable, type Mask } from "../core/index.ts";
 import { inCluster, type Environment } from "./environment.ts";
 
-/** Where an environment file may get outside values from, and the mask that hides them. */
 export interface ValueSources {
   /** The environment's variables, which only the command line reads. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly mask: Mask;
-  /**
-   * Told of each secret or identity that is taken from a variable or a file: its key, and the reference as it is
-   * written.
-   */
+  /** Called for each secret or identity taken from a variable or a file, with its key and the reference as written. */
   readonly onReference?: (key: string, reference: string) => void;
-  /** Asked about each value whose variable or file is missing: whether the command can do without it. */
+  /** Called when a value's variable or file is missing: whether the command can do without it. */
   readonly mayLack?: ((key: string, why: string) => boolean) | undefined;
 }
 
@@ -94,14 +90,12 @@ export function takesReference(place: string): boolean {
   return secrets.has(place) || identities.has(place);
 }
 
-/** A place with `*` for the names chosen in the file. */
 function kindOfPlace(where: string): string {
   return where
     .replace(/^(notify\.(?:webhooks|slack))\.[^.]+\./, "$1.*.")
     .replace(/^(opentelemetry\.headers)\..+$/, "$1.*");
 }
 
-/** Whether the value at this path is a secret. */
 export function isSecret(path: Path): boolean {
   return secrets.has(kindOfPlace(pathText(path)));
 }

@@ -260,7 +260,6 @@ export const environmentSchema = z
 
 export type Environment = z.output<typeof environmentSchema>;
 
-/** A part of an environment file: `aws`, `etcd`, … */
 export type EnvironmentPart = keyof Environment;
 
 /** The values that identify a platform, each with its display name. */
@@ -275,7 +274,7 @@ function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what:
   ];
 }
 
-/** The same for the same platform, whichever file describes it. */
+/** Identifies a platform, whichever file describes it. */
 export function platformIdentity(environment: Environment): unknown[] {
   return identityOf(environment).map(([, value]) => value);
 }
@@ -300,12 +299,7 @@ export function differenceOf(environment: Environment, other: Environment): stri
 
 const minuteMs = 60_000;
 
-/**
- * How long a fault that can be undone may last: its `for`, or else the drill's `recovery.timeout`, and never longer
- * than the environment's `maxFaultMinutes`.
- *
- * @returns milliseconds from its injection on
- */
+/** How long a fault with an undo may last: its `for`, or else `recovery.timeout`, capped by `maxFaultMinutes`. */
 export function maxFaultDurationMs(
   spec: Pick<FaultSpec, "for"> | undefined,
   { recovery }: Pick<Scenario, "recovery">,

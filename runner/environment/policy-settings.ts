@@ -14,7 +14,6 @@ const denied = z
   .refine(notEmpty, { error: "give at least one, or leave it out" });
 const patterns = z.array(pattern).min(1);
 
-/** The keys of an environment file that say what may be hit. */
 export const targetPolicyShape = {
   optIn: z
     .strictObject({
@@ -44,7 +43,6 @@ const hourMs = 3_600_000;
 const usualHours = 24;
 const mostDrillDays = 366;
 
-/** What an environment file says about a second person's approval. */
 export const approvalSchema = z.union(
   [
     z.boolean(),
@@ -93,7 +91,6 @@ export interface ApprovalRule {
    * people were involved.
    */
   readonly needsTwo: boolean;
-  /** How long a plan's approval is valid. */
   readonly validMs: number;
   /** How long a drill's approval is valid, whatever it selects; undefined: such approvals aren't accepted. */
   readonly drillValidMs: number | undefined;
@@ -166,7 +163,6 @@ export type WallSide = z.output<typeof sideSchema>;
 
 const port = z.int().min(1).max(65_535);
 
-/** What must be out of reach. */
 export const outOfReachSchema = z.strictObject({
   to: sideSchema.optional().describe("What is behind the wall: machines or pods, selected in the same way"),
   hosts: z

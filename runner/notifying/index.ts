@@ -1,4 +1,4 @@
-/** Telling others of a run: webhooks, Slack, and OpenTelemetry, whose SDK is loaded only where a run is sent. */
+/** Notifications about a run: webhooks, Slack, and OpenTelemetry, whose SDK is only loaded when needed. */
 export { notifierFor, tellWhatIsLeft } from "./notifier-for.ts";
 export type { NoticeWords } from "./notice.ts";
 export type { Notifier } from "./notifier.ts";

@@ -6,7 +6,7 @@ import type { OpenFault } from "../recovery/index.ts";
 
 /** A notification, before it is put into each receiver's format. */
 export interface Notice {
-  /** The same for the same message, however often it comes. */
+  /** Stays the same when a message is sent again. */
   readonly id: string;
   readonly about: Occasion;
   /** When the event happened, UTC. */
@@ -18,7 +18,6 @@ export interface Notice {
     readonly environment: string;
     readonly seed: number;
   };
-  /** One sentence. */
   readonly says: string;
   /** Only in notices about what isn't undone; empty once everything is. */
   readonly broken?: readonly {
@@ -29,17 +28,15 @@ export interface Notice {
   }[];
   /** With a verdict: what `firedrill verify --against` compares the journal with. */
   readonly receipt?: string;
-  /** Only with a verdict. */
   readonly verdict?: {
     readonly value: JudgedRun["verdict"]["value"];
     readonly exitCode: number;
-    /** What `says` begins with: all of it but the report's address. */
+    /** `says` without the report's address. */
     readonly headline: string;
-    /** The command that runs it again. */
     readonly command: string;
     /** What broke, or came closest to its limit; left out where no SLO measured anything. */
     readonly figure?: { readonly of: string; readonly measured: string };
-    /** Where its report can be read, where the environment tells. */
+    /** The report's URL, if the environment gives one. */
     readonly report?: string;
     readonly slos: readonly {
       readonly name: string;
@@ -55,30 +52,24 @@ type Started = Extract<Entry, { type: "run.started" }>;
 /** An entry that may be the first to show that a run ends early. */
 type Aborting = Extract<Entry, { type: "abort" | "fault.failed" | "phase" | "run.ended" }>;
 
-/** What each kind of notice says; `reports/words` has it. */
+/** The text of each kind of notice; `reports/words` provides it. */
 export interface NoticeWords {
   start(started: Started, plan: Plan | undefined): string;
   abort(entry: Aborting): string;
-  /** With an empty list: that everything is undone at last. */
+  /** An empty list means that everything is finally undone. */
   broken(started: EntryBodies["run.started"], broken: NonNullable<Notice["broken"]>): string;
   verdict(run: JudgedRun): string;
 }
 
-/** That a run has started: what it will break, when, and how to stop it. */
 export function startNotice(started: Started, plan: Plan | undefined, words: NoticeWords): Notice {
   return noticeOf(started, "start", started.at, words.start(started, plan));
 }
 
-/** That a run ends before its time. */
 export function abortNotice(started: Started, entry: Aborting, words: NoticeWords): Notice {
   return noticeOf(started, "abort", entry.at, words.abort(entry));
 }
 
-/**
- * That a run has left something broken, or that nothing is any more.
- *
- * @param nth how often this receiver has been told by then, this time included
- */
+/** Says that a run has left something broken, or that it is fixed now. `nth` counts this receiver's notices, from 1. */
 export function brokenNotice(
   started: EntryBodies["run.started"],
   at: string,
@@ -94,7 +85,6 @@ export function brokenNotice(
   };
 }
 
-/** How a run was judged. */
 export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
   const { run, verdict, environment, slos } = judged;
   return {
@@ -120,7 +110,6 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
   };
 }
 
-/** Whether an entry shows that the run ends early. */
 export function isAborting(entry: Entry): entry is Aborting {
   if (entry.type === "run.ended")
     return entry.outcome === "interrupted" || entry.outcome === "aborted" || entry.outcome === "failed";

@@ -7,10 +7,8 @@ import type { Notifier } from "./notifier.ts";
 
 export interface NotifierForOptions {
   readonly mask: Mask;
-  /** firedrill's version. */
   readonly version: string;
   readonly noticeWords: NoticeWords;
-  /** Records a message's delivery result. */
   record(body: EntryBodies["notification"]): void;
 }
 

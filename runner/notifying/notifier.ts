@@ -22,12 +22,9 @@ export interface Notifier {
   /** Takes each entry of the journal as it is written. Never throws, and returns at once. */
   onEntry(entry: Entry): void;
   /**
-   * Tells how the run was judged, and waits a few seconds for all that is still under way. What is not delivered by
-   * then is given up.
+   * Sends the verdict, and waits a few seconds for pending messages before giving up on them.
    *
-   * @param receipt of its journal
-   * @returns whether something could not be delivered since {@link onEntry} heard the end of the run; it is in the
-   *   journal
+   * @returns whether a delivery has failed since {@link onEntry} saw the end of the run; the journal has it
    */
   conclude(run: JudgedRun, receipt?: string): Promise<boolean>;
 }
@@ -35,9 +32,7 @@ export interface Notifier {
 interface NotifierOptions {
   readonly settings: NotifySettings;
   readonly clock: Clock;
-  /** Takes the secrets out of what is sent. */
   readonly mask: Mask;
-  /** Records a message's delivery result. */
   record(body: EntryBodies["notification"]): void;
   readonly post: Post;
   readonly words: NoticeWords;
@@ -100,15 +95,14 @@ const minuteMs = 60_000;
 /** The intervals between messages to one receiver; the last one repeats. */
 const againAfterMs = [5 * minuteMs, 15 * minuteMs, 60 * minuteMs, 240 * minuteMs];
 
-/** What a receiver is to be told now, of what a run has left. */
 interface Due {
   readonly receiver: Receiver;
   readonly notice: Notice;
 }
 
 /**
- * Who has to be told again that something is not undone, or that it is undone at last. The journal says what they have
- * heard, from the run or from whoever undoes it: nobody is told twice, and what was not delivered is due again.
+ * Who is due a reminder that something is not undone, or the news that it finally is. The journal records what each has
+ * been sent: nobody is told twice, and a failed delivery is due again.
  */
 export function dueNotices(
   { started, open, told }: LeftRun,
@@ -133,11 +127,9 @@ interface RemindOptions {
   readonly clock: Clock;
   readonly mask: Mask;
   readonly post: Post;
-  /** Records a message's delivery result. */
   record(body: EntryBodies["notification"]): void;
 }
 
-/** Sends them all at once. */
 export async function remind(due: readonly Due[], { clock, mask, post, record }: RemindOptions): Promise<void> {
   await Promise.all(
     due.map(async ({ receiver, notice }) =>

@@ -4,11 +4,8 @@ import https from "node:https";
 const http = process.getBuiltinModule("node:http");
 
 /**
- * Posts JSON to an address, over its own connection. Redirects aren't followed: nothing is sent to anybody whom the
- * environment file doesn't name.
- *
- * @returns the status of the answer
- * @throws whatever the connection breaks with, or the signal's reason
+ * Returns the response's status. Redirects aren't followed, so nothing goes to a host that the environment file doesn't
+ * name.
  */
 export function postJson(
   url: string,
@@ -39,7 +36,6 @@ export function postJson(
   });
 }
 
-/** What is sent to a receiver. */
 export interface Message {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;

@@ -4,7 +4,6 @@ import type { NotifySettings, Occasion } from "../environment/index.ts";
 import type { Notice } from "./notice.ts";
 import type { Message } from "./post.ts";
 
-/** The timeout of a request, the number of attempts, and the pause between them. Milliseconds. */
 const attempt = { deadlineMs: 5_000, times: 2, pauseMs: 1_000 };
 
 /** @returns the status of the answer */
@@ -140,12 +139,7 @@ function cut(text: string): string {
   return text.length <= mostCharacters ? text : `${text.slice(0, mostCharacters - 1)}…`;
 }
 
-/**
- * A notice as JSON, signed. `docs/reports.md` tells receivers how to verify it.
- *
- * @param sentMs when it is sent: UTC, milliseconds since 1970. It is signed too, so that an old message can't be sent
- *   again
- */
+/** Signed JSON; `docs/reports.md` tells receivers how to verify it. `sentMs` is signed too, to prevent replays. */
 export function webhookMessage(notice: Notice, secret: string, sentMs: number): Message {
   const body = JSON.stringify({ version: 1, ...notice });
   const timestamp = String(Math.floor(sentMs / 1_000));

@@ -17,7 +17,6 @@ import {
   type World,
 } from "../platform/index.ts";
 
-/** What is known of something that `deny` may protect. */
 interface Deniable {
   readonly names?: readonly string[];
   readonly namespace?: string | undefined;
@@ -48,7 +47,6 @@ export function denial(
   return rule && `which environment ${name} denies (deny.${rule})`;
 }
 
-/** The same for a machine. */
 export function denialOfMachine(
   environment: Environment,
   { id, name, tags }: MachineRef & { readonly tags?: Labels },

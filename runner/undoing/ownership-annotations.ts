@@ -81,7 +81,6 @@ export function alreadyAnnotated(name: string, annotations: Labels | undefined):
   return alreadyTagged(name, tagsOf(annotations));
 }
 
-/** The annotation key for a tag key. */
 export function annotationOf(key: string): string {
   return key.replace(":", ".dev/");
 }
@@ -96,7 +95,6 @@ export function tagsOf(annotations: Labels = {}): Labels {
   );
 }
 
-/** One object that was found with the annotations of this fault of this run. */
 export interface OwnObject<T> {
   readonly ref: ObjectRef & { readonly uid: string };
   readonly object: T;

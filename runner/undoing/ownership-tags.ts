@@ -47,7 +47,6 @@ type Note = z.output<typeof noteSchema>;
 const longestValue = 256;
 const mostTags = 50;
 
-/** What is known while something is marked. */
 export type TagContext = Pick<InjectContext, "run" | "clock" | "kind" | "world">;
 
 /**
@@ -107,7 +106,6 @@ export function noRoomFor(name: string, tags: Tags | undefined, left: object, en
   ];
 }
 
-/** What the ownership tags of one resource say. */
 export interface Mark {
   readonly run: string;
   readonly drill: string;
@@ -154,17 +152,14 @@ export function readLeft<T>(
   });
 }
 
-/** Whether something carries the ownership tags of this fault of this run. */
 export function isTaggedBy(tags: Tags | undefined, fault: string, { run }: Pick<FaultContext, "run">): boolean {
   return tags?.[ownershipTagKeys.run] === run.id && tags[ownershipTagKeys.fault] === fault;
 }
 
-/** The filters that find what carries them. */
 export function ownershipFilter(fault: string, { run }: Pick<FaultContext, "run">): Record<string, readonly string[]> {
   return { [`tag:${ownershipTagKeys.run}`]: [run.id], [`tag:${ownershipTagKeys.fault}`]: [fault] };
 }
 
-/** The ownership tags among these tags, with their values. */
 export function ownershipTagsAmong(tags: Tags | undefined): Tags {
   return Object.fromEntries(Object.entries(tags ?? {}).filter(([key]) => isOwnershipTag(key)));
 }

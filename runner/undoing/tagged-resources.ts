@@ -37,7 +37,6 @@ import {
 import { annotationOf, cameBack, tagsOf } from "./ownership-annotations.ts";
 import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, type Mark } from "./ownership-tags.ts";
 
-/** Something that carries at least one of our ownership tags. */
 export interface SeenThing extends Omit<TaggedResource, "left"> {
   readonly mark: Mark;
   /** The keys of its ownership tags, as tags. */
@@ -48,7 +47,6 @@ export interface SeenThing extends Omit<TaggedResource, "left"> {
   readonly denied?: string | undefined;
 }
 
-/** A part of the platform that could not be searched. */
 export interface Unseen {
   readonly what: string;
   readonly why: string;
@@ -275,7 +273,6 @@ async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look,
   return seen;
 }
 
-/** Its display name. */
 export function nameOf({ type, name, namespace }: Pick<SeenThing, "type" | "name" | "namespace">): string {
   return `${type} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }
@@ -306,14 +303,12 @@ export function untagByHand({ type, id, name, namespace, keys }: SeenThing, envi
   return awsCommand(environment, "ec2", "delete-tags", "--resources", id, "--tags", ...keys.map((key) => `Key=${key}`));
 }
 
-/** The objects of a kind that were kept. */
 export interface Found<T> {
   readonly found: readonly T[];
   /** The namespaces that were searched; omitted if the whole cluster was. */
   readonly only?: readonly string[];
 }
 
-/** Concurrent list requests. */
 const atOnce = 8;
 
 /** Where each kind could be listed, so that later searches don't try every namespace again. */

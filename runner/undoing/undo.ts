@@ -4,7 +4,6 @@ import { undoMs, type Fault, type FaultContext } from "../kinds/index.ts";
 import { actFor, codeOf, isConflict, type World } from "../platform/index.ts";
 import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from "./ownership-tags.ts";
 
-/** The pause between two attempts at one undo. */
 const retryAfterMs = 500;
 /** How many conflicts in a row are tolerated: kubelets and controllers write to the objects that an undo changes. */
 const mostConflicts = 10;
@@ -14,7 +13,6 @@ const toldWithinMs = 30_000;
 export const arrivesWithinMs = 10_000;
 
 export interface UndoInput {
-  /** The fault's id in the drill. */
   readonly id: string;
   /** Of a fault, or of a probe that leaves something. */
   readonly fault: Pick<Fault, "undo" | "undoWithinMs" | "byHand">;
@@ -37,7 +35,6 @@ export interface UndoInput {
 }
 
 export interface Undone {
-  /** Whether it was verified as restored. */
   readonly verified: boolean;
   /** What was done, or what a human must do. */
   readonly said: string;
@@ -139,7 +136,6 @@ export const undoWithinMs = lateMs + 60_000;
 
 type Tags = Readonly<Record<string, string>>;
 
-/** The reported state of a resource that an injection may have changed. */
 export type Standing =
   /** As the injection left it. */
   | "ours"

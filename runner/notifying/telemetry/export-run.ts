@@ -3,17 +3,16 @@ import type { Environment } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 
 export interface ExportOptions {
-  /** Those of this process: the standard ones say where to, and with which headers. */
+  /** The standard OTEL_* variables give the endpoint and headers. */
   readonly variables: NodeJS.ProcessEnv;
   readonly mask: Mask;
-  /** firedrill's version. */
   readonly version: string;
 }
 
 /** Per request, retries included; the end of a run waits no longer. */
 const timeoutMs = 5_000;
 
-/** Any of these says where to; the SDK reads them, and those that belong to them. */
+/** Any of these enables the export; the SDK reads them itself. */
 const endpointVariables = [
   "OTEL_EXPORTER_OTLP_ENDPOINT",
   "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT",
@@ -26,10 +25,9 @@ const headerVariables = [
 ];
 
 /**
- * Sends a judged run as a trace and metrics where the environment file or the standard variables say so, in a few
- * seconds at most. The SDK is loaded only then.
+ * Exports a judged run as a trace and metrics, within a few seconds. The SDK is only loaded if an endpoint is set.
  *
- * @returns `delivered`, or why not; undefined where nobody wants them
+ * @returns `delivered`, or why not; undefined without an endpoint
  */
 export async function exportTelemetry(
   { name, opentelemetry }: Environment,

@@ -18,13 +18,12 @@ import { ExpectedError, realClock } from "../../core/index.ts";
 import type { TelemetrySettings } from "../../environment/index.ts";
 
 export interface OtlpReceiver {
-  /** Of the environment file; left out, the standard variables say where to, and by which protocol. */
+  /** From the environment file; without them, the standard variables give the endpoint and protocol. */
   readonly settings: TelemetrySettings | undefined;
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly timeoutMs: number;
 }
 
-/** @throws what the receiver or the connection said */
 export async function sendSpans(spans: ReadableSpan[], receiver: OtlpReceiver): Promise<void> {
   const http = httpOptions("traces", receiver);
   switch (protocolOf("traces", receiver)) {
@@ -53,7 +52,6 @@ export async function sendSpans(spans: ReadableSpan[], receiver: OtlpReceiver): 
   }
 }
 
-/** @throws what the receiver or the connection said */
 export async function sendMetrics(metrics: ResourceMetrics, receiver: OtlpReceiver): Promise<void> {
   const http = httpOptions("metrics", receiver);
   switch (protocolOf("metrics", receiver)) {
@@ -85,7 +83,7 @@ export async function sendMetrics(metrics: ResourceMetrics, receiver: OtlpReceiv
 const nothing = new Uint8Array();
 const asJson = { "Content-Type": "application/json" };
 
-/** What the file names speaks protobuf over HTTP, as it says. */
+/** An endpoint from the environment file always uses protobuf over HTTP. */
 function protocolOf(signal: OtlpSignal, { settings, variables }: OtlpReceiver): string {
   if (settings) return "http/protobuf";
   return (
@@ -126,12 +124,7 @@ const usualEndpoint = "http://localhost:4317";
 const fileLimitBytes = 1024 * 1024;
 const asItIs = (message: Buffer): Buffer => message;
 
-/**
- * Sends one message of OTLP over gRPC, to where the standard variables say.
- *
- * @param body the export request, as protobuf
- * @throws what the receiver or the connection said
- */
+/** Sends a protobuf export request to the endpoint in the standard variables. */
 async function exportByGrpc(
   signal: OtlpSignal,
   body: Uint8Array,

@@ -20,10 +20,8 @@ export interface OtlpInput {
 }
 
 /**
- * Sends a trace and metrics, whose resource is what the standard variables add to our own. Nothing of the SDK is
- * registered, and nothing is left running.
- *
- * @throws the first error when one of the two was not taken
+ * The standard variables add to our resource attributes. Registers nothing globally, and leaves nothing running. Throws
+ * the first error if either export fails.
  */
 export async function sendOtlp({ trace: root, figures, receiver, version, environment }: OtlpInput): Promise<void> {
   const own = resourceFromAttributes({
@@ -49,7 +47,6 @@ export async function sendOtlp({ trace: root, figures, receiver, version, enviro
   await Promise.all([sendSpans(kept.spans, receiver), sendMetrics(resourceMetrics, receiver)]);
 }
 
-/** Builds the spans, each under its parent. */
 function record(
   tracer: Tracer,
   { name, fromMs, toMs, attributes, events, failed, children }: SpanOf,
@@ -63,7 +60,7 @@ function record(
   span.end(hrTime(Math.max(fromMs, toMs)));
 }
 
-/** A number would be taken for one of this process's own clock when it lies before its start. */
+/** The SDK would take a plain number from before this process started for a monotonic time. */
 function hrTime(epochMs: number): HrTime {
   const seconds = Math.floor(epochMs / 1_000);
   return [seconds, Math.round((epochMs - seconds * 1_000) * 1e6)];

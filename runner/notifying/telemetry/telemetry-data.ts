@@ -2,7 +2,7 @@ import { isCertain, type JudgedFault, type JudgedRun, type JudgedStream } from "
 
 type Attributes = Readonly<Record<string, string | number | boolean | string[]>>;
 
-/** A span before an SDK makes it one. Times are UTC, in milliseconds since 1970, with fractions. */
+/** A span as plain data. Times are Unix time in fractional milliseconds. */
 export interface SpanOf {
   readonly name: string;
   readonly fromMs: number;
@@ -13,21 +13,17 @@ export interface SpanOf {
   readonly children: readonly SpanOf[];
 }
 
-/** A metric before an SDK makes it one. */
+/** A metric as plain data. */
 export interface Figure {
   readonly name: string;
   readonly of: string;
   /** In UCUM: `s`, `1`, `{answer}`. */
   readonly unit: string;
-  /** Whether it is a counter or a gauge. */
   readonly kind: "counter" | "gauge";
   readonly points: readonly { readonly value: number; readonly attributes: Attributes }[];
 }
 
-/**
- * A run as a trace, with the times of its journal: the run, in it its phases and its faults, in each fault its undo.
- * What was judged of each SLO is an event at its end.
- */
+/** The run's span contains its phases and faults, and each fault its undo. Each SLO's result is an event at the end. */
 export function traceOf(run: JudgedRun): SpanOf {
   const originMs = Date.parse(run.run.startedAt) - run.run.startMs;
   const wallMs = (atMs: number): number => originMs + atMs;
@@ -75,10 +71,7 @@ export function traceOf(run: JudgedRun): SpanOf {
   };
 }
 
-/**
- * From its intent until it was undone; until it was injected where nothing is to be undone; until the run's end while
- * it is open.
- */
+/** From its intent until it is undone, or injected if it has no undo; until the run's end if it is still open. */
 function faultSpan(
   what: "fault" | "response",
   run: JudgedRun,
@@ -125,10 +118,7 @@ function undoSpan(
   };
 }
 
-/**
- * The figures of a run: what its probes saw, what its SLOs measured, and how long each target took to come back.
- * Without what is not known.
- */
+/** Probe results, SLO measurements and recovery times; unknown values are left out. */
 export function figuresOf(run: JudgedRun): Figure[] {
   const common: Attributes = { "firedrill.drill": run.run.drill, "firedrill.run": run.run.id };
   const streams = run.probes.flatMap((probe) =>
