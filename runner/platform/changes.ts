@@ -1,8 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/** The purpose of a call. */
 export interface Act {
-  /** The fault's id in the drill. */
   readonly fault: string;
   readonly during: "plan" | "inject" | "undo";
 }
@@ -43,7 +41,6 @@ export type ChangedService =
   | "arc-zonal-shift"
   | "kubernetes";
 
-/** The outcome of a call that succeeded. */
 export const done = "done";
 
 // Calls go through SDKs that know nothing about faults, and an abandoned call may return during the next fault.
@@ -54,7 +51,6 @@ export function actFor<T>(act: Act, work: () => Promise<T>): Promise<T> {
   return acts.run(act, work);
 }
 
-/** The act that calls made here are attributed to. */
 export function presentAct(): Act | undefined {
   return acts.getStore();
 }

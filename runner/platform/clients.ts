@@ -19,9 +19,7 @@ export interface ConnectOptions {
   readonly run?: string | undefined;
   readonly version: string;
   readonly clock: Clock;
-  /** Receives the credentials that clients find or are given. */
   readonly mask: Mask;
-  /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
   /** This process's variables: proxy and certificate settings are honoured the way the platforms' own tools do. */
   readonly variables?: Variables;
@@ -35,8 +33,8 @@ export interface ConnectOptions {
 const throttledEveryMs = 5000;
 
 /**
- * The list of all clients: to add one, add its file and a line here. Nothing is loaded or dialled before somebody asks
- * for a client, so this file loads each by its path, and not through its folder's door.
+ * The list of all clients: to add one, add its file and a line here. Each is imported by its own path rather than
+ * through its folder's index, so that nothing loads or connects before it is needed.
  */
 export function connect(
   environment: Environment,
@@ -90,9 +88,7 @@ export function connect(
   const patterns = client(async () => (await import("./patterns.ts")).openPatterns({ clock, note: notes.tell }));
   return {
     environment,
-    /** Removes this platform's secrets from everything that is recorded. */
     mask,
-    /** Where the harness itself runs, if it is a pod. */
     ownPlace,
     variables,
 
@@ -119,7 +115,6 @@ export function connect(
       (await import("./etcd/client.ts")).connectEtcd(part("etcd"), { dns: await dns(), clock, userAgent, mask }),
     ),
     kubernetes,
-    /** For asking whether they answer. */
     pods: client(async () =>
       (await import("./kubernetes/pod-probing.ts")).connectPods({ kubernetes, userAgent, clock }),
     ),
@@ -138,7 +133,6 @@ export function connect(
       return (await import("./machines/commands.ts")).connectCommands({ variables, clock });
     }),
     dns,
-    /** For the regular expressions of the drill. */
     patterns,
     http: client(async () =>
       (await import("./http/client.ts")).connectHttp(part("traffic"), {

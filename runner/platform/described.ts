@@ -9,11 +9,11 @@ import type { MachinesClient } from "./machines/index.ts";
 import { takeInventory, withInstances } from "./discovery.ts";
 import type { World } from "./world.ts";
 
-/** A healthy platform that doesn't run. */
+/** A healthy platform that exists only as data. */
 export interface Description {
   /** Opens an HTTP connection to its AWS, in memory. */
   dialAws(): Duplex;
-  /** Of etcd. The first one leads. */
+  /** etcd's members; the first one leads. */
   readonly members: readonly { readonly name: string; readonly clientUrl: string }[];
   /** Its Kubernetes objects by resource, such as `pods`. */
   readonly objects: Readonly<Partial<Record<string, readonly Listed[]>>>;
@@ -27,7 +27,7 @@ interface Listed {
 /**
  * A platform that answers from its description, for planning. It opens no socket and starts no program.
  *
- * @param skipped hears of each check that needs a running platform. A command in a container fails with these words.
+ * @param skipped called for each check that needs a running platform; a command in a container fails with that text
  */
 export async function connectDescribed(
   environment: Environment,

@@ -18,8 +18,6 @@ import type { World } from "./world.ts";
 /**
  * Reads the whole platform through its APIs. etcd members that don't answer are included, with the reason.
  *
- * @param needs the parts that are only read on demand
- * @param signal aborts the discovery
  * @throws ExpectedError if an API can't be reached, or no etcd member returns the member list
  */
 export async function takeInventory(world: World, needs: Needs, signal?: AbortSignal): Promise<Inventory> {
@@ -62,7 +60,6 @@ export async function reachedMachines(world: World): Promise<Instance[]> {
   return reachedAmong([...meant, ...listedMachines(environment)], world);
 }
 
-/** These instances, and the machines that the environment file lists. */
 export function allMachines({ environment }: Pick<World, "environment">, instances: readonly Instance[]): Instance[] {
   return [...instances, ...listedMachines(environment)];
 }
@@ -97,7 +94,6 @@ export async function reachedAmong(
   );
 }
 
-/** The machines that only the environment file lists. */
 export function listedMachines({ machines = [], roles }: World["environment"]): Instance[] {
   return machines.map(({ name, address, zone, roles: own, tags }) => ({
     id: name,
@@ -146,7 +142,6 @@ async function discoverAws(world: World, signal: AbortSignal | undefined): Promi
   return { ...withRoles(instances, groups, world), volumes };
 }
 
-/** Gives instances and groups the roles of the environment file, and instances their group. */
 export function withRoles(
   instances: readonly Ec2Instance[],
   groups: readonly Omit<Group, "roles">[],
@@ -194,12 +189,12 @@ export function membersThere(
   );
 }
 
-/** How much of a group's desired capacity members make up: where instances have weights, it counts units of those. */
+/** In capacity units, which count weights if instances have them. */
 export function unitsOf(members: readonly Pick<GroupMember, "weight">[]): number {
   return members.reduce((units, { weight = 1 }) => units + weight, 0);
 }
 
-/** Instances and groups as they were at some moment between the two times, on `Clock.now`. */
+/** Instances and groups at some moment between the two clock times. */
 export interface PlatformView {
   readonly instances: readonly Instance[];
   readonly groups: readonly Group[];

@@ -12,7 +12,6 @@ export interface Identity {
   readonly accountId: string | undefined;
   /** The regions that EC2 and Auto Scaling report: more than one means they aren't the same platform. */
   readonly regions?: readonly string[] | undefined;
-  /** The accounts that the Auto Scaling Groups belong to. */
   readonly groupAccounts?: readonly string[] | undefined;
   readonly etcdClusterId: string | undefined;
   /** The uid of namespace kube-system. */
@@ -188,7 +187,6 @@ function known(all: Readonly<Record<string, string | undefined>>): Record<string
   );
 }
 
-/** A connection whose peer is not verified. */
 export interface UnverifiedLink {
   /** The cause, as a sentence without a full stop: `aws.endpoint is http://aws.example.com`. */
   readonly says: string;
@@ -202,10 +200,9 @@ interface Address {
 }
 
 /**
- * An environment's connections without TLS, or with unverified TLS. Requests from probes and loads don't count: they
- * call a service the way its users do. Dials nothing.
+ * An environment's connections without verified TLS; dials nothing. Requests from probes and loads don't count: they
+ * call a service the way its users do.
  *
- * @param variables those of this process
  * @throws ExpectedError when the kubeconfig can't be read
  */
 export async function unverifiedLinks(

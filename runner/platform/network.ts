@@ -162,7 +162,6 @@ const loopback = new BlockList();
 loopback.addSubnet("127.0.0.0", 8);
 loopback.addAddress("::1", "ipv6");
 
-/** Whether what is sent there never leaves this machine. */
 export function isLoopback(url: URL): boolean {
   const host = hostOf(url);
   const family = isIP(host);

@@ -72,7 +72,6 @@ parentPort.on('message', (tasks) => {
 });
 `;
 
-/** The CPU time of all threads of this process so far. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
@@ -135,7 +134,6 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
     return started;
   }
 
-  /** Periodically checks that the thread is making progress. */
   function look(): void {
     takeBack = undefined;
     const nowMs = clock.now();

@@ -25,7 +25,6 @@ export interface TlsEnds {
 const codes =
   /^(EPROTO$|ERR_TLS_|ERR_SSL_|CERT_|CRL_|UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH)/;
 
-/** Whether what Node threw is about TLS. */
 export function isOfTls(error: unknown): boolean {
   const { code } = (error ?? {}) as { code?: unknown };
   return typeof code === "string" && codes.test(code);
@@ -34,10 +33,6 @@ export function isOfTls(error: unknown): boolean {
 /** A certificate or key is a few kilobytes; a bundle of every CA a few hundred. */
 export const pemLimitBytes = 4 * 1024 * 1024;
 
-/**
- * @param setting where the file is named, for the message
- * @throws ExpectedError when it can't be read
- */
 export async function readPem(path: string, setting: string, remedy = ""): Promise<Buffer> {
   try {
     return await readWhole(path, pemLimitBytes);
@@ -67,7 +62,6 @@ export function whyUnusable({
   }
 }
 
-/** The connection options, as for Node's own `connect`. */
 export interface TlsDial extends Pick<
   ConnectionOptions,
   "host" | "port" | "servername" | "ALPNProtocols" | "ca" | "key"
@@ -79,10 +73,8 @@ export interface TlsDial extends Pick<
 
 /**
  * Why a server can't be reached, if TLS is the cause. Node's errors don't say which certificate has expired, or when,
- * so this opens one more connection, which verifies nothing and sends nothing.
- *
- * @param signal aborts the check
- * @returns undefined when nothing is wrong with TLS, or nobody answers
+ * so this opens one more connection, which verifies nothing and sends nothing. Undefined if TLS is fine, or nobody
+ * answers.
  */
 export async function whyTlsFails(
   { isPlain = false, ...dial }: TlsDial,
@@ -133,12 +125,7 @@ export function whyUntrusted(socket: TLSSocket, { server, ca }: TlsEnds, nowMs: 
   return `the certificate of ${server} is not valid (${code})`;
 }
 
-/**
- * Why the server, or OpenSSL, refused a connection.
- *
- * @param cert ours, if there is one
- * @returns undefined if the cause isn't TLS
- */
+/** Why the server, or OpenSSL, refused a connection; undefined if the cause isn't TLS. `cert` is ours. */
 export function whyRefused(
   error: Error,
   cert: Buffer | string | undefined,
@@ -157,11 +144,7 @@ export function whyRefused(
   return isOfTls(error) ? messageOf(error) : undefined;
 }
 
-/**
- * Why a server refuses our certificate.
- *
- * @param said the server's reason, as a phrase that follows "refuses our certificate"
- */
+/** @param said the server's reason, as a phrase that follows "refuses our certificate" */
 export function whyOursRefused(
   cert: Buffer | string,
   { server, cert: ours }: TlsEnds,
@@ -201,9 +184,7 @@ function whenOutside(
   return fromMs > nowMs ? `is valid only from ${at(fromMs)}: check the clocks of both machines` : undefined;
 }
 
-/** A certificate as seen on a connection. */
 export interface SeenCertificate {
-  /** Whose it is: a server's, or our client certificate. */
   readonly of: "api-server" | "kubeconfig" | "etcd" | "etcd-client";
   /** The server of that connection: `10.0.0.1:6443`. */
   readonly at: string;

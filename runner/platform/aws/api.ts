@@ -1,4 +1,4 @@
-/** What can be known of AWS without loading its SDK: services, actions, error codes and rules. */
+/** AWS services, actions, error codes and rules: everything that doesn't need the SDK. */
 import { ExpectedError, messageOf } from "../../core/index.ts";
 import type { ChangedService } from "../changes.ts";
 
@@ -21,7 +21,6 @@ export const serviceIds = {
 } as const satisfies Record<AwsService, string>;
 export type AwsService = Exclude<ChangedService, "kubernetes">;
 
-/** Whether an action is read-only. */
 export function isLook(action: string): boolean {
   return /^(Describe|Get|List|Lookup|Simulate)/.test(action);
 }
@@ -36,7 +35,7 @@ export const changesNothing: readonly string[] = [
   "StartInstances",
 ];
 /**
- * The order of dry runs, from 0: the more a call would do if it were carried out, the later it comes, once the earlier
+ * The order of dry runs, from 0: the more damage a call would do if carried out, the later it comes, after the earlier
  * ones have proved to be real dry runs.
  */
 export function turnOf(action: string): number {
@@ -56,7 +55,6 @@ export function codeOf(error: unknown): string {
 
 export const denied = new Set(["UnauthorizedOperation", "AccessDenied", "AccessDeniedException"]);
 
-/** Whether it was refused for lack of a permission: retrying won't help. */
 export function isDenied(error: unknown): boolean {
   return denied.has(codeOf(error)) || (error instanceof ExpectedError && denied.has(codeOf(error.cause)));
 }
@@ -74,7 +72,6 @@ const throttling = new Set([
   "TooManyRequestsException",
 ]);
 
-/** Whether it was refused because this account makes too many calls. */
 export function isThrottled(error: unknown): boolean {
   return throttling.has(codeOf(error)) || (error instanceof ExpectedError && throttling.has(codeOf(error.cause)));
 }
@@ -122,7 +119,6 @@ export interface AclRule {
   readonly number: number;
   readonly egress: boolean;
   readonly action: "allow" | "deny";
-  /** IPv4 or IPv6. */
   readonly cidr: string;
   /** The traffic it applies to, in EC2's terms; all if omitted. */
   readonly only?: {

@@ -1,10 +1,8 @@
 import type { Clock } from "../../core/index.ts";
 import { isLook } from "./api.ts";
 
-/** API calls by action, and their peak rate. */
 export interface CallCounts {
   readonly byAction: ReadonlyMap<string, number>;
-  /** The most calls that were made within any one second. */
   mostInASecond(): number;
 }
 
@@ -33,7 +31,6 @@ export function callPace(clock: Clock): CallPace {
   /** When the last calls were made, oldest first. */
   const made: number[] = [];
   const waiting: { urgent: boolean; go: () => void; action: string }[] = [];
-  /** The same for each scarce action. */
   const madeOf = new Map<string, number[]>();
   let most = 0;
   let armed: { readonly atMs: number; readonly takeBack: () => void } | undefined;
@@ -41,7 +38,6 @@ export function callPace(clock: Clock): CallPace {
   const forget = (nowMs: number): void => {
     while (made.length > 0 && made[0]! <= nowMs - secondMs) made.shift();
   };
-  /** The earliest time at which this action's own limit allows another call. */
   const allowedFromMs = (action: string): number => {
     const limit = scarce[action];
     const before = limit && madeOf.get(action)?.at(-limit.most);

@@ -5,11 +5,7 @@ export async function connectCloudTrail(aws: AwsEnvironment, hooks: AwsHooks) {
   const sdk = await import("@aws-sdk/client-cloudtrail");
   const { send, close } = await openService(sdk.CloudTrailClient, "cloudtrail", aws, hooks);
   return {
-    /**
-     * The request ids of the calls that CloudTrail has delivered so far, for one action and a period in UTC.
-     *
-     * @param action such as `TerminateInstances`
-     */
+    /** The request ids that CloudTrail has delivered so far for one action, such as `TerminateInstances`. */
     async requestIds(
       action: string,
       { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },

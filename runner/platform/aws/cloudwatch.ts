@@ -34,7 +34,6 @@ export interface CloudWatchClient {
   ): Promise<Point[]>;
   /** Metric and composite alarms. Names that don't exist are left out. */
   alarms(names: readonly string[], signal: AbortSignal): Promise<Alarm[]>;
-  /** The names of the alarms that a composite alarm's rule refers to. */
   childrenOf(name: string, signal: AbortSignal): Promise<string[]>;
   close(): void;
 }

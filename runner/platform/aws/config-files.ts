@@ -136,7 +136,6 @@ function forSdk(files: AwsFiles): string {
   return lines.join("\n");
 }
 
-/** The services that firedrill calls or gets credentials from, by their SDK names. */
 const services = [...Object.values(serviceIds), "SSO", "SSO OIDC"];
 
 type Chosen = Partial<Pick<NonNullable<Environment["aws"]>, "profile" | "endpoint">>;
@@ -153,11 +152,8 @@ export function profileName({ profile }: Chosen, { AWS_PROFILE: usual }: Variabl
 }
 
 /**
- * A service's custom endpoint, if the environment file names none: from AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_<service>,
- * or endpoint_url in the AWS config file. The SDK would use the one of AWS_PROFILE, whichever profile it is given.
- *
- * @param id as the SDK calls the service: `Auto Scaling`
- * @throws ExpectedError when the profile names a services section that doesn't exist
+ * From AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_<service>, or endpoint_url in the config file. The SDK would use
+ * AWS_PROFILE's, whichever profile it is given. `id` is the SDK's name, such as `Auto Scaling`.
  */
 async function configuredEndpoint(aws: Chosen, variables: Variables, id: string): Promise<NamedEndpoint | undefined> {
   const files = await readAwsFiles();
@@ -186,7 +182,6 @@ export async function endpointOf(aws: Chosen, variables: Variables, id: string) 
   return { ignoreConfiguredEndpointUrls: true, ...(endpoint === undefined ? {} : { endpoint }) };
 }
 
-/** The custom endpoints of all services, without duplicates. */
 export async function configuredEndpoints(aws: Chosen, variables: Variables): Promise<readonly NamedEndpoint[]> {
   const found = (await Promise.all(services.map((id) => configuredEndpoint(aws, variables, id)))).filter(
     (one) => one !== undefined,

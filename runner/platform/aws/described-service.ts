@@ -13,10 +13,10 @@ export interface ServiceDescription {
 }
 
 /**
- * Makes a call. What is sent follows from `input`, and what is read from `answer`.
+ * `input` defines the request and `answer` the response.
  *
- * @param call the action; for REST with method and path: `GetExperiment GET /experiments/{id}`. Members of the input
- *   that the path doesn't name go in the query of a GET, and otherwise in the body
+ * @param call the action; for REST also method and path: `GetExperiment GET /experiments/{id}`. Input members that
+ * aren't in the path go in the query of a GET, otherwise in the body
  */
 type Call = <Answer extends z.ZodObject>(
   call: string,

@@ -4,7 +4,6 @@ export type Tags = Readonly<Record<string, string>>;
 /** Keyed by EC2's filter names: the values of one filter are alternatives, and all filters must match. */
 export type FilterMap = Readonly<Record<string, readonly string[]>>;
 
-/** What the groups of EC2 calls have in common. */
 export interface Ec2Connection extends Service {
   readonly sdk: typeof import("@aws-sdk/client-ec2");
   /**

@@ -2,7 +2,6 @@ import type { Instance, InstanceBlockDeviceMapping, LaunchTemplate, NetworkAcl }
 import { isLook } from "./api.ts";
 import type { Ec2Connection } from "./ec2-connection.ts";
 
-/** What a group launches. */
 export interface Launch {
   readonly template: { readonly id: string; readonly version: string };
   readonly subnet: string | undefined;
@@ -31,7 +30,6 @@ const DryRun = true;
 const mark = [{ Key: "firedrill:run", Value: "doctor" }];
 /** A fault tags what it creates in the same call, and may not be allowed to create anything untagged. */
 const markedAs = (ResourceType: Marked) => ({ TagSpecifications: [{ ResourceType, Tags: mark }] });
-/** The name of what a dry run would create. */
 const made = "firedrill-doctor";
 /** Denies only what the final rule of every ACL denies anyway. */
 const nothingMore = {
@@ -230,7 +228,6 @@ function about<T>(thing: T | undefined, question: (thing: T) => object): readonl
   return thing === undefined ? [] : [question(thing)];
 }
 
-/** One call for all of them. */
 function aboutAll(instances: readonly Instance[], question: (ids: string[]) => object): readonly object[] {
   return instances.length === 0 ? [] : [question(instances.map(({ InstanceId }) => InstanceId!))];
 }

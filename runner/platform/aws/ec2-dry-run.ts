@@ -18,11 +18,9 @@ export interface LacksAnother {
 
 export interface Ec2DryRun {
   /**
-   * Whether these credentials may make this call, asked as a dry run: nothing is touched.
+   * Asks by a dry run whether these credentials may make a call, such as `TerminateInstances`.
    *
-   * @param action such as `TerminateInstances`
-   * @param examples existing resources that the call can name
-   * @throws DryRunIgnored when the call was carried out, and wasn't read-only
+   * @throws DryRunIgnored when a mutating call was carried out for real
    */
   mayWe(action: string, examples: Examples, signal?: AbortSignal): Promise<DryRun>;
 
@@ -147,7 +145,6 @@ function brief(things: object): string {
   return JSON.stringify(things).slice(0, 200);
 }
 
-/** Prefers one that has a volume. */
 function fullest(instances: readonly Instance[]): readonly Instance[] {
   const found = instances.find(({ BlockDeviceMappings = [] }) => BlockDeviceMappings.length > 0) ?? instances[0];
   return found ? [found] : [];

@@ -51,7 +51,6 @@ export interface NetworkInterface {
   readonly description?: string;
 }
 
-/** A security group with its rules. */
 export interface GroupRules {
   readonly id: string;
   readonly name: string;
@@ -65,7 +64,6 @@ export interface RouteTable {
   /** It applies to all subnets that have none of their own. */
   readonly isMain: boolean;
   readonly subnets: readonly string[];
-  /** Where packets go, by their destination. */
   readonly routes: Readonly<Record<string, string>>;
 }
 

@@ -17,7 +17,6 @@ export interface TaggedThing {
   readonly id: string;
   /** As EC2 calls it: `network-acl`. */
   readonly type: string;
-  /** Only the requested tags. */
   readonly tags: Tags;
 }
 
@@ -30,7 +29,6 @@ export interface LaunchTemplate {
   readonly tags: Tags;
 }
 
-/** The minimum that a launch needs. */
 export interface LaunchBasics {
   readonly image: string | undefined;
   readonly instanceType: string | undefined;

@@ -45,11 +45,9 @@ export type FisTemplate = z.output<typeof template>;
 /** Includes a copy of its template as it was at the start. */
 export type FisExperiment = z.output<typeof experiment>;
 
-/** An instance that an experiment has chosen. */
 export interface Chosen {
   /** What the template calls the target. */
   readonly target: string;
-  /** `i-…` */
   readonly instance: string;
 }
 
@@ -106,7 +104,6 @@ export async function connectFis(aws: AwsEnvironment, hooks: AwsHooks) {
       allPages<Chosen>(async (nextToken) => {
         const list = "ListExperimentResolvedTargets GET /experiments/{experimentId}/resolvedTargets";
         const page = await call(list, { experimentId, nextToken }, resolved, signal);
-        // Each target's information includes its ARN.
         const found = page.resolvedTargets.flatMap(({ targetName, targetInformation }) =>
           Object.values(targetInformation)
             .flatMap((about) => /:instance\/(i-\w+)$/.exec(about)?.[1] ?? [])

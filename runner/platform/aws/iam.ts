@@ -3,7 +3,6 @@ import { openDescribed } from "./described-service.ts";
 import type { AwsEnvironment } from "./link.ts";
 import { allPages, ignoring, type AwsHooks } from "./sdk.ts";
 
-/** What the policy simulator is asked. */
 export interface SimulatedCalls {
   /** Such as `autoscaling:SuspendProcesses`. */
   readonly actions: readonly string[];
@@ -25,9 +24,7 @@ export interface SimulatedRight {
 /** What machines may do through their instance profile. Policies are parsed JSON. */
 export interface MachineRole {
   readonly name: string;
-  /** Who may assume it. */
   readonly trust: unknown;
-  /** Its inline policies, by name. */
   readonly inline: Readonly<Record<string, unknown>>;
   /** The versions of its attached policies, by ARN: a version never changes. */
   readonly attached: Readonly<Record<string, string>>;

@@ -22,9 +22,7 @@ export interface LoadBalancer {
   readonly name: string;
   /** `application`, `network` or `gateway` */
   readonly type: string;
-  /** The zones that it has addresses in. */
   readonly zones: readonly string[];
-  /** The name by which clients reach it. */
   readonly dnsName?: string;
 }
 
@@ -32,7 +30,6 @@ export interface RegisteredTarget {
   /** `i-…`, or an address. */
   readonly id: string;
   readonly port?: number;
-  /** The health check port. */
   readonly checkPort?: number;
   /** Only reported for IP targets; `all` for one outside the VPC. */
   readonly zone?: string;
@@ -103,7 +100,6 @@ export async function connectLoadBalancing(aws: AwsEnvironment, hooks: AwsHooks)
         : await send(new sdk.DescribeLoadBalancerAttributesCommand({ LoadBalancerArn: arn }), signal);
       return new Map(Object.entries(tagsOf(Attributes)));
     },
-    /** The tags of a target group or a load balancer. */
     async tags(arn: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>>> {
       const { TagDescriptions = [] } = await send(new sdk.DescribeTagsCommand({ ResourceArns: [arn] }), signal);
       return tagsOf(TagDescriptions.flatMap(({ Tags = [] }) => Tags));

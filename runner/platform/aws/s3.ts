@@ -3,7 +3,6 @@ import type { AwsEnvironment } from "./link.ts";
 import { ignoring, type AwsHooks } from "./sdk.ts";
 import { openDescribed } from "./described-service.ts";
 
-/** Who may use a bucket. */
 export interface BucketAccess {
   /** Its policy, as it was parsed; undefined where it has none. */
   readonly policy: unknown;

@@ -9,11 +9,10 @@ import { codeOf, denied, isLook, isThrottled, NotServed, serviceIds, type AwsSer
 import { endpointOf } from "./config-files.ts";
 import type { AwsEnvironment, AwsLink } from "./link.ts";
 
-/** How the clients report their calls for counting and recording. */
 export interface AwsHooks {
   /** Name and value pairs for the user agent of each call, so that CloudTrail shows who made it. */
   readonly userAgent: readonly (readonly [string, string])[];
-  /** Called before each request, including retries, which is sent once this resolves. */
+  /** Awaited before each request, including retries. */
   turn(action: string): Promise<void>;
   /** Called when the service throttles us. The call is retried. */
   throttled(action: string, code: string): void;
@@ -28,17 +27,14 @@ export interface AwsHooks {
   link(): Promise<AwsLink>;
 }
 
-/** How many attempts a call gets when it is throttled or fails transiently, with back-off in between. */
 const maxAttempts = 5;
 
-/** One of the SDK's commands. */
 export interface AwsCommand<Output = object> {
   readonly input: object;
   readonly schema?: unknown;
   resolveMiddleware(...args: never[]): (args: never) => Promise<{ readonly output: Output }>;
 }
 
-/** The part of an SDK client that is used here. */
 export interface SdkClient {
   send(command: never, options?: { abortSignal?: AbortSignal | undefined }): Promise<unknown>;
   destroy(): void;
@@ -58,11 +54,7 @@ export interface Service {
   close(this: void): void;
 }
 
-/**
- * Creates a service's client, with the credentials, endpoint, retries and hooks that all services share.
- *
- * @param own settings that override those
- */
+/** Creates a service's client with the shared credentials, endpoint, retries and hooks; `own` overrides them. */
 export async function openService(
   Client: new (config: never) => SdkClient,
   service: AwsService,
@@ -141,7 +133,6 @@ export function wasAnswered(error: unknown): boolean {
   return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
 }
 
-/** The part of a call's context that tells what it is, and what it is signed with. */
 interface CallContext {
   readonly commandName?: string;
   readonly __smithy_context?: { readonly selectedHttpAuthScheme?: { readonly identity?: object } };
@@ -212,7 +203,6 @@ function actionOf({ commandName = "unknown" }: { commandName?: string }): string
   return commandName.replace(/Command$/, "");
 }
 
-/** The ids and names in a call's input. */
 function namedIn(input: object): string[] {
   return Object.entries(input).flatMap(([key, value]: [string, unknown]) => {
     if (key === "TagSpecifications") return [];
@@ -274,11 +264,7 @@ const unreachable = new Set([
   "TimeoutError",
 ]);
 
-/**
- * The error to give the caller when a call has failed for good.
- *
- * @returns an ExpectedError for what the user can fix or wait for; otherwise the original error
- */
+/** An ExpectedError for what the user can fix or wait for; otherwise the original error. */
 export function explain(error: unknown, action: string, aws: AwsEnvironment): unknown {
   const code = codeOf(error);
   const message = messageOf(error);
@@ -352,14 +338,11 @@ class WrongAnswer extends Error {
 }
 
 /**
- * Checks that a response is complete and belongs to the action before the SDK parses it. The SDK turns any other XML,
- * or an empty body, into an empty result, and we would believe that nothing carries our tags.
+ * The SDK turns unexpected XML, or an empty body, into an empty result, and we would believe that nothing carries our
+ * tags. So this throws WrongAnswer unless the response is complete and belongs to the action. The body stays readable;
+ * service errors are left to the SDK.
  *
- * @param action such as `DescribeInstances`
- * @param answer the result of the SDK's transport; service errors are left to the SDK
- * @param askedInJson the answer must then be JSON, whatever its content type says
- * @returns the same response, with its body still readable
- * @throws WrongAnswer
+ * @param askedInJson the response must then be JSON, whatever its content type says
  */
 async function requireWholeAnswer<T>(action: string, answer: T, askedInJson = false): Promise<T> {
   const { response } = answer as Answer;

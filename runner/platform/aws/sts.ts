@@ -18,7 +18,6 @@ export async function connectSts(aws: AwsEnvironment, hooks: AwsHooks) {
     },
     /** The identity behind the credentials, from the response to `accountId`; undefined before that call. */
     callerArn: () => callerArn,
-    /** See {@link endOfCredentials}. */
     endsBefore: async (untilMs: number, signal?: AbortSignal): Promise<SessionEnd | undefined> =>
       calling(aws, "credentials", signal, endOfCredentials(await hooks.link(), aws, hooks.variables, untilMs)),
     close,

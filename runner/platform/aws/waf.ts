@@ -6,7 +6,6 @@ import { openDescribed } from "./described-service.ts";
 
 type Tags = Readonly<Record<string, string>>;
 
-/** A web ACL of AWS WAF, which protects load balancers. */
 export interface WebAcl {
   readonly name: string;
   readonly id: string;

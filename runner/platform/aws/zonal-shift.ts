@@ -6,14 +6,12 @@ import { openDescribed, listOf } from "./described-service.ts";
 /** A shift of a load balancer's traffic away from a zone, which ends by itself when it expires. */
 export interface ZonalShift {
   readonly id: string;
-  /** The ARN of the load balancer. */
   readonly resource: string;
   /** The id of the zone, such as `euw1-az3`: its name differs from account to account. */
   readonly awayFrom: string;
   readonly comment: string;
   /** UTC, ISO 8601. */
   readonly startedAt: string;
-  /** When it ends by itself. */
   readonly endsAt: string;
 }
 
@@ -70,7 +68,6 @@ export async function connectZonalShift(aws: AwsEnvironment, hooks: AwsHooks) {
       const input = { resourceIdentifier: resource, awayFrom, expiresIn: `${minutes}m`, comment };
       return (await call("StartZonalShift POST /zonalshifts", input, started, signal)).zonalShiftId;
     },
-    /** The active shifts, of one resource or of all. */
     active: (resourceIdentifier?: string, signal?: AbortSignal) =>
       allPages<ZonalShift>(async (nextToken) => {
         const input = { status: "ACTIVE", resourceIdentifier, nextToken };

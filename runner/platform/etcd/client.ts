@@ -11,10 +11,8 @@ import { encodePut } from "./session.ts";
 import { EtcdLink, type Knocks } from "./link.ts";
 import { endOfPrefix, storeBelow, type EtcdStore } from "./store.ts";
 
-/** How often to check which members have gone silent while waiting for them, in milliseconds. */
 const lookEveryMs = 25;
 
-/** An entry of the member list. */
 export interface EtcdListed {
   /** Hexadecimal. */
   readonly id: string;
@@ -35,7 +33,6 @@ export interface EtcdHash {
  * deadline, `timeoutMs` from now. All throw {@link EtcdFailure}.
  */
 export interface EtcdMemberClient {
-  /** The endpoint's host name. */
   readonly host: string;
   readonly port: number;
   /** The short name: the first label of its host name, such as `peer-3`; an address is given with its port. */
@@ -54,7 +51,6 @@ export interface EtcdMemberClient {
   keys(prefix: string, timeoutMs: number): Promise<string[]>;
   /** HashKV: answered by the member alone. Fails if it hasn't reached that revision, or has compacted it. */
   hash(revision: number, timeoutMs: number): Promise<EtcdHash>;
-  /** Deletes every key with this prefix. */
   deletePrefix(prefix: string, timeoutMs: number): Promise<void>;
   /** The active alarms, as agreed by a quorum. */
   alarms(timeoutMs: number): Promise<EtcdAlarm[]>;

@@ -14,8 +14,7 @@ type EtcdEnvironment = NonNullable<Environment["etcd"]>;
  * a member of another cluster answers: one that lost its data may come back as a separate cluster, with the same
  * address and member id.
  *
- * Each call has one way. `etcd3` makes all of them, on a connection that is dialled on first use, except Put and
- * Status: those go through session.ts, which says why.
+ * All calls go through `etcd3`, which connects on first use, except Put and Status: see session.ts.
  */
 export interface EtcdConnection {
   /** Resolves when the member responds at all, even just to demand a token: issuing one needs a quorum. */
@@ -24,7 +23,6 @@ export interface EtcdConnection {
   /** Takes a `PutRequest`, and returns the `PutResponse`. */
   put(request: Buffer, timeoutMs: number): Promise<Buffer>;
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T>;
-  /** Whether it is known to be broken. */
   isLost(): boolean;
   /** Calls in flight still get their answers. */
   close(): void;
@@ -140,7 +138,6 @@ const lookTimeoutMs = 1000;
 const paths = { status: "/etcdserverpb.Maintenance/Status", put: "/etcdserverpb.KV/Put" } as const;
 const nothing = Buffer.alloc(0);
 
-/** @throws ExpectedError when a file can't be read */
 export async function readTls({ tls }: Pick<EtcdEnvironment, "tls">): Promise<TlsFiles | undefined> {
   if (!tls) return undefined;
   const read = async (key: "ca" | "cert" | "key"): Promise<Buffer | undefined> =>
@@ -169,7 +166,6 @@ export interface Tokens {
 
 /** Shared by all connections to a cluster: any member accepts a token issued by another. */
 export interface Login {
-  /** The newest token received. */
   given?: string | undefined;
   /** The newest request for a token; rejects if it fails. */
   asked?: Promise<string> | undefined;
@@ -184,12 +180,7 @@ const turnMs = 300;
 /** A request that fails like this was refused before it had any effect. */
 const wantsNewToken = /invalid auth token|revision of auth store is old|user name is empty/;
 
-/**
- * The tokens of one connection.
- *
- * @param username undefined: no token is ever asked for
- * @param authenticate asks for a new one
- */
+/** The tokens of one connection; without a `username`, none is ever requested. */
 export function tokensOf(
   username: string | undefined,
   clock: Clock,

@@ -28,7 +28,6 @@ export type StepAnswer = Kv | readonly Row[] | number | null;
 /** A change to a key, as seen by a watch; numbers as in {@link Kv}, and only the revision for a deletion. */
 export type WatchEvent = readonly ["put", ...Row] | readonly ["delete", key: string, mod: number];
 
-/** What a member reports about itself. */
 export type EtcdSelf = EtcdStatus & {
   readonly clusterId: string;
   readonly memberId: string;

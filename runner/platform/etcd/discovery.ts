@@ -13,7 +13,6 @@ import { EtcdFailure, isCluster, otherCluster } from "./failure.ts";
 import type { EtcdFleet, EtcdListed, EtcdMemberClient } from "./client.ts";
 import type { Environment } from "../../environment/index.ts";
 
-/** How long a member may take to be dialled, once, in milliseconds. */
 const dialTimeoutMs = 3000;
 const memberTimeoutMs = 3000;
 /** Only members that have just answered are asked for the list, so this is for busy machines. */
@@ -29,7 +28,6 @@ interface WithEtcd {
   readonly etcd: () => Promise<EtcdFleet>;
 }
 
-/** An endpoint's status, or why there is no valid one. */
 export interface Asked {
   readonly client: EtcdMemberClient;
   readonly status: EtcdSelf | undefined;
@@ -47,7 +45,6 @@ export interface Membership {
   readonly asked: readonly Asked[];
 }
 
-/** The state of etcd. Members that don't answer are in it, with the reason. */
 export async function discoverEtcd(world: WithEtcd): Promise<EtcdState> {
   const { clusterId, listed, asked } = await askMembership(world);
   const strangers = asked.flatMap(({ client, isStranger, silence }) =>

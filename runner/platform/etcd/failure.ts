@@ -44,11 +44,7 @@ export class TlsFailure extends EtcdFailure {
   }
 }
 
-/**
- * Shortens the library's errors: its own messages contain times and addresses that differ each time.
- *
- * @param thrown by the library, or by Node's sockets
- */
+/** Shortens library and socket errors, whose messages contain times and addresses that differ each time. */
 export function failureOf(thrown: unknown): EtcdFailure {
   if (thrown instanceof EtcdFailure) return thrown;
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));

@@ -30,7 +30,6 @@ const channelOptions = {
   "grpc.max_reconnect_backoff_ms": 100,
 } as const;
 
-/** A failed call, handed over as if it were its result. */
 class Failed {
   readonly error: unknown;
   constructor(error: unknown) {
@@ -48,7 +47,6 @@ type Work = (context: { signal: AbortSignal }) => unknown;
 const never = new AbortController().signal;
 const noEvent = () => ({ dispose() {} });
 
-/** The library's policy that does nothing. */
 const passThrough = {
   onSuccess: noEvent,
   onFailure: noEvent,
@@ -104,13 +102,11 @@ interface LibraryInput {
 
 type Modules = Pick<typeof import("etcd3"), "Etcd3"> & Pick<typeof import("@grpc/grpc-js"), "credentials">;
 
-/** Loads the library, which takes half a second. */
 export async function loadLibrary(): Promise<(input: LibraryInput) => Library> {
   const [{ Etcd3 }, { credentials }] = await Promise.all([import("etcd3"), import("@grpc/grpc-js")]);
   return (input) => libraryAt({ Etcd3, credentials }, input);
 }
 
-/** The library's client, made when it is first needed. */
 function libraryAt(
   { Etcd3: Client, credentials }: Modules,
   { endpoint, address, tls, clock, userAgent }: LibraryInput,

@@ -63,12 +63,10 @@ export class EtcdLink {
     this.port = portOf(input.endpoint);
   }
 
-  /** @throws EtcdFailure */
   status(timeoutMs: number): Promise<EtcdSelf> {
     return this.#ask(timeoutMs, (connection, leftMs) => connection.status(leftMs));
   }
 
-  /** @throws EtcdFailure */
   put(request: Buffer, timeoutMs: number): Promise<Buffer> {
     return this.#ask(timeoutMs, (connection, leftMs) => connection.put(request, leftMs));
   }

@@ -17,7 +17,6 @@ export interface GrpcSessionInput {
   /** Where to dial: one of the endpoint's addresses. */
   readonly address: string;
   readonly port: number;
-  /** With an `https:` endpoint. */
   readonly tls: TlsFiles | undefined;
   readonly clock: Clock;
   readonly userAgent: string;
@@ -35,7 +34,6 @@ export interface GrpcSession {
    * @throws EtcdFailure
    */
   ask(path: string, message: Buffer, timeoutMs: number, token: string | undefined): Promise<Buffer>;
-  /** Whether the connection has ended: nothing can be asked any more. */
   isLost(): boolean;
   /** Calls in flight still get their answers. */
   close(): void;
@@ -133,7 +131,6 @@ function framed(message: Buffer): Buffer {
   return frame;
 }
 
-/** The failure in a response's trailers; undefined if there is none. */
 function failureIn(fields: IncomingHttpHeaders): EtcdFailure | undefined {
   const status = fields["grpc-status"];
   if (status === "0") return undefined;

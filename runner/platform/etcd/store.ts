@@ -6,7 +6,6 @@ import { taken, type LibraryClient } from "./library.ts";
 import type { EtcdLink } from "./link.ts";
 import { encodePut, revisionOfPut } from "./session.ts";
 
-/** Read options: from this member alone, or at an older revision. */
 export interface ReadOptions {
   readonly serializable?: boolean;
   readonly at?: number;
@@ -70,7 +69,6 @@ export interface WatchListener {
 }
 
 export interface StoreInput {
-  /** What the keys begin with. */
   readonly prefix: string;
   readonly link: EtcdLink;
   readonly clock: Clock;
@@ -192,7 +190,6 @@ function comparisonOf([key, target, relation, operand]: Compare, at: (key: strin
   return { key: at(key), target: targetNames[target], result: relationNames[relation], [operandNames[target]]: value };
 }
 
-/** The gRPC call object that the library hands out. */
 interface WatchCall {
   on(event: "data", listener: (answer: IWatchResponse) => void): void;
   on(event: "error", listener: (error: Error) => void): void;

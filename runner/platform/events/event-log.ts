@@ -37,7 +37,6 @@ export interface KeptTopics {
   readonly brokers: readonly Broker[];
 }
 
-/** An event log with publishers and consumer groups, each group consuming at its own pace. */
 export interface EventLog {
   /**
    * Sends an event once, without buffering or retries.

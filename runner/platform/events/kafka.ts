@@ -172,12 +172,7 @@ function asError(error: unknown): Error {
 
 const fewestInSync = "min.insync.replicas";
 
-/**
- * The topics that match the patterns. Events are acknowledged once all in-sync replicas have them, and refused if there
- * are too few.
- *
- * @throws ExpectedError when the brokers don't report them
- */
+/** Events are acknowledged once all in-sync replicas have them, and refused if there are too few. */
 export async function keptTopics(
   admin: Pick<Admin, "listTopics" | "metadata" | "describeConfigs">,
   patterns: readonly string[] | undefined,

@@ -187,7 +187,6 @@ function whyNot(answer: Msg): FailureKind | undefined {
   return "error" in answer.json<object>() ? "refused" : undefined;
 }
 
-/** @throws ExpectedError when JetStream says that there is no such thing */
 async function found<T>(asked: Promise<T>, otherwise: string): Promise<T> {
   try {
     return await asked;
@@ -204,7 +203,6 @@ interface StreamsInput {
   readonly manager: JetStreamManager;
   /** `nats-0.example.com:4222`, as the environment file names them. */
   readonly addresses: readonly string[];
-  /** The server that we are connected to. */
   readonly connectedTo: string;
   /** Subject patterns; all if omitted. */
   readonly patterns: readonly string[] | undefined;

@@ -1,4 +1,3 @@
-/** The response is not HTTP/1.0 or 1.1. */
 export class NoHttp extends Error {}
 
 export interface HttpAnswer {
@@ -39,7 +38,7 @@ const isLength = /^\d+[\t ]*$/;
 const endsChunked = /(?:^|,)[\t ]*chunked[\t ]*$/i;
 const saysClose = /(?:^|,)[\t ]*close[\t ]*(?:,|$)/i;
 const saysKeepAlive = /(?:^|,)[\t ]*keep-alive[\t ]*(?:,|$)/i;
-/** A server closes an idle connection after the time it announces. A request in flight at that moment would be lost. */
+/** Servers close idle connections after the time they announce, which would lose a request in flight. */
 const reuseMarginMs = 1_000;
 
 /**

@@ -64,7 +64,6 @@ export interface SenderOptions {
   readonly clock: Clock;
   /** The CA certificates to trust for https, in PEM; by default Node's own. */
   readonly ca?: string | undefined;
-  /** Whether to report each response, not just its outcome. */
   readonly hears?: boolean;
 }
 

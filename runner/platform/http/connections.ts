@@ -10,12 +10,10 @@ export interface ConnectionsOptions {
   /** The whole request, a character for each byte. */
   readonly request: string;
   readonly reuse: "mixed" | "keep-alive" | "close";
-  /** See {@link AnswerReader}. */
   readonly mostBodyBytes: number;
   readonly clock: Clock;
 }
 
-/** An answer, or why there is none. */
 type Told = (what: HttpAnswer | Outcome) => void;
 
 interface Connection {
@@ -39,7 +37,6 @@ export interface Connections {
   close(): void;
 }
 
-/** Idle connections that are kept. */
 const mostIdle = 1_024;
 
 /** With `mixed`: how often a spare connection is opened, and how long it waits for a request. */
@@ -169,7 +166,6 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
   };
 }
 
-/** By the code of what Node threw. */
 const codes: Readonly<Record<string, Outcome>> = {
   ECONNREFUSED: "refused",
   EHOSTUNREACH: "unreachable",

@@ -3,12 +3,9 @@ import type { requestSchema } from "../../../scenarios/traffic.ts";
 import { ascending, quantile, type Answer } from "../../core/index.ts";
 import type { Patterns } from "../patterns.ts";
 
-/** A request as a drill writes it. */
 export type RequestSpec = z.output<typeof requestSchema>;
 
-/** What an answer has to be for its request to be ok. */
 export interface Expectation {
-  /** Whether the body has to be read for it. */
   readonly readsBody: boolean;
   /** The outcome; asynchronous if a regular expression must be evaluated, and unknown if that takes too long. */
   outcomeOf(status: number, body: string): Outcome | Promise<Outcome>;
@@ -79,7 +76,6 @@ export type FailureKind =
   | "wrong answer"
   | `${number}, expected ${string}`;
 
-/** How many requests failed, by kind. */
 export type FailureCounts = Readonly<Record<string, number>>;
 
 /**
@@ -109,11 +105,9 @@ export interface Sender {
    * @returns a function that cancels it and closes its connection
    */
   send(done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void): () => void;
-  /** Closes all connections. */
   close(): void;
 }
 
-/** How many responses were compared with those to the shadow requests, and the results. */
 export interface Compared {
   readonly same: number;
   readonly different: number;
@@ -130,14 +124,10 @@ export interface Difference {
   readonly what: string;
 }
 
-/**
- * All requests that were due in one stretch of time, counted. Times are those of one clock, in milliseconds; a request
- * counts in the window in which it was due, whenever it was answered.
- */
+/** Counts of the requests that were due in one period, whenever they were answered. Times are in milliseconds. */
 export interface RequestWindow {
   readonly fromMs: number;
   readonly toMs: number;
-  /** When the last of them was settled. */
   readonly endMs: number;
   readonly ok: number;
   readonly failed: FailureCounts;
@@ -157,21 +147,16 @@ export interface GoodEdges {
   /** When the first and the last of them were due. */
   readonly firstMs: number;
   readonly lastMs: number;
-  /** When the first answer came. */
   readonly answeredMs: number;
-  /**
-   * If the first of these waited for a while: when another request was last sent before its answer, which had not come
-   * by then.
-   */
+  /** If the first one had to wait: when the last request before its answer was sent. */
   readonly sentMs?: number;
 }
 
-/** The stretch that some requests of a window span, and what is known right before and after it within the window. */
+/** The span of some of a window's requests, and the good ones just before and after it in that window. */
 export interface Hole {
   /** When the first and the last of them were due. */
   readonly firstMs: number;
   readonly lastMs: number;
-  /** When the outcome of the first was known. */
   readonly settledMs: number;
   /** When the last good one before the first was due; null where there is none in this window. */
   readonly beforeMs: number | null;
@@ -198,7 +183,6 @@ export function spacingOf(windows: readonly RequestWindow[]): number {
   return quantile(distances.sort(ascending), 0.5)!;
 }
 
-/** How many failed in all of these, by kind. */
 export function failuresOf(windows: readonly Pick<RequestWindow, "failed">[]): RequestWindow["failed"] {
   const sum: Record<string, number> = {};
   for (const { failed } of windows) {
@@ -207,7 +191,6 @@ export function failuresOf(windows: readonly Pick<RequestWindow, "failed">[]): R
   return sum;
 }
 
-/** The most frequent kind of failure. */
 export function mostFailed(failed: RequestWindow["failed"]): string | undefined {
   const kinds = Object.entries(failed);
   return kinds.toSorted((a, b) => b[1] - a[1])[0]?.[0];

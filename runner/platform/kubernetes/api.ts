@@ -1,8 +1,7 @@
-/** What can be known of Kubernetes and asked of it without loading its library: resources, requests and rights. */
+/** Kubernetes resources, requests and permissions: everything that doesn't need the client library. */
 import type { V1ObjectMeta, V1SelfSubjectAccessReview, V1SelfSubjectReview } from "@kubernetes/client-node";
 import type { CallOptions, KubernetesConnection, KubernetesRequest } from "./connection.ts";
 
-/** A kind of object, by where the API keeps it. */
 export interface Resource {
   /** `/api/v1` or `/apis/apps/v1`. */
   readonly base: string;
@@ -49,7 +48,6 @@ export interface Scope {
   readonly fieldSelector?: string | undefined;
 }
 
-/** Where one object is kept. */
 export interface ObjectRef {
   readonly resource: Resource;
   readonly namespace?: string | undefined;
@@ -80,7 +78,6 @@ function pathOf({ base, name }: Resource, namespace?: string, object?: string, s
   return `${base}${within}/${name}${of}${subresource === undefined ? "" : `/${subresource}`}`;
 }
 
-/** The query of a scope, for lists and watches. */
 export function queryOf({ labelSelector, fieldSelector }: Scope): Record<string, string> {
   return {
     ...(labelSelector === undefined ? {} : { labelSelector }),
@@ -183,10 +180,8 @@ export async function whoAreWe(connection: KubernetesConnection, options?: CallO
 }
 
 /**
- * Where objects of a kind are listed when nobody names a namespace.
- *
- * @param allowed the namespaces that the environment allows
- * @returns undefined for the whole cluster; the allowed namespaces if these credentials can't list cluster-wide
+ * Where to list without a namespace: undefined for the whole cluster, or the environment's allowed namespaces if these
+ * credentials can't list cluster-wide.
  */
 export async function whereToList(
   resource: Resource,

@@ -3,7 +3,6 @@ import type { CallOptions, KubernetesConnection } from "./connection.ts";
 import { listAll } from "./list.ts";
 import { resources } from "./api.ts";
 
-/** One version of one object. */
 export interface ObjectVersion {
   readonly uid: string;
   readonly version: string;

@@ -8,7 +8,6 @@ import { listAll } from "./list.ts";
 import { daemonSetOf, deploymentOf, namespaceOf, nodeOf, podOf, replicaSetOf, statefulSetOf } from "./objects.ts";
 import { requestFor, resources, type ObjectRef, type Resource, type Scope } from "./api.ts";
 
-/** What all objects have; the rest is the kind's. */
 export interface KubernetesObject {
   readonly metadata?: Omit<V1ObjectMeta, "creationTimestamp" | "deletionTimestamp" | "managedFields">;
 }
@@ -47,7 +46,6 @@ export interface KubernetesClient {
   workloads(scope: Scope, options?: CallOptions): Promise<readonly Workload[]>;
   namespaces(options?: CallOptions): Promise<readonly Namespace[]>;
 
-  /** Undefined if it doesn't exist. */
   find<T extends KubernetesObject>(ref: ObjectRef, options?: CallOptions): Promise<T | undefined>;
   /** All objects of a kind, page by page, mapped by `keep`; those for which it returns undefined are dropped. */
   all<T extends KubernetesObject, Kept>(
@@ -113,7 +111,6 @@ export async function connectKubernetes(
   return clientOn(await openKubernetes(environment, options));
 }
 
-/** The calls, on an existing connection. */
 export function clientOn(connection: KubernetesConnection): KubernetesClient {
   const uidOf = async (ref: ObjectRef, options?: CallOptions): Promise<string> =>
     (await connection.request<KubernetesObject>(requestFor("get", ref), options)).metadata?.uid ?? "";

@@ -17,7 +17,6 @@ import { pemLimitBytes } from "../tls.ts";
 export type KubernetesEnvironment = NonNullable<Environment["kubernetes"]>;
 
 export interface KubeconfigOptions {
-  /** Hides the secrets of its user from now on. */
   readonly mask: Mask;
   readonly clock: Clock;
   /** This process's variables: for plugins, proxies, and the in-cluster API server address. */

@@ -22,16 +22,13 @@ import { readItems, type ItemsOptions } from "./items.ts";
 import { keepConnections, loadKubernetesLibrary } from "./library.ts";
 
 export interface KubernetesRequest extends KubernetesCall {
-  /** `GET` when left out. */
   readonly method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** From the root: `/api/v1/namespaces/shop/pods`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string | number | boolean>>;
-  /** Sent as JSON. */
   readonly body?: object;
   /** Of the body; `application/json` when left out, and a patch must say which kind it is. */
   readonly contentType?: string;
-  /** The response format; plain JSON by default. */
   readonly accept?: string;
   /** A probe's request that happens to be a write. There are many, so they aren't reported as changes. */
   readonly isProbing?: true;
@@ -51,7 +48,6 @@ export interface RequestOptions extends CallOptions, ItemsOptions {
 /** The API server, one request at a time: no retries, no hidden waiting. */
 export interface KubernetesConnection {
   readonly environment: KubernetesEnvironment;
-  /** The API server's URL. */
   readonly server: string;
   /**
    * Why the server's identity isn't verified, as a phrase that follows the kubeconfig's name; omitted if TLS is
@@ -93,9 +89,7 @@ export interface KubernetesConnection {
 export interface KubernetesOptions {
   readonly userAgent: string;
   readonly clock: Clock;
-  /** Masks any credentials that turn up in messages. */
   readonly mask: Mask;
-  /** Called for each mutating call, once its outcome is known. */
   changed(change: Change): void;
   /** This process's variables: passed to plugins, and used for proxies and the in-cluster address. */
   readonly variables?: Variables;
@@ -103,7 +97,6 @@ export interface KubernetesOptions {
   readonly load?: (() => Promise<LoadedKubeconfig>) | undefined;
 }
 
-/** The default timeout of a call, in milliseconds. */
 const usualDeadlineMs = 10_000;
 /** For the extra connection that diagnoses a TLS failure. */
 const lookDeadlineMs = 2_000;
@@ -297,7 +290,6 @@ async function* bytesOf(
   }
 }
 
-/** The header that carries a call's audit log id, in both directions. */
 const auditHeader = "Audit-ID";
 
 /** A call's id in the audit log: ours, which the API server adopts unless something in between replaced it. */
@@ -305,7 +297,6 @@ interface AuditId {
   id: string;
 }
 
-/** The parts of a request that decide whether it changes something. */
 interface MaybeChange extends KubernetesCall {
   readonly method?: string;
   readonly query?: Readonly<Record<string, unknown>>;

@@ -1,7 +1,6 @@
 import { readText } from "../../../scenarios/read-file.ts";
 import { ExpectedError, messageOf, type Clock } from "../../core/index.ts";
 
-/** What a user presents to the API server. */
 export interface Credentials {
   readonly token?: string | undefined;
   /** PEM. */
@@ -17,7 +16,6 @@ export interface Given {
 
 /** Credentials that somebody else renews: a plugin, or whoever writes a file. */
 export interface CredentialSource {
-  /** @throws whatever fetching them throws */
   get(): Promise<Credentials>;
   /** Increases each time new credentials are fetched. */
   generation(): number;

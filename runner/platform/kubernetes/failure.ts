@@ -3,7 +3,6 @@ import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, type ExitCode } 
 import { parseJson } from "../network.ts";
 import { isOfTls } from "../tls.ts";
 
-/** A request, in the terms used in messages. */
 export interface KubernetesCall {
   /** As RBAC writes it: `get`, `list`, `watch`, `create`, `patch`, `delete`. */
   readonly verb: string;
@@ -13,7 +12,6 @@ export interface KubernetesCall {
   readonly name?: string | undefined;
 }
 
-/** The part of a Status that tells what went wrong. */
 export interface KubernetesStatus {
   readonly message?: string;
   readonly reason?: string;
@@ -37,7 +35,7 @@ export class KubernetesFailure extends ExpectedError {
   readonly reason: string;
   /** The API server's own words, without the request and the status. */
   readonly said: string;
-  /** How long the server has asked to be left alone, by `Retry-After`. */
+  /** From `Retry-After`. */
   readonly retryAfterMs: number;
   constructor(
     message: string,
@@ -85,7 +83,6 @@ export function hasTwoBudgets(error: unknown): boolean {
   );
 }
 
-/** Whether the requested object doesn't exist. */
 export function isGone(error: unknown): boolean {
   return error instanceof KubernetesFailure && error.status === 404;
 }
@@ -112,10 +109,10 @@ export function inFewWords(error: unknown): string {
 }
 
 /**
- * An answer that is not a success, in plain words.
+ * Explains an error response.
  *
  * @param aheadMs how far the server's clock is ahead of this machine's
- * @param retryAfter the header of that name; API servers give it in seconds
+ * @param retryAfter the Retry-After header, in seconds
  */
 export function refusal(
   status: number,
@@ -127,8 +124,7 @@ export function refusal(
 ): KubernetesFailure {
   const said: KubernetesStatus = parseJson(body) ?? {};
   const [cause] = said.details?.causes ?? [];
-  // A patch takes no precondition: one that names another object's uid is an attempt to change the uid, and invalid
-  // (422).
+  // Patches have no preconditions: a different uid counts as an attempt to change it, and fails with 422.
   const isAnother = said.details?.causes?.some(({ field }) => field === "metadata.uid");
   const reason = cause?.reason === "DisruptionBudget" ? cause.reason : isAnother ? "Conflict" : (said.reason ?? "");
   const text =
@@ -185,7 +181,6 @@ export function notAccepted(context: string, why: string): string {
   return `Kubernetes does not accept the credentials of context ${context} (401): ${why}`;
 }
 
-/** Whether there was no connection because of TLS. */
 export function isTlsFailure(thrown: unknown): boolean {
   return isOfTls(rootOf(thrown));
 }
@@ -247,11 +242,9 @@ function describe({ verb, resource, namespace, name }: KubernetesCall): string {
 }
 
 /**
- * A lower bound on how far a server's clock is ahead of this machine's: its `Date` header has whole seconds, and was
- * written at some point between request and response.
- *
- * @param askedMs and seenMs: by this machine's clock, in milliseconds since 1970
- * @returns milliseconds, negative where it is behind; 0 when they may be the same, or there is no date
+ * A lower bound, in milliseconds, on how far a server's clock is ahead: its `Date` header has whole seconds, and was
+ * written between `askedMs` and `seenMs` (wall clock). Negative if it is behind; 0 if they may agree, or without a
+ * date.
  */
 export function clockAhead(date: string | undefined, askedMs: number, seenMs: number): number {
   const written = Date.parse(date ?? "");

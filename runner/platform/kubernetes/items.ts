@@ -17,11 +17,9 @@ export interface ItemsOptions {
 }
 
 /**
- * Parses a list's JSON as it arrives and yields its items one at a time, so that a page of hundreds of large objects is
- * never in memory at once: parsed in one go, a page becomes garbage that lives long enough to bloat the process.
+ * Streams a list's items one at a time: parsed in one go, a page of large objects becomes garbage that lives long
+ * enough to bloat the process.
  *
- * @param bytes the answer, split anywhere
- * @param eachItem gets each object or list in the top level's `items`
  * @returns the rest of the response, with `items` emptied
  * @throws SyntaxError when it is not JSON
  */
@@ -137,7 +135,6 @@ class ItemsReader {
   }
 }
 
-/** Text that arrives in chunks of bytes, split anywhere. */
 class Text {
   #bytes = Buffer.allocUnsafe(16 * 1024);
   #length = 0;

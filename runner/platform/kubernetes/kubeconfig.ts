@@ -23,7 +23,6 @@ export interface Entry {
   /** The value as written, to pass on to others. */
   raw(key: string): unknown;
   keys(): readonly string[];
-  /** An error that names this key. */
   wrong(key: string, says: string): ExpectedError;
   readonly folder: string;
 }

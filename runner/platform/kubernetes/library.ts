@@ -2,7 +2,6 @@ import type { AgentOptions } from "node:https";
 import { registerHooks } from "node:module";
 import type { KubeConfig } from "@kubernetes/client-node";
 
-/** What the harness uses of `@kubernetes/client-node`. */
 export interface KubernetesLibrary {
   readonly KubeConfig: typeof import("@kubernetes/client-node").KubeConfig;
   readonly IsomorphicFetchHttpLibrary: typeof import("@kubernetes/client-node").IsomorphicFetchHttpLibrary;
@@ -57,14 +56,12 @@ async function inPart<T>(load: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The part of undici that is used here. */
 interface Pool {
   /** Waits until all pending requests are answered. */
   close(): Promise<void>;
   destroy(): Promise<void>;
 }
 
-/** The library's methods for making connections, which its types keep private. */
 interface Making {
   createDispatcher(cluster: unknown, options: AgentOptions): Pool | undefined;
   createAgent(cluster: unknown, options: AgentOptions): unknown;

@@ -6,20 +6,17 @@ export interface Listed<T> {
   readonly items: readonly T[];
   /** Where a watch continues from. */
   readonly resourceVersion: string;
-  /** False if `limit` cut the list short. */
   readonly complete: boolean;
 }
 
 export interface ListOptions extends CallOptions {
   /** Reads only the first page, of this size. */
   readonly limit?: number | undefined;
-  /** The response format; plain JSON by default. */
   readonly accept?: string;
 }
 
 /** Objects per page: few enough not to strain the API server. */
 export const pageSize = 500;
-/** How many times a list is started if its pages keep expiring. */
 const beginnings = 3;
 
 interface Page {
@@ -27,7 +24,6 @@ interface Page {
   readonly items?: readonly unknown[] | null;
 }
 
-/** A page being fetched. */
 interface Asked<T> {
   /** The page up to its items, or all of it; empty if it failed. */
   readonly head: Promise<Page>;

@@ -112,7 +112,6 @@ function isTrue(conditions: readonly { type: string; status: string }[] | undefi
   return conditions?.some((condition) => condition.type === type && condition.status === "True") ?? false;
 }
 
-/** The minimum timeout, in milliseconds. */
 const leastMs = 1_000;
 
 /** There may be ten thousand pods but hardly more distinct checks than workloads, so equal ones are shared. */

@@ -32,10 +32,7 @@ const versions = ["v1", "v1beta1", "v1alpha1"].map((version) => `${group}${versi
 const longestMs = 5 * 60_000;
 const longestAnswerBytes = 1024 * 1024;
 
-/**
- * @param cluster the cluster information that the plugin would get
- * @throws ExpectedError with file, line and key
- */
+/** @throws ExpectedError with file, line and key */
 export function pluginOf(exec: Entry, cluster: object): CredentialPlugin {
   const command = exec.text("command");
   if (command === undefined) throw exec.wrong("command", "is missing: give the program that prints credentials");
@@ -188,11 +185,7 @@ export async function loginProgram(
   };
 }
 
-/**
- * The file whose text the user of a context sends as its token, and where to; undefined where there is none.
- *
- * @throws ExpectedError when the kubeconfig can't be read
- */
+/** The file that a context's user sends as its token, and the server that gets it; undefined if there is none. */
 export async function sentTokenFile(
   kubeconfig: string,
   context: string,

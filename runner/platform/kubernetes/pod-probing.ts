@@ -5,7 +5,6 @@ import { KubernetesFailure } from "./failure.ts";
 import { knock } from "../network.ts";
 import http from "../node-http.ts";
 
-/** A pod that can be asked. */
 export interface AskablePod {
   readonly namespace: string;
   readonly name: string;

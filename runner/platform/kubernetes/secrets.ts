@@ -18,11 +18,8 @@ export interface HiddenCredentials {
 }
 
 /**
- * Masks the secrets of a kubeconfig's selected user: its token, password and client key, and from now on whatever its
- * exec plugin or token file returns.
- *
- * @param config its current context is set
- * @throws ExpectedError for a secret that can't be hidden
+ * Masks the current user's token, password and client key, and from now on whatever its exec plugin or token file
+ * returns. Throws ExpectedError for a secret that can't be masked.
  */
 export async function hideCredentials(
   config: KubeConfig,

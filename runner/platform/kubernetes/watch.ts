@@ -13,16 +13,13 @@ import { linesOf } from "../network.ts";
 import { listAll, pageSize } from "./list.ts";
 import { queryOf, requestFor, resources } from "./api.ts";
 
-/** The part of the API server that a watch needs. */
 export type KubernetesApi = Pick<KubernetesConnection, "request" | "stream">;
 
 export interface WatchInput<T> {
   readonly api: KubernetesApi;
   readonly clock: Clock;
   readonly scope: WatchScope;
-  /** Reduces an API object to the fields we need. */
   shrink(raw: never): T;
-  /** A line for the journal. */
   note(text: string): void;
 }
 
@@ -89,10 +86,8 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   readonly #closed = new AbortController();
   readonly #listeners = new Set<(change: Change<T>) => void>();
   readonly #waiting = new Set<() => void>();
-  /** The newest resourceVersion received. */
   #heard = "";
   #listAgain = false;
-  /** Ends the stream that is open. */
   #stream: AbortController | undefined;
   #openedMs = 0;
   /** When the last event or bookmark arrived. */
@@ -245,7 +240,6 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     }
   }
 
-  /** One stream, from its opening to its end. */
   async #follow(): Promise<void> {
     const { api, clock } = this.#input;
     const stream = new AbortController();
@@ -361,7 +355,6 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       .then(conclude, () => conclude(false));
   }
 
-  /** Whether the watch delivers everything that a list shows, in time. */
   async #catchesUp(snapshot: Snapshot): Promise<boolean> {
     for (const napMs of graceMs) {
       if (napMs > 0 && !(await this.#nap(napMs))) return false;

@@ -15,7 +15,6 @@ import { watchCollection, type OpenCollection } from "./watch.ts";
 import { shrinkers } from "./watched.ts";
 
 export interface WatchesInput {
-  /** Connects when it is first needed. */
   api(): Promise<Pick<KubernetesConnection, "request" | "stream" | "clockAheadMs">>;
   readonly clock: Clock;
   /**
@@ -23,7 +22,6 @@ export interface WatchesInput {
    * watch cluster-wide.
    */
   readonly namespaces?: readonly string[] | undefined;
-  /** A line for the journal. */
   note(text: string): void;
 }
 

@@ -29,7 +29,6 @@ const notesServices = (aimedAt: string): string => `if [ -d /run/systemd/system 
   units | awk -v aimed=" $(echo ${aimedAt}) " '$2 == "active" { print $1, $3, (index(aimed, " " $1 " ") ? "aimed" : "beside") }' > services
 fi`;
 
-/** The prefix of a line that reports a restarted unit. */
 const startedAgain = "started again:";
 
 /**
@@ -123,7 +122,6 @@ export interface MachineChange {
   readonly seen: string;
 }
 
-/** A change that was found on a machine. */
 export interface MachineMark {
   readonly key: string;
   readonly tags: Readonly<Record<string, string>>;
@@ -155,7 +153,6 @@ runs() { [ -n "$1" ] && start_of "$1" && [ "$start" = "$2" ]; }`;
 
 const inFolder = (key: string): string => `${common}\nkey=${quoted(key)}\nd=$home/$key`;
 
-/** A file with this text. */
 const file = (name: string, text: string): string => `printf '%s\\n' ${quoted(text)} > ${name}`;
 
 /**
@@ -237,7 +234,6 @@ export const restoringScript = (key: string): string => `${inFolder(key)}
 if [ -e "$d/restore.sh" ]; then sh "$d/restore.sh" now || exit; else echo '${restoredBefore}'; fi
 if [ -e "$d.started" ]; then cat "$d.started"; rm "$d.started"; rmdir "$home" 2>/dev/null || :; fi`;
 
-/** What restoring a change has done. */
 export interface Restored {
   readonly said: string;
   /** The units that systemd had given up on, and that run again. */
@@ -262,11 +258,7 @@ export const tellsFolder = `(${common}
 /** A command that needs root, to run by hand: a user who logs in as root may have no sudo. */
 export const asRoot = (command: string): string => `$(command -v sudo) ${command}`;
 
-/**
- * What a human runs there.
- *
- * @param folder as {@link tellsFolder} reported it
- */
+/** The command to restore it by hand; `folder` is from {@link tellsFolder}. */
 export function restoringCommand(key: string, folder?: string): string {
   return folder === undefined
     ? asRoot(`sh ${quoted(`/run/firedrill-faults/${key}/restore.sh`)} now`)
@@ -282,7 +274,7 @@ done`;
 
 const tagsSchema = z.record(z.string(), z.string());
 
-/** @throws when somebody has edited them */
+/** Throws if somebody has edited them. */
 export function marksIn(said: string): MachineMark[] {
   return [...said.matchAll(/^mark (\S+) (.*)$/gm)].map(([, key, text]) => ({
     key: key!,

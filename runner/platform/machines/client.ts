@@ -24,7 +24,6 @@ interface Options {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Whether a change is active on a machine, and has a visible effect. */
 export interface MachineSighting {
   readonly took: boolean;
   /** It is active, whether or not its effect is visible right now. */
@@ -37,7 +36,6 @@ export type MachinesClient = ReturnType<typeof clientOf>;
 
 type Reach = NonNullable<Environment["reach"]>;
 
-/** What ways need besides their own settings. */
 export interface Links {
   readonly variables: Variables;
   readonly clock: Clock;
@@ -45,7 +43,6 @@ export interface Links {
   readonly connectKubernetes: () => Promise<KubernetesClient>;
 }
 
-/** Reaches machines the way the environment file says. */
 export function connectMachines(reach: Reach, links: Links): MachinesClient {
   return clientOf(wayOf(reach, links));
 }

@@ -23,7 +23,6 @@ import {
 import { lastLines } from "./shell.ts";
 import type { Variables } from "../proxy.ts";
 
-/** A program of this machine with its arguments, and where it runs. */
 export interface OwnCommand {
   readonly words: readonly string[];
   readonly folder: string;
@@ -54,7 +53,6 @@ export interface CommandsClient {
   ): Promise<{ readonly exitCode: number; readonly said: string }>;
   /** Waits until the command started under this mark has exited, whoever started it. */
   ended(key: string, signal: AbortSignal): Promise<void>;
-  /** The existing marks, each with the path of its file. */
   marks(): Promise<(CommandMark & { readonly path: string })[]>;
   unmark(key: string): Promise<void>;
 }

@@ -17,7 +17,6 @@ const ending = "firedrill: ended with";
 /** Wraps a script so that it prints a final line: a broken connection can't be mistaken for its end. */
 const told = (script: string): string => `(\n${script}\n) < /dev/null 2>&1\ncode=$?\necho\necho "${ending} $code"\n`;
 
-/** A script's result, once it has ended. */
 function endOf(output: string): Ran | undefined {
   const [, said = "", code] = new RegExp(`^([^]*?)\\n?${ending} (\\d+)\\n`).exec(output) ?? [];
   return code === undefined ? undefined : { exitCode: Number(code), output: said.trimEnd() };
@@ -82,7 +81,6 @@ export async function runIn(shell: ChildProcessWithoutNullStreams, script: strin
   }
 }
 
-/** The end of the output, as one line. */
 export function lastLines(text: string): string {
   return text
     .trim()

@@ -21,7 +21,6 @@ interface SshLinks {
   readonly patienceMs?: number;
 }
 
-/** The latest connection to a machine. */
 interface Line {
   readonly process: ChildProcessWithoutNullStreams;
   /** Its control socket, through which other sessions use it. */

@@ -5,7 +5,6 @@ import type { Environment } from "../../environment/index.ts";
 export type SshSettings = NonNullable<NonNullable<Environment["reach"]>["ssh"]>;
 export type KubernetesWay = NonNullable<NonNullable<Environment["reach"]>["kubernetes"]>;
 
-/** What a script did on a machine. */
 export interface Ran {
   readonly exitCode: number;
   /** Its standard output and standard error. */
@@ -17,9 +16,7 @@ export class MachineUnreachable extends ExpectedError {
   override readonly name = "MachineUnreachable";
 }
 
-/** What is needed to reach a machine. */
 export interface MachineRef {
-  /** As in the inventory. */
   readonly id: string;
   readonly name: string;
   readonly address?: string | undefined;
@@ -41,7 +38,6 @@ export interface MachineWay {
 /** The labels of our pods that give access to nodes. */
 export const wayLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "way" };
 
-/** What a human types to run a command on a machine. */
 export function onMachineByHand({ reach }: Pick<Environment, "reach">, machine: MachineRef, command: string): string {
   if (reach?.ssh) return sshByHand(reach.ssh, machine, command);
   if (reach?.kubernetes) return podByHand(reach.kubernetes, machine, command);
@@ -59,14 +55,12 @@ export const ownOptions = ({ user, port, config }: SshSettings): string[] => [
   ...(port === undefined ? [] : ["-p", String(port)]),
 ];
 
-/** What a human types to run a command there, or to log in. */
 export function sshByHand(settings: SshSettings, machine: MachineRef, command?: string): string {
   return ["ssh", ...ownOptions(settings), hostOf(settings, machine), ...(command === undefined ? [] : [command])]
     .map(quoted)
     .join(" ");
 }
 
-/** What a human types to run a command on a node. */
 function podByHand({ image }: KubernetesWay, { name }: MachineRef, command: string): string {
   return `kubectl debug node/${name} -it --image=${image} --profile=sysadmin -- chroot /host ${command.startsWith("sudo ") ? command.slice(5) : `sh -c ${quoted(command)}`}`;
 }

@@ -36,10 +36,7 @@ const answerSchema = z.discriminatedUnion("status", [
   z.object({ status: z.literal("error"), errorType: z.string(), error: z.string() }),
 ]);
 
-/**
- * @param url the address of Prometheus, without `/api/v1`
- * @param token the bearer token, if it requires one
- */
+/** @param url without `/api/v1` */
 export function connectPrometheus(
   { url: base, token }: NonNullable<Environment["prometheus"]>,
   { lookup, userAgent }: { readonly lookup: LookupFunction; readonly userAgent: string },

@@ -1,4 +1,3 @@
-/** One value of a query's result, with the labels of its series. */
 export interface Sample {
   readonly labels: string;
   readonly value: number;
