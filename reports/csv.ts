@@ -18,16 +18,11 @@ const columns = [
 ] as const;
 
 /**
- * The time series, for spreadsheets and notebooks: one line for each observation, in the order of time, after RFC 4180
- * with a header line.
+ * The time series as RFC 4180 CSV: a header, then one line per observation, if they were kept.
  *
- * - `time` is UTC; `t_s` counts seconds from the first fault, or from the run's start when nothing was broken; `took_s`
- *   is until the answer was there.
- * - `value` is good, bad or unknown. `phase` is that of the run; `faults` are those that were in place or had killed by
- *   then.
- * - `ok`, `failed` and `unknown` count the requests of a window; they are empty for single questions.
- *
- * A run whose observations were not kept has only the header line.
+ * `time` is UTC; `t_s` counts from the first fault, or from the start if there was none; `took_s` is the response time.
+ * `faults` are those in place, and kills so far. `ok`, `failed` and `unknown` count the requests of a window, and are
+ * empty for single checks.
  */
 export default defineFormat({
   summary: "For spreadsheets and notebooks: the time series, one line for each observation.",

@@ -3,33 +3,30 @@ import { basename, extname } from "node:path";
 import type { JudgedRun } from "../runner/judging/index.ts";
 
 /**
- * A way to write a judged run down. **One file right in `reports/` is one format**: its default export is made with
- * {@link defineFormat}, and the file's name is the format's name (`reports/html.ts` is `html`). This file is the only
- * other one there: what formats share lives in the folders (`words/` for figures and texts, `page/` for the HTML
- * page), and what is told of many runs in `gate/` and `past/`.
+ * A report format. Every other file directly in `reports/` is one: its default export is made with {@link
+ * defineFormat}, and its name is the format's name. Shared code lives in the folders.
  *
- * To add a format, add its file; `test/contracts/formats.test.ts` runs over it without a change, and the command line
- * writes it as `report.<extension>`.
+ * To add a format, add its file: `test/contracts/formats.test.ts` covers it, and the command line writes it as
+ * `report.<extension>`.
  */
 export interface Format {
-  /** One sentence for people who choose a format. */
+  /** One sentence, for the list of formats. */
   readonly summary: string;
-  /** Of the file that the command line writes next to the journal; null for what is only printed. */
+  /** Of the file written next to the journal; null if the format is only printed. */
   readonly extension: string | null;
   /**
-   * It holds observations rather than results: such a file may be very large, so the command line writes it only when
-   * it is asked for by name, and hands in a run that has its observations.
+   * Holds observations rather than results. Such a file may be huge, so it is written only on request, from a run that
+   * has its observations.
    */
   readonly timeSeries?: true;
   /**
-   * Pure: no I/O, no clock, and the same text for the same run. Ends in exactly one newline. Copes with every run that
-   * the judge can make: unfinished, without a fault, with empty lists, with infinite error bars. Whatever came from the
-   * platform or the drill's author (names, reasons, errors) is escaped for the format.
+   * Pure: no I/O and no clock. Ends in exactly one newline. Handles every run that the judge can produce: unfinished,
+   * without a fault, with empty lists, with infinite error bars. Escapes all text from the platform or the drill.
    *
-   * @param style how to highlight words, for formats that are printed; plain when left out, ignored by the others
+   * @param style for printed formats; plain by default
    */
   render(run: JudgedRun, style?: Style): string;
-  /** The same text in pieces, for a format whose text may be longer than fits into memory. */
+  /** The same text in pieces, for output that may not fit in memory. */
   lines?(run: JudgedRun): Iterable<string>;
 }
 
@@ -40,21 +37,19 @@ export interface Style {
   inconclusive(text: string): string;
   strong(text: string): string;
   faint(text: string): string;
-  /** How many characters a line of the terminal has; tables are as wide as they are when left out. */
+  /** The terminal's width; without it, tables are not wrapped. */
   readonly columns?: number;
 }
 
 const same = (text: string): string => text;
 
-/** For pipes and files: no colour at all. */
 export const plainStyle: Style = { held: same, broken: same, inconclusive: same, strong: same, faint: same };
 
-/** Helps a format's file to be checked against the contract. */
 export function defineFormat(format: Format): Format {
   return format;
 }
 
-/** Every format that there is, by name: the files next to this one. */
+/** All formats by name: the files next to this one. */
 export async function loadFormats(): Promise<Record<string, Format>> {
   const own = basename(import.meta.url).replace(/\.[jt]s$/, "");
   const files = (await readdir(new URL("./", import.meta.url)))

@@ -1,7 +1,7 @@
 import { defineFormat } from "./format.ts";
 import { visibleJson } from "./words/untrusted.ts";
 
-/** The report without its single observations, which are in `csv`. `runner/judging/judged-run.ts` declares it. */
+/** The report without its observations, which are in `csv`. Declared in `runner/judging/judged-run.ts`. */
 export default defineFormat({
   summary: "For programs: the judged run as it is, with a schema version.",
   extension: "json",

@@ -10,7 +10,6 @@ export default defineFormat({
   render: (run) => junitDocument([runSuite(run)]),
 });
 
-/** A test suite as a document counts it. */
 export interface TestSuite {
   readonly name: string;
   /** UTC. */
@@ -34,8 +33,8 @@ export interface TestCase {
 }
 
 /**
- * JUnit's XML, as the schema of Ant's JUnit task has it, which is the strictest of those in use: what it takes,
- * Jenkins, GitLab, GitHub's reporters and the others take too. Ends in a newline.
+ * Follows the schema of Ant's JUnit task, the strictest in use: Jenkins, GitLab and GitHub's reporters accept whatever
+ * it does.
  */
 export function junitDocument(suites: readonly TestSuite[]): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n${element("testsuites", {}, suites.map(suiteElement))}\n`;
@@ -72,12 +71,12 @@ function caseElement({ name, className, tookMs, outcome }: TestCase): Xml {
   return element("testcase", attributes, [child]);
 }
 
-/** A name in the schema has no spaces around it and at least one character. */
+/** The schema requires a trimmed, non-empty name. */
 function token(text: string): string {
   return text.replaceAll(/\s+/g, " ").trim() || "–";
 }
 
-/** Without a fraction and a zone, as the schema asks for: it is UTC. */
+/** UTC, without a fraction or a zone, as the schema requires. */
 function timestampOf(utc: string): string {
   return /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/.exec(utc)?.[0] ?? "1970-01-01T00:00:00";
 }
@@ -86,12 +85,7 @@ function secondsOf(durationMs: number): string {
   return (Number.isFinite(durationMs) ? Math.max(0, durationMs) / 1_000 : 0).toFixed(3);
 }
 
-/**
- * A run as a test suite: a test case for each of its SLOs, and one for the run itself when that did not come to its own
- * end.
- *
- * @param name what the suite is called; the drill's name by default
- */
+/** A test case for each SLO, and one for the run itself if it ended early. */
 export function runSuite(run: JudgedRun, name = run.run.drill): TestSuite {
   const { verdict, run: about, environment } = run;
   return {
@@ -190,11 +184,7 @@ type Xml = string & { readonly xml: unique symbol };
 
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 
-/**
- * An element of XML 1.0. Texts are always escaped, whatever they contain.
- *
- * @param attributes those that are undefined are left out
- */
+/** Always escapes text, and leaves out undefined attributes. */
 function element(name: string, attributes: Attributes, children: readonly Xml[] = []): Xml {
   const said = Object.entries(attributes)
     .map(([key, value]) => (value === undefined ? "" : ` ${key}="${escaped(visible(String(value)))}"`))
@@ -206,7 +196,6 @@ function element(name: string, attributes: Attributes, children: readonly Xml[] 
   ) as Xml;
 }
 
-/** A text of several lines between tags. */
 function content(text: string): Xml {
   return escaped(visibleJson(text)) as Xml;
 }

@@ -33,10 +33,7 @@ import {
 import { targetsByZone } from "./words/sentences.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
 
-/**
- * The whole stays under the limit of a pull request comment (65 536 characters), whatever the run: each part has
- * its share in bytes, and what doesn't fit is counted.
- */
+/** Keeps any report under the limit of a pull request comment (65 536 characters): each part gets a share in bytes. */
 const mostBytes = {
   warning: 4_000,
   objectives: 15_000,
@@ -60,14 +57,14 @@ export default defineFormat({
 /** Each part has its share, but with heavy escaping the total may still be too long. */
 const wholeBytes = 59_000;
 
-/** All sections when they fit; else as many as do, a line that says so, and how to run it again. */
+/** As many sections as fit; if some don't, a note on that and the command to run it again. */
 function fitted(all: readonly string[]): readonly string[] {
   const closing = ["… and the rest, which is too long to show here, is in report.json.", ...all.slice(-2)];
   let sizeBytes = Buffer.byteLength(closing.join("\n\n"));
   const tooMuch = all.findIndex((section) => (sizeBytes += Buffer.byteLength(section) + 2) > wholeBytes);
   if (tooMuch === -1 || tooMuch >= all.length - 2) return all;
   const kept = all.slice(0, tooMuch);
-  // A heading of what is left out says nothing.
+  // Drop headings whose content was cut.
   while (kept.at(-1)?.startsWith("## ")) kept.pop();
   return [...kept, ...closing];
 }
@@ -273,7 +270,7 @@ function loads(run: JudgedRun): readonly string[] {
   ];
 }
 
-/** The first alone: the others are in report.json. */
+/** Only the first: the others are in report.json. */
 function counterexample(run: JudgedRun): readonly string[] {
   const [first] = counterexamples(run);
   if (!first) return [];

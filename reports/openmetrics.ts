@@ -5,13 +5,11 @@ import { visible } from "./words/untrusted.ts";
 import { certainOutages, longestOutage } from "./words/verdicts.ts";
 
 /**
- * For monitoring: figures of one run, as OpenMetrics text. A Pushgateway and node_exporter's textfile collector take it
- * as well, which read the older Prometheus text: so every figure is a gauge, a state is one gauge for each value that
- * it can have (1 for the current one), and no sample carries a timestamp. Unknown values are left out, never written as
- * zero.
+ * The figures of one run as OpenMetrics text. A Pushgateway and node_exporter's textfile collector read the older
+ * Prometheus format, so every figure is a gauge, a state is one gauge per value (1 for the current one), and no sample
+ * has a timestamp. Unknown values are left out, never written as zero.
  *
- * Lengths of time are seconds, an infinite one has not ended; parts are ratios. `margin` is what is left of an SLO's
- * limit.
+ * Durations are in seconds, and infinite if they haven't ended. `margin` is what is left of an SLO's limit.
  */
 export default defineFormat({
   summary:
@@ -182,7 +180,6 @@ function ofProbes({ probes }: JudgedRun): Family[] {
   ];
 }
 
-/** One sample, or none where the value is not known. */
 function known(value: number | null, labels: Sample["labels"] = {}): Sample[] {
   return value === null || Number.isNaN(value) ? [] : [{ labels, value }];
 }
@@ -192,27 +189,24 @@ interface Sample {
   readonly value: number;
 }
 
-/** Samples of one name. All are gauges: see `openmetrics.ts`. */
 interface Family {
   readonly name: string;
   readonly help: string;
-  /** Ends the name, where there is one. */
   readonly unit: string | undefined;
   readonly samples: readonly Sample[];
 }
 
 /**
- * @param name without `firedrill_`; ends in the unit where there is one
- * @param help one sentence of our own, without quotes and backslashes
+ * @param name without `firedrill_`; ends in the unit, if any
+ * @param help without quotes or backslashes
  */
 export function family(name: string, help: string, samples: readonly Sample[], unit?: "seconds" | "ratio"): Family {
   return { name: `firedrill_${name}`, help, unit, samples };
 }
 
 /**
- * The text of all families that have a sample, by OpenMetrics 1.0, ended by `# EOF`. Ends in a newline.
- *
- * @param labels those that every sample carries
+ * OpenMetrics 1.0; families without samples are left out.
+ * @param labels added to every sample
  */
 function exposition(families: readonly Family[], labels: Readonly<Record<string, string>>): string {
   return `${families

@@ -21,7 +21,6 @@ import { visible } from "./words/untrusted.ts";
 /** What fits a screen; the other formats have the rest. */
 const most = { faults: 12, recoveries: 12, requests: 12, slos: 40, notes: 5, operations: 12 };
 
-/** The widest that a column of the verdict table gets, in characters. */
 const widest = 60;
 
 /** Each SLO's result comes before the verdict table. */
@@ -67,7 +66,6 @@ function about(run: JudgedRun, style: Style): string[] {
   ];
 }
 
-/** What others did, and what was down in which step of it. */
 function work(run: JudgedRun, style: Style): string[] {
   if (!run.measured) return [];
   const { shown, more } = cut(outagesByStep(run), most.recoveries);
@@ -97,7 +95,6 @@ function faults(run: JudgedRun, style: Style): string[] {
   return [style.strong("Injected"), ...indented(rows, style, [[3, ""]]), ...rest(more, "fault")];
 }
 
-/** What was done about the faults, and what that was worth. */
 function responses(run: JudgedRun, style: Style): string[] {
   if (!run.responses) return [];
   const given = run.responses.given.map((one) => [
@@ -165,7 +162,7 @@ function requests(run: JudgedRun, style: Style): string[] {
   ];
 }
 
-/** Of what differed the first is enough here; the other formats have the rest. */
+/** Shows only the first difference; the other formats have the rest. */
 function shadows(run: JudgedRun, style: Style): string[] {
   const { shown, more } = cut(shadowsInWords(run), most.requests);
   return [
@@ -186,7 +183,6 @@ function notes(run: JudgedRun, style: Style): string[] {
   return [style.strong("Notes"), ...lines, ...rest(more, "note")];
 }
 
-/** The counterexample in words, where there is one, and a line for each probe that has recorded a history. */
 function consistency(run: JudgedRun, style: Style): string[] {
   if (!run.consistency?.length) return [];
   const [first] = counterexamples(run);
@@ -213,7 +209,6 @@ function surprises(run: JudgedRun, style: Style): string[] {
   return rows.length === 0 ? [] : [style.strong("Surprises"), ...indented(rows, style)];
 }
 
-/** The warning about what may still be broken, the table, and the verdict as the last line. */
 function verdict(run: JudgedRun, style: Style): string[] {
   const open = openFaults(run);
   const { shown, more } = cut(run.slos, most.slos);

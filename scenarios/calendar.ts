@@ -1,6 +1,5 @@
 import { z } from "zod";
 
-/** The days of the week as windows name them. */
 export const days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"] as const;
 export type Day = (typeof days)[number];
 
@@ -52,7 +51,6 @@ export const timeZoneSchema = z.string().refine(isTimeZone, {
   error: ({ input }) => (abbreviation.test(String(input)) ? `abbreviations are ambiguous; ${zoneHelp}` : zoneHelp),
 });
 
-/** The keys of a file that say when drills may run. */
 export const calendarShape = {
   timeZone: timeZoneSchema.optional().describe("The time zone of windows and blackouts, such as `Europe/Berlin`"),
   windows: z.array(windowSchema).min(1).optional().describe("The hours in which drills may run; by default any time"),
@@ -89,7 +87,7 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-/** Whether there is such a day: JavaScript reads 31 February as 3 March. */
+/** Whether the date exists: JavaScript reads 31 February as 3 March. */
 export function isOnCalendar(text: string): boolean {
   const date = new Date(`${text.slice(0, 10)}T00:00:00Z`);
   return !Number.isNaN(date.getTime()) && date.toISOString().startsWith(text.slice(0, 10));

@@ -3,7 +3,6 @@ import { Cron } from "croner";
 /** Only what cron, systemd, Kubernetes and GitHub all understand: numbers, names, lists, ranges and steps. */
 const field = /^(?:\*|(?:\d+|[a-z]{3})(?:-(?:\d+|[a-z]{3}))?)(?:\/\d+)?$/i;
 
-/** The shorthands that cron and CronJobs accept. */
 const named: Readonly<Record<string, string>> = {
   "@yearly": "0 0 1 1 *",
   "@annually": "0 0 1 1 *",
@@ -14,18 +13,13 @@ const named: Readonly<Record<string, string>> = {
   "@hourly": "0 * * * *",
 };
 
-/** The highest value of each field. */
 const lasts = [59, 23, 31, 12, 6] as const;
 const weekdayNames = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
 /** An arbitrary starting point: whether an expression ever fires doesn't depend on the current time. */
 const anyTime = new Date(0);
 
-/**
- * What is wrong with a cron expression of five fields: minute, hour, day of the month, month, day of the week.
- *
- * @returns the problem and its remedy; undefined if the expression is valid
- */
+/** What is wrong with a five-field cron expression and how to fix it; undefined if it is valid. */
 export function cronProblem(expression: string): string | undefined {
   const zone = /^\s*(?:CRON_)?TZ=(\S+)/.exec(expression);
   if (zone) return `give the time zone separately, as Kubernetes requires: timeZone: ${zone[1]}`;
@@ -67,7 +61,7 @@ function plainField(text: string, index: number): string {
     .join(",");
 }
 
-/** A part of the last field without a 7, and without a range that ends on a Sunday. */
+/** Rewrites a part of the weekday field without a 7, and without a range that ends on Sunday. */
 function plainWeekdays(part: string): string {
   const [, from = "", to, step = "1"] = /^(\w+)(?:-(\w+))?(?:\/(\d+))?$/.exec(part) ?? [];
   const first = weekdayOf(from);

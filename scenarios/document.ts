@@ -11,7 +11,6 @@ import {
 } from "./yaml-tree.ts";
 import { FileRefused, readText } from "./read-file.ts";
 
-/** A kind of file other than a drill, such as `gameday.yaml`: a mapping, checked by one schema. */
 export interface DocumentKind<T extends z.ZodType> {
   readonly schema: T;
   /** What the file is, with its article: `the game day`. */
@@ -21,11 +20,10 @@ export interface DocumentKind<T extends z.ZodType> {
 }
 
 /**
- * Parses and validates the text of such a file.
+ * Parses and validates a file other than a drill, such as `gameday.yaml`.
  *
- * @param file what it is called in messages
  * @param finish turns the validated value into the result, and reports conflicts between its parts
- * @throws ScenarioError with all problems, each with line and column, the value found and what would be accepted
+ * @throws ScenarioError with all problems
  */
 export function loadDocument<T extends z.ZodType, R = z.output<T>>(
   text: string,
@@ -48,11 +46,6 @@ export function loadDocument<T extends z.ZodType, R = z.output<T>>(
   return finished;
 }
 
-/**
- * Reads such a file.
- *
- * @throws ScenarioError, also when it can't be read
- */
 export async function readDocument<T extends z.ZodType>(file: string, kind: DocumentKind<T>): Promise<z.output<T>> {
   let text: string;
   try {

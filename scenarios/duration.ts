@@ -1,11 +1,9 @@
-/** A length of time in milliseconds. */
 export type Milliseconds = number;
 
 const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
 /**
- * Units from largest to smallest, the order they must appear in: as Go, Kubernetes, Prometheus and our own reports
- * write them, or in words.
+ * Largest first, the order they must appear in: as Go, Kubernetes, Prometheus and our reports write them, or in words.
  */
 const written: readonly (readonly [words: string, unitMs: Milliseconds])[] = [
   ["y", 365 * unitMs.d],
@@ -19,22 +17,16 @@ const written: readonly (readonly [words: string, unitMs: Milliseconds])[] = [
 ];
 
 /**
- * How a duration is written. The number of digits is bounded so that every duration is exact to the microsecond.
- * Reports put a no-break space between a number and its unit.
+ * The digits are limited so that every duration is exact to the microsecond. Reports put a no-break space between a
+ * number and its unit.
  */
 export const durationPattern = new RegExp(
   `^(?=\\d)${written.map(([words]) => `(?:[ \\u00a0]?(\\d{1,12}(?:\\.\\d{1,6})?)[ \\u00a0]?${words})?`).join("")}$`,
 );
 
-/** The longest duration that a drill may use: ten years. */
 export const longestDurationMs: Milliseconds = 3_650 * unitMs.d;
 
-/**
- * Parses a duration such as `250ms`, `5s`, `1.5m`, `1h30m`, `3 min 54 s`.
- *
- * @returns milliseconds, to the microsecond, or undefined when the text is not a duration; a bare number is not one, as
- *   it has no unit
- */
+/** Parses `250ms`, `1.5m`, `1h30m` or `3 min 54 s`; undefined for anything else, including a bare number. */
 export function parseDuration(text: string): Milliseconds | undefined {
   const numbers = durationPattern.exec(text)?.slice(1);
   return (
@@ -54,11 +46,7 @@ export function durationRemedy(found: unknown): string {
   return "give a duration with its unit, such as 250ms, 5s, 8m or 1h30m";
 }
 
-/**
- * The shortest way to write a duration that {@link parseDuration} reads back to the same number.
- *
- * @param durationMs milliseconds, not negative
- */
+/** The shortest text that {@link parseDuration} reads back to the same number, which must not be negative. */
 export function formatDuration(durationMs: Milliseconds): string {
   if (durationMs === 0) return "0s";
   for (const unit of ["d", "h", "m", "s"] as const) {

@@ -6,18 +6,15 @@ import { ScenarioError } from "./problem.ts";
 import { FileRefused, readWhole, refuseWayOut, textOf } from "./read-file.ts";
 import { sizeLimitBytes } from "./yaml-tree.ts";
 
-/** A drill's file and its contents. */
 export interface DrillFile {
   /** As messages name it: relative to the working folder when it is below that. */
   readonly file: string;
   readonly text: string;
-  /** The contents as they are on disk. */
   readonly bytes: Buffer;
   /** The name that its drill must have; undefined outside of the catalogue. */
   readonly catalogueName: string | undefined;
 }
 
-/** How many drills to suggest for an unknown name. */
 const mostNamed = 3;
 
 /** The built package keeps the catalogue beside `dist`, at the same path as in the sources. */
@@ -25,7 +22,7 @@ const folder = [join(import.meta.dirname, "catalogue"), join(import.meta.dirname
   (path) => existsSync(path),
 )!;
 
-/** The names of the drills that ship, in order. */
+/** The names of the built-in drills, sorted. */
 export async function catalogue(): Promise<string[]> {
   const files = await readdir(folder);
   return files
@@ -35,9 +32,8 @@ export async function catalogue(): Promise<string[]> {
 }
 
 /**
- * Finds a drill by its name in the catalogue, or by the path of its file.
- *
- * @throws ScenarioError when there is no such drill, or its file can't be read
+ * Finds a drill by catalogue name or path.
+ * @throws ScenarioError if it is missing or unreadable
  */
 export async function findDrill(nameOrPath: string): Promise<DrillFile> {
   const byName = join(folder, `${nameOrPath}.yaml`);

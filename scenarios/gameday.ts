@@ -5,7 +5,6 @@ import { blackoutSchema, timeZoneSchema, windowSchema } from "./calendar.ts";
 import { cronProblem } from "./cron.ts";
 import { loadDocument, readDocument, type DocumentKind } from "./document.ts";
 
-/** A random draw of `pick` drills, from the catalogue's drills with a tag or from a list. */
 export interface Draw {
   readonly pick: number;
   readonly of: { readonly tag: string } | { readonly drills: readonly string[] };
@@ -34,10 +33,9 @@ const draw = z
 const drillName = z.string().min(1).describe("A drill: its name in the catalogue, or its path relative to this file");
 const settings = z.record(identifier, parameterValue).describe("Values for the drill's parameters");
 
-/** What to do on a broken SLO. */
 const onBrokenWords = ["stop", "ask", "go-on"] as const;
 export type OnBroken = (typeof onBrokenWords)[number];
-/** What a no-go means: this drill is left out, or the day is over. */
+/** After a no-go: skip this drill, or end the day. */
 const onNoGoWords = ["skip", "end"] as const;
 export type OnNoGo = (typeof onNoGoWords)[number];
 
@@ -53,7 +51,6 @@ function formsOf(step: Readonly<Partial<Record<(typeof stepForms)[number], unkno
   return stepForms.filter((form) => step[form] !== undefined).length;
 }
 
-/** One step of the day: a drill, a draw, a pause, or a question on its own. */
 const stepSchema = z
   .strictObject({
     drill: drillName.optional(),
@@ -179,12 +176,10 @@ export type GamedaySlot = NonNullable<Gameday["schedule"]>[number];
 
 const gamedayKind: DocumentKind<typeof gamedaySchema> = { schema: gamedaySchema, what: "the game day" };
 
-/** @throws ScenarioError with all problems of the file, each with line and column */
 export function loadGameday(text: string, file: string): Gameday {
   return loadDocument(text, file, gamedayKind);
 }
 
-/** @throws ScenarioError, also when it can't be read */
 export async function readGameday(file: string): Promise<Gameday> {
   return readDocument(file, gamedayKind);
 }
@@ -196,9 +191,7 @@ export function drawText({ pick, of }: Draw): string {
 
 /**
  * Turns a drill or environment named in a game day into a command-line argument. Paths are relative to the game day's
- * file; catalogue names are unchanged.
- *
- * @param file the game day's file
+ * `file`; catalogue names are unchanged.
  */
 export function namedIn(file: string, nameOrPath: string): string {
   if (/^[a-z][a-z0-9-]*$/.test(nameOrPath) || isAbsolute(nameOrPath)) return nameOrPath;

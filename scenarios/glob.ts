@@ -1,17 +1,11 @@
-/**
- * Whether a glob is one that {@link matchesGlob} understands: relative to the repository root, with `*`, `**`, `?`,
- * `{a,b}`.
- */
+/** Whether {@link matchesGlob} understands it: relative to the repository root, with `*`, `**`, `?`, `{a,b}`. */
 export function isGlob(glob: string): boolean {
   return glob !== "" && !/^[!/]|[[\]\\]|^\.\.?\/|\/$/.test(glob) && /^(?:[^{}]|\{[^{}]+\})*$/.test(glob);
 }
 
 /**
- * Whether a path matches a glob. `*` and `?` match within one path segment, `**` any number of folders, `{a,b}` either
- * alternative.
- *
- * Walks the glob once, tracking every position in the path that it could have reached. As a regular expression, a glob
- * with a few stars could backtrack for years.
+ * `*` and `?` match within one path segment, `**` any number of folders. Tracks every reachable position in the path
+ * instead of using a regular expression, which could backtrack for years on a few stars.
  *
  * @param path with slashes, relative to the same root as the glob
  */
@@ -49,14 +43,12 @@ function step(token: string, from: Places, path: readonly string[]): Places {
   return new Set([...from].filter((place) => fits(path[place])).map((place) => place + 1));
 }
 
-/** Advances each position over any number of matching characters. */
 function onwards(from: Places, path: readonly string[], fits: (character: string) => boolean): Places {
   const places = new Set(from);
   for (const [place, character] of path.entries()) if (places.has(place) && fits(character)) places.add(place + 1);
   return places;
 }
 
-/** Advances each position over any number of non-empty folder names. */
 function folders(from: Places, path: readonly string[]): Places {
   const places = new Set(from);
   for (const [place, character] of path.entries()) {

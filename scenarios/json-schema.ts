@@ -21,8 +21,8 @@ const parameterReference = "parameter-reference";
 const neverParameters = new Set(["name", "parameters", "kind", "id"]);
 
 /**
- * The JSON Schema (draft 2020-12) of drills, which editors use to check and complete them. It is as strict as the
- * loader about keys, kinds and values; only the loader checks references between the parts of a drill.
+ * The JSON Schema (draft 2020-12) of drills, for editors. As strict as the loader, except for references between the
+ * parts of a drill.
  */
 export function drillJsonSchema(vocabulary: Vocabulary): JsonSchema {
   const definitions: Record<string, JsonSchema> = {};
@@ -50,14 +50,11 @@ export function drillJsonSchema(vocabulary: Vocabulary): JsonSchema {
   };
 }
 
-/**
- * The JSON Schema of another kind of file, which has no parameters: as strict as its zod schema about keys and values.
- */
+/** The JSON Schema of any other kind of file; those have no parameters. */
 export function fileJsonSchema(schema: z.ZodType, title: string): JsonSchema {
   return { $schema: draft, title, ...written(schema) };
 }
 
-/** The schema's input: what may be written in a file. */
 function written(schema: z.ZodType): JsonSchema {
   const { $schema: _draft, ...converted } = z.toJSONSchema(schema, {
     io: "input",

@@ -1,6 +1,6 @@
 import type { JsonSchema } from "./json-schema.ts";
 
-/** A key of a file, as people look it up. In `type` and `description`, literal values are in backticks. */
+/** A key of a file, for the reference. In `type` and `description`, literal values are in backticks. */
 export interface Key {
   /** With its parents: `expect.status`, `windows[].from`, `webhooks.<name>.url`. */
   readonly name: string;
@@ -13,7 +13,7 @@ export interface Key {
   readonly description: string;
 }
 
-/** Definitions whose id is not what people call them. */
+/** Friendlier names for some definitions. */
 const called: Readonly<Record<string, string>> = { "positive-duration": "duration", share: "percentage" };
 
 /** The keys that a JSON Schema of a file describes, each followed by its children. */
@@ -45,7 +45,6 @@ function keysBelow(schema: JsonSchema, name: string): Key[] {
   return isSchema(values) ? keysOf(values, `${name}.<name>.`) : [];
 }
 
-/** Every accepted type. */
 function typesOf({
   $ref,
   type,
@@ -83,7 +82,6 @@ function plural(type: string): string {
   return type.replace(/^(\w+)(?= of |$)/, "$1s");
 }
 
-/** `a, b or c`. */
 function listed(types: readonly string[]): string {
   return types.length < 2 ? types.join("") : `${types.slice(0, -1).join(", ")} or ${types.at(-1)}`;
 }

@@ -1,10 +1,10 @@
 import { isMap, isPair, isScalar, isSeq, type Document, type Node } from "yaml";
 
 const lineWidth = 120;
-/** Prose that is longer than a line, and that loses nothing when it is broken at its spaces. */
+/** Prose longer than a line that can safely be folded at its spaces. */
 const foldable = /^(?=.{100})\S+(?: \S+)*$/;
 
-/** The text of a file as people lay it out: the top as a block, prose folded, small items on one line. */
+/** Lays a file out as people do: block style at the top level, prose folded, small items on one line. */
 export function laidOut(document: Document): string {
   layOut(document.contents);
   return document.toString({ lineWidth, flowCollectionPadding: true });

@@ -25,16 +25,15 @@ export type { Problem } from "./problem.ts";
 export type { Kind, Vocabulary } from "./schema.ts";
 
 export interface LoadOptions {
-  /** What the file is called in messages. */
   readonly file: string;
-  /** Values for the drill's parameters; each needs a parameter of its name. */
+  /** Parameter values; each must be declared in the drill. */
   readonly set?: Readonly<Record<string, string>>;
   readonly vocabulary: Vocabulary;
-  /** The name that the drill must have, when its file is one of the catalogue. */
+  /** The name that the drill must have, if it is in the catalogue. */
   readonly catalogueName?: string | undefined;
 }
 
-/** The drill without what depends on kinds: those are checked one by one. */
+/** Leaves out what depends on a kind; those parts are checked one by one. */
 const frame = scenarioSchema.extend({
   probes: z.record(scenarioSchema.shape.probes.keyType, z.unknown()),
   faults: z.array(z.unknown()),
@@ -44,8 +43,7 @@ const frame = scenarioSchema.extend({
 /**
  * Reads a drill: parameters replaced, durations in milliseconds, percentages as ratios, defaults filled in.
  *
- * @param text YAML
- * @throws ScenarioError with all problems of the drill, in the order of the file; nothing else
+ * @throws ScenarioError with all problems, in file order; nothing else
  */
 export function loadScenario(text: string, { file, set = {}, vocabulary, catalogueName }: LoadOptions): Scenario {
   const tree = readYaml(text);
@@ -150,7 +148,6 @@ function checkKind({ what, value, path, vocabulary, report }: KindInput): unknow
   return check({ schema, value, path, report, unknownKey: (at, key) => selectKey(at, key, String(name), kind) });
 }
 
-/** The message for a key of `select` that this kind doesn't accept. */
 function selectKey(path: Path, key: string, kindName: string, { selects }: Kind): string | undefined {
   if (path.at(-1) !== "select" || !Object.hasOwn(selectSchema.shape, key)) return undefined;
   return `does not apply to ${kindName}; ${selects.length > 0 ? `it selects by ${selects.join(", ")}` : "it selects nothing"}`;
@@ -208,13 +205,9 @@ interface Substituted {
   readonly parameters: ReadonlyMap<string, { value: Value; usedAt: string[] }>;
 }
 
-/** A reference to a parameter: a dollar sign and its name, and nothing else. */
 export const reference = /^\$([A-Za-z_][\w-]*)$/;
 
-/**
- * Puts the parameters' values in place of `$name`. A leading `$$` is an escaped `$`. The
- * `parameters` section itself is left alone.
- */
+/** A leading `$$` is an escaped `$`. The `parameters` section itself is left alone. */
 function substitute(tree: YamlTree, set: Readonly<Record<string, string>>, report: Report): Substituted {
   const declared = isMapping(tree.value) && isMapping(tree.value.parameters) ? tree.value.parameters : {};
   const parameters = valuesOf(declared, set, report);
@@ -281,7 +274,7 @@ function valuesOf(
   return parameters;
 }
 
-/** A text from the command line as YAML would read it in the same place. */
+/** Reads a command-line value as YAML would. */
 function valueOf(text: string): Value {
   if (text === "true" || text === "false") return text === "true";
   return /^-?(0|[1-9]\d{0,14})(\.\d+)?$/.test(text) ? Number(text) : text;

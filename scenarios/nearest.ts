@@ -1,10 +1,6 @@
 // The command line loads this for its help, so it imports nothing.
 
-/**
- * The known word that somebody most likely meant.
- *
- * @returns undefined when none is close enough to be worth a suggestion
- */
+/** The known word that was most likely meant; undefined if none is close. */
 export function nearest(word: string, known: readonly string[]): string | undefined {
   let best: string | undefined;
   // Allow one typo per three letters; anything further away is a different word.
@@ -30,7 +26,7 @@ export function suggestOne(word: string, known: readonly string[]): string {
   return near === undefined ? `give one of ${known.join(", ")}` : `did you mean ${near}?`;
 }
 
-/** Insertions, deletions, substitutions and swaps of neighbours that lead from one word to the other. */
+/** Counts insertions, deletions, substitutions and swaps of neighbours. */
 function editDistance(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);

@@ -15,7 +15,7 @@ export function withoutPasswords(text: string): string {
   if (!text.includes("://")) return text;
   let safe = text;
   for (const pattern of inAddresses) {
-    // An address may have several keys, and each round finds its last one.
+    // A URL may have several keys, and each round masks the last one.
     for (let before = ""; before !== safe;) [before, safe] = [safe, safe.replaceAll(pattern, "$1***")];
   }
   return safe;

@@ -3,9 +3,8 @@ import { withoutPasswords } from "./passwords.ts";
 import { isMapping, oddSpaceIn, pathText, type Finding, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
 import { suggest } from "./nearest.ts";
 
-/** One thing that is wrong with a drill, and where. */
 export interface Problem {
-  /** From 1; null when it is not about a place in the file, such as a file that doesn't exist. */
+  /** 1-based; null if the problem has no position, such as a missing file. */
   readonly at: { readonly line: number; readonly column: number } | null;
   /** Where in the drill, what was found there, and what would be accepted. */
   readonly text: string;
@@ -16,12 +15,10 @@ export interface Problem {
  */
 export class ScenarioError extends Error {
   override readonly name = "ScenarioError";
-  /** The exit code for bad input: nothing was touched. */
   readonly exitCode = 2;
   readonly file: string;
   readonly problems: readonly Problem[];
 
-  /** @param problems in the order in which they are to be shown */
   constructor(file: string, problems: readonly Problem[], options?: ErrorOptions) {
     super(problems.map((problem) => lineOf(file, problem)).join("\n"), options);
     this.file = file;
@@ -37,9 +34,8 @@ function lineOf(file: string, { at, text }: Problem): string {
 const problemLimit = 200;
 
 /**
- * All findings of a file as one error: in the order of the file, each with line and column, the first two hundred.
- *
- * @param mask takes secrets out of a text that is shown
+ * All findings of a file as one error, in file order.
+ * @param mask removes secrets from the messages
  */
 export function refusalOf(
   file: string,
@@ -58,7 +54,6 @@ export function refusalOf(
 interface CheckInput {
   readonly schema: z.ZodType;
   readonly value: unknown;
-  /** Where the value is in the drill. */
   readonly path: Path;
   readonly report: Report;
   /** What the file is, with its article: `the drill`. */
@@ -69,11 +64,7 @@ interface CheckInput {
   readonly unknownKey?: (path: Path, key: string) => string | undefined;
 }
 
-/**
- * Checks a part of a drill. Reports every problem as where, what was found there, and what would be accepted.
- *
- * @returns the parsed part; undefined when something was wrong
- */
+/** Checks a part of a drill and reports every problem; undefined if there were any. */
 export function check({
   schema,
   value,
@@ -110,7 +101,6 @@ export function check({
   return undefined;
 }
 
-/** What would be accepted, where the schema itself doesn't say. */
 function accepted(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case "invalid_type": {
@@ -172,7 +162,7 @@ export function describeOther(value: unknown): string {
   return typeof value === "string" || typeof value === "number" ? `a ${typeof value}` : describe(value);
 }
 
-/** What was found, as people see it in the file. */
+/** Describes a value as it appears in the file. */
 export function describe(value: unknown): string {
   if (value === null) return "empty";
   if (Array.isArray(value)) return value.length === 0 ? "an empty list" : `a list of ${value.length}`;

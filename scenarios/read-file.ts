@@ -16,16 +16,14 @@ export class FileRefused extends Error {
 const chunkBytes = 64 * 1024;
 
 /**
- * Reads a whole file that somebody else may have put there. Never waits: a pipe or a device, which could stay silent or
- * never end, is refused without reading a byte.
+ * Reads an untrusted file. Never blocks: pipes and devices, which could hang or never end, are refused unread.
  *
- * @param limitBytes larger files are refused
  * @throws FileRefused
  */
 export async function readWhole(path: string, limitBytes: number): Promise<Buffer> {
   let file: FileHandle;
   try {
-    // Without the flag, opening a named pipe waits for somebody to write into it.
+    // Without the flag, opening a named pipe blocks until there is a writer.
     file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
     throw unreadable(error);
@@ -57,8 +55,7 @@ export async function readText(path: string, limitBytes: number): Promise<string
 }
 
 /**
- * The text of a file, with each lone CR turned into LF: parsers don't treat it as a line break, so a comment would hide
- * the next line.
+ * Turns each lone CR into LF: parsers don't treat it as a line break, so a comment would hide the next line.
  *
  * @throws FileRefused if it is not UTF-8
  */
@@ -93,7 +90,6 @@ export async function refuseWayOut(path: string): Promise<void> {
   );
 }
 
-/** Shortens the common system errors, such as `ENOENT: no such file or directory, open '…'`. */
 function unreadable(error: unknown): FileRefused {
   const code = error instanceof Error && "code" in error ? String(error.code) : undefined;
   const words: Readonly<Record<string, string>> = {

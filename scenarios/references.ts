@@ -5,10 +5,7 @@ import { isMapping, pathText, type Path, type Report } from "./yaml-tree.ts";
 import { isWall } from "./values.ts";
 import { kindNamed, type Vocabulary } from "./schema.ts";
 
-/**
- * Checks the references between the parts of a drill. Works on the unvalidated drill, so that all problems are
- * reported at once; anything with the wrong shape is left to the schema.
- */
+/** Works on the unvalidated drill, so that all problems are reported at once; wrong shapes are left to the schema. */
 export function checkReferences(
   drill: Record<string, unknown>,
   report: Report,
@@ -94,7 +91,6 @@ function checkResponses(responses: readonly Entry[], faults: readonly Entry[], r
   }
 }
 
-/** Reports each cycle of faults that wait for one another once, at its first fault. */
 function checkOrder(faults: readonly Entry[], report: Report): void {
   const afters = new Map(faults.map(([, fault]) => [fault.id, fault.after]));
   const told = new Set<unknown>();
@@ -171,7 +167,7 @@ function checkTimes(drill: Record<string, unknown>, slos: readonly Entry[], repo
   }
 }
 
-/** What an SLO of some forms is about, and the flag that marks the probe kinds that record it. */
+/** For some SLO forms: what they measure, and the flag of the probe kinds that record it. */
 const recordings = {
   consistent: { about: "a history", by: "records" },
   lossless: { about: "events", by: "followsEvents" },
@@ -179,7 +175,6 @@ const recordings = {
   ordered: { about: "events", by: "followsEvents" },
 } as const;
 
-/** Only some probes record what these forms are about. */
 function checkRecords(
   drill: Record<string, unknown>,
   slos: readonly Entry[],

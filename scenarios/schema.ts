@@ -5,7 +5,7 @@ import { loadSchema } from "./traffic.ts";
 
 export { duration, identifier, percentage, positiveDuration } from "./values.ts";
 
-/** What all faults have in common; a kind adds its own keys. */
+/** A kind adds its own keys to these, as it does for responses and probes. */
 export const faultBase = z.strictObject({
   id: identifier.describe("Its name in the rest of the drill and in reports"),
   kind: z.string(),
@@ -33,7 +33,6 @@ export const faultBase = z.strictObject({
   select: selectSchema.optional().describe("Its targets"),
 });
 
-/** What all responses have in common; a kind adds its own keys. */
 export const responseBase = z.strictObject({
   id: identifier.describe("Its name in reports"),
   kind: z.string(),
@@ -47,7 +46,6 @@ export const responseBase = z.strictObject({
   select: selectSchema.optional().describe("Its targets"),
 });
 
-/** What all probes have in common; a kind adds its own keys. */
 export const probeBase = z.strictObject({
   kind: z.string(),
   every: positiveDuration.optional().describe("How often it checks; a slow answer never delays the next check"),
@@ -70,7 +68,7 @@ const errorBudget = z.strictObject({
   spend: percentage.describe("The share of the window's error budget that this drill may use up"),
 });
 
-/** The forms of an SLO: each SLO has exactly one. */
+/** Each SLO has exactly one. */
 export const sloForms = [
   "always",
   "never",
@@ -86,7 +84,6 @@ export const sloForms = [
 ] as const;
 export type SloForm = (typeof sloForms)[number];
 
-/** When an SLO has to hold. */
 const sloWindows = ["fault", "recovery", "all"] as const;
 export type SloWindow = (typeof sloWindows)[number];
 
@@ -280,10 +277,8 @@ export const scenarioSchema = z.strictObject({
     .describe("The lab sabotages under which this drill must fail. Only its tests use this; runs ignore it"),
 });
 
-/** A parameter as it was used in a drill that was loaded. */
 export interface Parameter {
   readonly description: string;
-  /** What was set, or else the default. */
   readonly value: string | number | boolean;
   /** Where it is used, such as `faults[0].select.zone`. */
   readonly usedAt: readonly string[];
@@ -298,12 +293,12 @@ export type Slo = z.output<typeof sloSchema>;
 export type Limits = z.output<typeof limitsSchema>;
 export type Failure = z.output<typeof failureSchema>;
 
-/** An SLO under the name that runs are compared by. Renaming it changes nothing here. */
+/** The SLO under the name that runs are compared by, which survives a rename. */
 export function asTracked({ formerly, ...slo }: Slo): Slo {
   return { ...slo, name: formerly ?? slo.name };
 }
 
-/** What the drill language has to know of a kind of fault or probe. */
+/** What the drill language needs to know about a kind of fault or probe. */
 export interface Kind {
   /** The keys that it adds to the common ones. */
   readonly schema: z.ZodObject;
@@ -315,7 +310,7 @@ export interface Kind {
   readonly records?: true;
   /** Whether it publishes events and reads them back, for the SLOs about those. */
   readonly followsEvents?: true;
-  /** One sentence for people who choose one. */
+  /** One sentence, for lists of kinds. */
   readonly summary?: string;
 }
 
@@ -327,7 +322,6 @@ export interface Vocabulary {
 
 const made = new WeakMap<Kind, z.ZodObject>();
 
-/** The kinds that belong under `faults`, or under `respond`. */
 export function kindsUnder(
   part: "faults" | "respond",
   { faults }: Pick<Vocabulary, "faults">,
@@ -337,19 +331,16 @@ export function kindsUnder(
   );
 }
 
-/** The full schema of a fault or response of this kind. */
 export function faultSchema(kind: Kind): z.ZodObject {
   return remember(kind, () =>
     (kind.responds ? responseBase : faultBase).extend({ ...kind.schema.shape, select: selectOf(kind) }),
   );
 }
 
-/** The full schema of a probe of this kind. */
 export function probeSchema(kind: Kind): z.ZodObject {
   return remember(kind, () => probeBase.extend({ ...kind.schema.shape, select: selectOf(kind) }));
 }
 
-/** The kind of this name, if there is one. */
 export function kindNamed(kinds: Readonly<Record<string, Kind>>, name: unknown): Kind | undefined {
   return typeof name === "string" && Object.hasOwn(kinds, name) ? kinds[name] : undefined;
 }
@@ -359,7 +350,7 @@ function selectOf(kind: Kind): z.ZodOptional<z.ZodObject> {
   return selectSchema.pick(taken).optional();
 }
 
-/** Making a schema takes longer than using it, and a catalogue uses each many times. */
+/** Building a schema takes longer than using it, and a catalogue uses each many times. */
 function remember(kind: Kind, make: () => z.ZodObject): z.ZodObject {
   const schema = made.get(kind) ?? make();
   made.set(kind, schema);

@@ -1,8 +1,8 @@
 import { z } from "zod";
 
 /**
- * A zone by name, or "any": one that the plan picks. All uses of one parameter whose value is `any` get the same zone;
- * `any` in the text of parameter `zone` is read as `{ any: 'zone' }`, without a parameter as `{ any: 'fault <id>' }`.
+ * A zone's name, or `any` for one that the plan picks. Equal labels get the same zone: `any` from the parameter `zone`
+ * is `{ any: 'zone' }`, a literal one is `{ any: 'fault <id>' }`.
  */
 export type ZoneChoice = string | { readonly any: string };
 
@@ -12,7 +12,6 @@ const zone = z.codec(z.string().min(1), z.custom<ZoneChoice>(), {
   encode: (choice) => (typeof choice === "string" ? choice : "any"),
 });
 
-/** How many of the selected: a number, a share, or a word. */
 const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
 export type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
@@ -33,10 +32,7 @@ const pick = z.union([z.int().min(1), share, z.enum(pickWords)], {
 
 const matchers = z.record(z.string(), z.string().min(1));
 
-/**
- * The one vocabulary that every kind of fault and probe uses to select its targets. Each kind takes some of the keys; a
- * drill that uses others is refused.
- */
+/** How every fault and probe selects its targets. Each kind accepts some of the keys and refuses the rest. */
 export const selectSchema = z.strictObject({
   role: z.string().min(1).optional().describe("Instances of a role, which the environment file maps to tags"),
   zone: zone.optional().describe("A zone such as `eu-west-1a`; with `any` the plan picks one"),

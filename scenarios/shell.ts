@@ -6,8 +6,8 @@ export function quoted(text: string): string {
 }
 
 /**
- * Whether a name could run something if its quotes were lost: pasted into a shell that isn't POSIX, or inside other
- * quotes. A forecast gives its advice about such a thing in words, not as a command.
+ * Whether a name could run something if its quotes were lost: in a non-POSIX shell, or inside other quotes. A forecast
+ * then gives its advice in words, not as a command.
  */
 export function hasShellCode(name: string): boolean {
   return /[$`;&|<>\n\r]/.test(name);

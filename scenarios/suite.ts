@@ -7,7 +7,7 @@ import { describe } from "./problem.ts";
 import { suggest } from "./nearest.ts";
 import { isMapping, pathText, readYaml, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
 
-/** More would take days, and the comparison gains nothing by them. */
+/** More would take days without improving the comparison. */
 export const mostRepeats = 50;
 const repeats = z.int().min(1).max(mostRepeats);
 
@@ -18,7 +18,6 @@ const platform = z
   })
   .refine(({ env, lab }) => (env === undefined) !== (lab === undefined), { error: "give either env or lab" });
 
-/** A drill of a suite, and how it is run there. */
 export const suiteDrillSchema = z.strictObject({
   drill: z.string().min(1).describe("The drill: its name in the catalogue, or its path relative to this file"),
   id: identifier
@@ -41,7 +40,6 @@ export const suiteDrillSchema = z.strictObject({
     .describe("Drills of this suite, in other environments, that may run at the same time"),
 });
 
-/** What `firedrill gate` runs. */
 export const suiteSchema = z.strictObject({
   name: identifier.describe("What reports call the suite"),
   title: z.string().min(1).optional().describe("What it is for, in one line"),
@@ -86,7 +84,7 @@ type Checked = z.output<typeof suiteSchema>;
 
 export type SuiteDrill = Omit<Checked["drills"][number], "id"> & {
   readonly id: string;
-  /** Its line in the suite's file, from 1; null if there is no such file. */
+  /** 1-based line in the suite's file; null without a file. */
   readonly line: number | null;
 };
 export type Suite = Omit<Checked, "drills"> & { readonly drills: readonly SuiteDrill[] };
@@ -103,9 +101,7 @@ export function isSuite(text: string): boolean {
 /**
  * Reads a suite: durations in milliseconds, percentages as ratios, defaults filled in, an id for each drill.
  *
- * @param text YAML
- * @param file what the file is called in messages
- * @throws ScenarioError with all problems of the suite, in the order of the file; nothing else
+ * @throws ScenarioError with all problems, in file order; nothing else
  */
 export function loadSuite(text: string, file: string): Suite {
   return loadDocument(
@@ -124,13 +120,12 @@ export function loadSuite(text: string, file: string): Suite {
   );
 }
 
-/** A suite of drills that were named one by one, with all defaults. */
+/** A suite of these drills, with all defaults. */
 export function suiteOf(drills: readonly string[]): Suite {
   const suite = suiteSchema.parse({ name: "drills", drills: drills.map((drill) => ({ drill })) });
   return { ...suite, drills: suite.drills.map((drill) => ({ ...drill, id: nameOf(drill.drill), line: null })) };
 }
 
-/** A drill's name is that of its file. */
 function nameOf(drill: string): string {
   return basename(drill).replace(/\.ya?ml$/, "");
 }
@@ -139,7 +134,6 @@ function lineOf(tree: YamlTree, path: Path): number {
   return tree.position(tree.offsetOf(path, "value")).line;
 }
 
-/** Checks the references between the drills. */
 function checkDrills({ drills, environments, gate }: Suite, report: Report): void {
   const ids = drills.map(({ id }) => id);
   for (const [index, drill] of drills.entries()) {
@@ -194,7 +188,6 @@ function checkBeside(drill: SuiteDrill, other: SuiteDrill, path: Path, report: R
   );
 }
 
-/** Reports each cycle of drills that wait for one another once, at its first drill. */
 function checkCircles(drills: readonly SuiteDrill[], report: Report): void {
   const afters = new Map(drills.map(({ id, after }) => [id, after]));
   const told = new Set<string>();
@@ -227,7 +220,7 @@ function checkPaths(paths: Suite["gate"]["paths"], report: Report): void {
   }
 }
 
-/** The line of each SLO in the text of a drill that loads, from 1, in their order. */
+/** The 1-based line of each SLO in a valid drill. */
 export function sloLines(text: string): number[] {
   const tree = readYaml(text);
   const slos = isMapping(tree.value) && Array.isArray(tree.value.slos) ? tree.value.slos : [];

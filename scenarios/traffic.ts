@@ -21,7 +21,6 @@ const url = z
 
 const pattern = z.string().min(1).refine(isPattern, { error: "give a JavaScript regular expression" });
 
-/** One kind of request, and the answer that it must get. */
 export const requestShape = {
   url: url.describe("The address, such as `http://payments:8080/health`. Redirects are not followed"),
   method: z.enum(["GET", "POST"]).default("GET").describe("The HTTP method"),
@@ -62,7 +61,7 @@ export const requestShape = {
     .describe("`host:port` of an HTTP forward proxy, such as linkerd 1.x"),
 };
 
-/** Whether a URL can go through a forward proxy: https can't. */
+/** https can't go through the forward proxy. */
 export const goesThroughProxy = (url: string): boolean => !url.startsWith("https:");
 export const notThroughProxy = "https cannot go through a forward proxy";
 
@@ -78,10 +77,7 @@ const endpoint = z
     path: ["proxy"],
   });
 
-/**
- * A copy of a load's read-only requests that is sent to a second target, whose answers are compared with those of the
- * first.
- */
+/** Sends a copy of a load's read-only requests to a second target, and compares the answers. */
 const shadow = z.strictObject({
   to: url
     .refine((text) => !URL.canParse(text) || (new URL(text).search === "" && new URL(text).hash === ""), {

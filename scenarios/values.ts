@@ -17,7 +17,6 @@ export const duration = z
   })
   .meta({ id: "duration", description: "A duration with its unit: 250ms, 5s, 8m, 1h30m, 30d" });
 
-/** A duration that is not zero. */
 export const positiveDuration = duration
   .refine((durationMs) => durationMs > 0, { error: "give more than zero" })
   .meta({
@@ -45,11 +44,7 @@ export const percentage = z
 const rateHelp = "give a rate with its unit, such as 50/s or 30/m";
 const perUnit = { s: 1, m: 60 } as const;
 
-/**
- * The way to write a rate that {@link rate} reads back to the same number.
- *
- * @param perSecond how many in a second
- */
+/** The text that {@link rate} reads back to the same number. */
 export function formatRate(perSecond: number): string {
   const rounded = Number(perSecond.toFixed(3));
   return rounded === perSecond ? `${rounded}/s` : `${Number((perSecond * perUnit.m).toFixed(3))}/m`;
@@ -70,7 +65,6 @@ export const rate = z
 
 const identifierHelp = "give a name of lower-case letters, digits and dashes that starts with a letter";
 
-/** The name of a drill, a probe, a fault or a parameter. */
 export const identifier = z.string({ error: identifierHelp }).regex(/^[a-z][a-z0-9-]*$/, { error: identifierHelp });
 
 const wallHelp = `${identifierHelp}, or such a name after "wall ", for a wall of the environment`;
@@ -79,7 +73,7 @@ const wallHelp = `${identifierHelp}, or such a name after "wall ", for a wall of
 export const watched = z.string({ error: wallHelp }).regex(/^(?:wall )?[a-z][a-z0-9-]*$/, { error: wallHelp });
 export const isWall = (probe: unknown): boolean => typeof probe === "string" && probe.startsWith("wall ");
 
-/** The parameter values from a file, as `--set` takes it: `name=value`, one for each. */
+/** Parameter values as `--set` takes them: `name=value`. */
 export function settingTexts(set: Readonly<Record<string, string | number | boolean>> = {}): string[] {
   return Object.entries(set).map(([name, value]) => `${name}=${value}`);
 }

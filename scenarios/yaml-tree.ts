@@ -1,6 +1,5 @@
 import { isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Node, type Pair } from "yaml";
 
-/** Something wrong at an offset of the text. */
 export interface Finding {
   readonly offset: number;
   readonly text: string;
@@ -22,13 +21,10 @@ export interface YamlTree {
 export type Path = readonly PropertyKey[];
 type Places = Map<string, { key: number; value: number }>;
 
-/** More than any drill has, and no more than the parser reads within a second, whatever a stranger has put there. */
+/** More than any drill needs, and little enough to parse within a second, even if it is hostile. */
 export const sizeLimitBytes = 64 * 1024;
 const depthLimit = 32;
-/**
- * The most brackets, dashes and keys that may open a level in a row, checked before parsing: far more than any drill
- * has.
- */
+/** Limits the nesting before parsing: far more than any drill has. */
 const openingLimit = 200;
 const syntaxFindingLimit = 20;
 /** Keys with a meaning to JavaScript's objects. */
@@ -54,7 +50,6 @@ export interface YamlOptions {
   readonly what?: string;
   /** The text may hold secrets: no message quotes it. */
   readonly quiet?: boolean;
-  /** Longer texts are refused; {@link sizeLimitBytes} by default. */
   readonly limitBytes?: number;
 }
 
@@ -113,7 +108,6 @@ export function readYaml(
   return tree(reader.read(document.contents, [], document.contents.range?.[0] ?? 0));
 }
 
-/** Such as U+202E. */
 function codeOf(character: string): string {
   return `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
 }
@@ -162,7 +156,6 @@ function parse(text: string, findings: Finding[], what: string, quiet: boolean):
   return document;
 }
 
-/** What the parser's codes mean, and what to do. */
 const ownWords: Readonly<Record<string, string>> = {
   BAD_DQ_ESCAPE: "a backslash in double quotes begins an escape that YAML does not have; use single quotes",
   BAD_SCALAR_START: "a string that begins with this character must be quoted",
@@ -174,7 +167,6 @@ const ownWords: Readonly<Record<string, string>> = {
   UNEXPECTED_TOKEN: "this has no meaning here; is a quote missing?",
 };
 
-/** Turns nodes into plain values and remembers their positions. */
 class Reader {
   readonly #places: Places;
   readonly #findings: Finding[];
@@ -193,7 +185,7 @@ class Reader {
     this.#unreadable = unreadable;
   }
 
-  /** @param keyOffset of the key before the node, or where the node would be if it is left out */
+  /** @param keyOffset of the node's key, or where the node would be if it is missing */
   read(node: Node | null, path: Path, keyOffset: number): unknown {
     const offset = node?.range?.[0] ?? keyOffset;
     this.#places.set(pathText(path), { key: keyOffset, value: offset });
@@ -259,7 +251,6 @@ function isPlain(value: unknown): value is string | number | boolean | null {
   return value === null || ["string", "number", "boolean"].includes(typeof value);
 }
 
-/** Reports a problem at `path`. */
 export type Report = (path: Path, of: "key" | "value", text: string) => void;
 
 export function isMapping(value: unknown): value is Record<string, unknown> {
@@ -292,7 +283,10 @@ const slips: readonly (readonly [line: RegExp, says: (at: string, said: string) 
   ],
 ];
 
-/** A slip in the line that an offset is in. @param quiet quote nothing but the character itself */
+/**
+ * Looks for a common typo in the line at an offset.
+ * @param quiet quote only the character itself
+ */
 export function slipAt(
   text: string,
   offset: number,
@@ -320,7 +314,7 @@ export function oddSpaceIn(text: string): string {
   return found ? `, with ${spaceName(found[0])} in it` : "";
 }
 
-/** Whether a key has an odd space where an ordinary one should separate it from its surroundings. */
+/** Whether a key has an odd space where an ordinary one should delimit it. */
 function isKeyWithOddSpace(key: string): boolean {
   return keyWithOddSpace.test(key);
 }

@@ -8,10 +8,10 @@ import { weaknessLines } from "../words/differences.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "./words.ts";
 
-/** Where the files of a run, or of a game day, are, from the page; null when they were left out. */
+/** The folder of a run or game day, relative to the page; null if its files were left out. */
 export type RunFolder = (run: string) => string | null;
 
-/** The page for an auditor: it needs no network and no script. Pure, and ends in one newline. */
+/** The page for auditors: needs no network and no script. */
 export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {
   const { from, until, runs, days, findings, coverage, leftBroken, odd } = evidence;
   const open = findings.filter(({ state }) => state !== "addressed");

@@ -3,7 +3,7 @@ import { csvLine, csvText } from "../words/untrusted.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { approvedBy, drillFileOf, ranBy, recordOf } from "./words.ts";
 
-/** All tests, one a line, for spreadsheets. */
+/** One line per test, for spreadsheets. */
 export function testsCsv({ runs }: Evidence): string {
   const head = [
     "run",
@@ -50,7 +50,7 @@ export function testsCsv({ runs }: Evidence): string {
   ].join("");
 }
 
-/** All findings, one a line, for spreadsheets and issue trackers. */
+/** One line per finding, for spreadsheets and issue trackers. */
 export function findingsCsv({ findings }: Evidence): string {
   return [
     csvLine([

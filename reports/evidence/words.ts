@@ -1,6 +1,5 @@
 import type { Evidence, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
 
-/** Who ran it, as far as the journal says. */
 export function ranBy({ by }: Pick<TestedRun, "by">): string {
   if (by === null) return "not recorded";
   const { user, host, ci, aws, kubernetes } = by;
@@ -13,20 +12,17 @@ export function ranBy({ by }: Pick<TestedRun, "by">): string {
     .join(", ");
 }
 
-/** Who approved it, and whether that is proven. */
 export function approvedBy({ approval, planHash }: Pick<TestedRun, "approval" | "planHash">): string {
   if (approval === null) return "no approval recorded";
   return `${approval.by}${approval.cosigner ? ` and ${approval.cosigner.by}` : ""}, ${approval.at.slice(0, 16).replace("T", " ")} UTC, ${approval.verified ? "signed" : "not signed"}${approval.hash === planHash ? "" : ", all plans of the drill"}`;
 }
 
-/** The file of the drill, and whether it was as committed. */
 export function drillFileOf({ drillFile }: Pick<TestedRun, "drillFile">): string {
   if (drillFile === null) return "not recorded";
   const { path, commit, changed } = drillFile;
   return `${path}${commit === undefined ? ", in no commit" : ` at ${commit}`}${changed === true ? ", changed since that commit" : ""}`;
 }
 
-/** Whether a run's record is unmodified. */
 export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, "record">): string {
   if (changes.length > 0) return `CHANGED: ${changes.join("; ")}`;
   switch (proof) {
@@ -45,7 +41,7 @@ export const stateWords: Readonly<Record<WeaknessFound["state"], string>> = {
   "drill changed": "open: only a changed drill has held since",
 };
 
-/** What somebody has to know before they rely on the rest, a sentence each. */
+/** What a reader must know before relying on the rest. */
 export function caveats({ runs, days, findings }: Evidence): string[] {
   const changedDays = days.filter(({ record }) => record.changes.length > 0).length;
   const count = (of: (run: TestedRun) => boolean): number => runs.filter(of).length;

@@ -1,11 +1,11 @@
 import type { Cell, Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
 import { backText, cellText, daemonName, withoutApiText, withoutMeshText } from "./words.ts";
 
-/** What a table says of one failure and one service. */
+/** A cell of the what-if table: one failure and one service. */
 export interface Told {
   readonly state: Cell["state"];
   readonly text: string;
-  /** Why, and what comes after. */
+  /** Why, and what happens next. */
   readonly says?: string | undefined;
   /** The names of what is lost, where the column doesn't name it. */
   readonly lost?: readonly string[];
@@ -17,7 +17,7 @@ export interface Failure {
   of(service: ServiceForecast): Told;
 }
 
-/** All failures that a forecast considers, most relevant first. */
+/** Most relevant first. */
 export function failuresOf({ zones, roles, services, controlPlane, mesh }: Forecast): Failure[] {
   return [
     {
@@ -48,7 +48,7 @@ export function failuresOf({ zones, roles, services, controlPlane, mesh }: Forec
         ]
       : []),
     ...roles.flatMap((role, index): Failure[] => {
-      // Where all machines have one role, it says nothing new.
+      // If all machines have the same role, the column adds nothing.
       const isNew = services.some(
         ({ worst, roles: cells }) => worst?.state !== cells[index]!.state || worst.left !== cells[index]!.left,
       );
@@ -74,7 +74,7 @@ function toldOfMesh(cell: NonNullable<ServiceForecast["withoutMesh"]>, wants: nu
   return { state, text: withoutMeshText(cell, wants), says: why, ...(on === undefined ? {} : { lost: [on] }) };
 }
 
-/** Of a service that works on no machine. */
+/** For a service that runs on no machine. */
 function nowhere({ unknown }: ServiceForecast): Told {
   return unknown === undefined ? { state: "down", text: "down" } : { state: "unknown", text: "?", says: unknown };
 }

@@ -2,10 +2,7 @@ import type { Forecast, Risk, ServiceForecast } from "../../runner/forecast/inde
 import { junitDocument, type TestCase } from "../junit.ts";
 import { drillCommand, headline } from "./words.ts";
 
-/**
- * A forecast for test harnesses: each service is a test, which fails when one failure takes it down and nobody has
- * accepted that. Pure, and ends in a newline.
- */
+/** Each service is a test, which fails if a single failure takes it down and that risk isn't accepted. */
 export function forecastJunit(forecast: Forecast): string {
   const { environment, seenAt, services, risks } = forecast;
   const open = risks.filter((risk) => risk.open && risk.takesDown);

@@ -2,7 +2,7 @@ import type { Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
 import { html, name, type Markup } from "../page/markup.ts";
 import { daemonName, shortNames, worstFirst } from "./words.ts";
 
-/** Zones with their machines, and the services on them: selecting some shows what their loss takes down. */
+/** Zones, their machines and the services on them: selecting some shows what their loss takes down. */
 export function mapOf(forecast: Forecast): Markup {
   const { zones, roles, places, services, mesh } = forecast;
   const short = shortNames(forecast);

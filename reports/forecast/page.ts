@@ -25,7 +25,7 @@ import {
 const shownServices = 1_000;
 const shownRisks = 500;
 
-/** A forecast as one page that needs no network. Pure, and ends in one newline. */
+/** A forecast as one page that needs no network. */
 export function forecastPage(forecast: Forecast, compared?: Comparison): string {
   const { environment, seenAt, unread, services, risks, claims } = forecast;
   const open = risks.filter((risk) => risk.open);
@@ -104,7 +104,6 @@ ${tableHead([["service"], ["works"], ["down with the loss of"], ...failures.map(
   ];
 }
 
-/** What all rows are rendered with. */
 interface Look extends Pick<Forecast, "places"> {
   readonly failures: readonly Failure[];
   short(name: string): string;

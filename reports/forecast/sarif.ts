@@ -6,8 +6,8 @@ import { standing } from "./words.ts";
 const levels = { high: "error", medium: "warning", low: "note" } as const;
 
 /**
- * The risks of a forecast in SARIF 2.1.0, as tools for code review take it. What is on a platform has no line in a
- * file: each result names the object. What was accepted or refuted is suppressed. Pure, and ends in a newline.
+ * The risks in SARIF 2.1.0, for code review tools. Objects on a platform have no line in a file, so each result names
+ * the object. Accepted and refuted risks are suppressed.
  */
 export function forecastSarif({ environment, risks }: Forecast): string {
   const kinds = [...new Set(risks.map(({ kind }) => kind))].sort();

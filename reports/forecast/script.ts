@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { Markup } from "../page/markup.ts";
 
 /**
- * The script of a forecast's page: whoever presses zones and machines sees what their loss takes together. It counts
- * replicas as the forecast does; what comes after is in the table.
+ * Shows what is lost with the selected zones and machines. It counts replicas as the forecast does; what happens
+ * afterwards is in the table.
  */
 const text = `'use strict';
 document.documentElement.classList.add('scripted');

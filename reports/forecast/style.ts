@@ -1,4 +1,3 @@
-/** What the page of a forecast has besides the style sheet of all pages. */
 export const forecastStyle = `
 body { max-width: 1440px; }
 .state { display: inline-block; min-width: 4.6rem; border-radius: 5px; padding: 1px 8px; font-size: 12.5px; font-weight: 600; font-variant-numeric: tabular-nums; white-space: nowrap; }

@@ -6,13 +6,12 @@ import { visible } from "../words/untrusted.ts";
 import { failuresOf, type Failure } from "./failures.ts";
 import { controlPlaneText, meshText, shortNames, shortServiceNames, smallestText, worstFirst } from "./words.ts";
 
-/** A terminal holds no more; the rest is in the page and the JSON. */
+/** As many as fit a terminal; the page and the JSON have the rest. */
 const shownServices = 25;
-/** The default when the terminal's width is unknown. */
 const usualWidth = 160;
 const widestCell = 48;
 const gap = 2;
-/** Titles take two lines with it, and columns little more than their cells. */
+/** Wraps titles onto two lines, so that columns are little wider than their cells. */
 const headWidth = 12;
 
 /** The what-if table: as many failures as fit side by side, and a line below for each of the others. */
@@ -74,7 +73,6 @@ function widthOf(column: readonly (readonly string[])[]): number {
 
 const namedAtMost = 3;
 
-/** What each of these failures takes down, in a line. */
 function linesBelow(
   failures: readonly Failure[],
   services: readonly ServiceForecast[],

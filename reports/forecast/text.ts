@@ -7,13 +7,13 @@ import { visible } from "../words/untrusted.ts";
 import { whatIfTable } from "./table.ts";
 import { drillCommand, headline, standing } from "./words.ts";
 
-/** A terminal holds no more; the rest is in the page and the JSON. */
+/** As many as fit a terminal; the page and the JSON have the rest. */
 const shownRisks = 8;
 
 /** A risk's text goes next to its severity. */
 const besideSeverity = 8;
 
-/** A forecast for the terminal: what matters most, then the risks, then the table. Pure, and ends in a newline. */
+/** A forecast for the terminal: the headline, the risks, then the table. */
 export function forecastText(forecast: Forecast, style: Style = plainStyle, compared?: Comparison): string {
   const { environment, seenAt, unread, risks } = forecast;
   const open = risks.filter((risk) => risk.open);
@@ -54,7 +54,7 @@ function riskLines(risk: Risk, style: Style): string[] {
       (text) => sentenceLines(visible(text), columns),
     ),
     ...tableLines({ rows: [["fix  ", visible(fix)]] }, columns).flat(),
-    // It is to be copied, so it stays in one line.
+    // Not wrapped, so that it can be copied.
     ...(drill === undefined ? [] : [visible(`drill   ${drill}`)]),
     ...(risk.proven || risk.accepted ? sentenceLines(visible(standing(risk)), columns) : []),
   ];
@@ -64,7 +64,6 @@ function riskLines(risk: Risk, style: Style): string[] {
   ];
 }
 
-/** What drills have settled: surprises come first. */
 function claimLines({ claims }: Forecast, style: Style): string[] {
   const settled = claims
     .flatMap(({ says, proven }) => (proven ? [{ says, ...proven }] : []))

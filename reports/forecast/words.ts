@@ -2,10 +2,7 @@ import { count, listed } from "../../runner/core/counts.ts";
 import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
 import { hasShellCode, quoted } from "../../scenarios/shell.ts";
 
-/**
- * What machines are called where there is little room: the first label of their names, as long as no other has it. An
- * address has no labels.
- */
+/** Shortens machine names to their first label, where that is unique. IP addresses stay whole. */
 export function shortNames({ places }: Pick<Forecast, "places">): (name: string) => string {
   const cut = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/^([^. ]+)\.[^ ]+/, "$1"));
   const counts = new Map<string, number>();
@@ -32,33 +29,28 @@ export function cellText(
   }
 }
 
-/** What keeps running without an API server, which is needed to replace things. */
+/** What keeps running without an API server, when nothing can be replaced. */
 export function withoutApiText(cell: ServiceForecast["withoutApi"], wants: number): string {
   if (!cell) return "?";
   return cell.frozen ? `runs ${cell.left}/${wants}` : cellText(cell, wants);
 }
 
-/** The note on the control plane column: which nodes, and which drill tests it. */
 export function controlPlaneText({ nodes, needs }: NonNullable<Forecast["controlPlane"]>): string {
   return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
 }
 
-/** What a service loses with the mesh's daemon of a node. */
 export function withoutMeshText(cell: ServiceForecast["withoutMesh"], wants: number): string {
   return cell?.cutOff ? "cut off" : cell ? cellText(cell, wants) : "?";
 }
 
-/** `linkerd` */
 export const daemonName = ({ daemon }: NonNullable<Forecast["mesh"]>): string => daemon.slice(daemon.indexOf("/") + 1);
 
-/** The note on the mesh column: what happens to pods, and which drill tests it. */
 export function meshText(mesh: NonNullable<Forecast["mesh"]>): string {
   const { namespace, daemon, missingOn } = mesh;
   const now = missingOn.length === 0 ? "" : `. It does not work on ${listed(missingOn, 3)} now`;
   return `${daemonName(mesh)} of a node lost: the pods of that node reach no other service until it is started again${now}. firedrill run linkerd-kill-one-node --set ${quoted(`namespace=${namespace}`)} --set ${quoted(`daemon=${daemon}`)} shows it`;
 }
 
-/** What becomes of a service that is down. */
 export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterMs" | "why">): string {
   const because = why === undefined ? "" : ` (${why})`;
   switch (back) {
@@ -74,8 +66,8 @@ export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterM
 }
 
 /**
- * The smallest failure that takes a service down, and how many others are as small. A node is a smaller one than its
- * zone, which takes it along.
+ * The smallest failure that takes a service down, and how many others are as small. A node counts as smaller than its
+ * zone.
  */
 export function leastFailure({
   smallest,
@@ -87,10 +79,7 @@ export function leastFailure({
   return least && { least, others: others.length };
 }
 
-/**
- * `any 2 of its 3 etcd machines`, where the smallest failures are just all sets of so many; undefined where they
- * aren't.
- */
+/** `any 2 of its 3 etcd machines`; undefined unless every set of that size is a smallest failure. */
 function anyOfThem({ smallest }: Pick<ServiceForecast, "smallest">, places: Forecast["places"]): string | undefined {
   const size = Math.min(...smallest.map(({ things }) => things.length));
   const sets = smallest.filter(({ things }) => things.length === size && things.every(({ kind }) => kind !== "zone"));
@@ -103,7 +92,10 @@ function anyOfThem({ smallest }: Pick<ServiceForecast, "smallest">, places: Fore
   return `any ${size === 1 ? "" : `${size} `}of its ${names.size} ${kindOf([...names], places)}`;
 }
 
-/** The same in a few words. @param short as {@link shortNames} gives it */
+/**
+ * The same in a few words.
+ * @param short from {@link shortNames}
+ */
 export function smallestText(
   service: Pick<ServiceForecast, "smallest" | "unknown" | "incomplete">,
   short: (name: string) => string,
@@ -126,7 +118,6 @@ export function smallestText(
   return anyOfThem(service, places) ?? `${names}${others > 0 ? `, or ${count(others, "other way")}` : ""}`;
 }
 
-/** Names longer than this are replaced by a count. */
 const longNames = 32;
 
 /** `etcd machines`, `nodes` */
@@ -137,10 +128,7 @@ function kindOf(names: readonly string[], places: Forecast["places"]): string {
   return own.every(({ kind }) => kind === "node") ? "nodes" : "machines";
 }
 
-/**
- * What a service is called where there is little room: of a group the first label of its name, as long as no other has
- * it.
- */
+/** Shortens a group's name to its first label, where that is unique. */
 export function shortServiceNames({
   services,
 }: Pick<Forecast, "services">): (service: Pick<ServiceForecast, "name">) => string {
@@ -172,7 +160,6 @@ export function drillCommand({ proof }: Risk): string | undefined {
   );
 }
 
-/** What matters most, in a sentence. */
 export function headline({ services, risks, zones }: Forecast): string {
   const known = services.filter(({ unknown }) => unknown === undefined);
   if (known.length === 0) return "No forecast: no service could be read";
@@ -200,7 +187,6 @@ export function headline({ services, risks, zones }: Forecast): string {
 
 const badness = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
 
-/** Services, the most fragile first. */
 export function worstFirst(services: readonly ServiceForecast[]): ServiceForecast[] {
   const rankOf = ({ smallest, unknown, worst, zones }: ServiceForecast): number =>
     unknown !== undefined

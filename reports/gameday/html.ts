@@ -26,7 +26,7 @@ import { nothing } from "../words/times.ts";
 const mostMoments = 2_000;
 const blankRows = [1, 2, 3, 4];
 
-/** The report of a whole day: one page that needs no network and no script. Pure, and ends in one newline. */
+/** The report of a game day as one page that needs no network and no script. */
 export function dayHtml(day: JudgedDay): string {
   const verdict = dayVerdict(day);
   const end = dayEnd(day);

@@ -26,9 +26,9 @@ import { signs } from "../words/verdicts.ts";
 const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
 
 /**
- * The report of a whole day. Pure, and ends in one newline; all that came from outside is escaped.
+ * The report of a game day; all outside text is escaped.
  *
- * @param written what people have written below {@link keptFrom} in the report as it was; blank fields when left out
+ * @param written what people wrote below {@link keptFrom} in the previous report; blank fields by default
  */
 export function dayMarkdown(day: JudgedDay, written?: string): string {
   const parts = [

@@ -9,12 +9,7 @@ import { trackedName } from "../words/slos.ts";
 const mostAnnotations = 10;
 const mostRows = 200;
 
-/**
- * What GitHub shows beside the lines of a change: each SLO that did not hold, once for all its runs, where the drill
- * has it.
- *
- * @returns workflow commands, one a line
- */
+/** Workflow commands that annotate each SLO that didn't hold at its line in the drill, once for all its runs. */
 export function annotations(result: GateResult): string[] {
   const lines = new Set([
     ...result.runs.flatMap(ofRun),
@@ -71,7 +66,7 @@ function property(text: string): string {
   return data(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
 }
 
-/** The gate in Markdown, for a step's summary. Ends in a newline. */
+/** The gate in Markdown, for a step's summary. */
 export function stepSummary(result: GateResult): string {
   const { exitCode, headline, suite, gate, tookMs, comparison, notWhole, runs, notRun } = result;
   const rows = [
@@ -110,7 +105,7 @@ export function stepSummary(result: GateResult): string {
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
 }
 
-/** Its address where others can read it, else the name of its folder. */
+/** Its URL if it was published, else its folder's name. */
 function linkTo({ judged, run }: EndedRun): string | Markdown {
   const url = judged?.run.reportUrl;
   return url
@@ -118,7 +113,7 @@ function linkTo({ judged, run }: EndedRun): string | Markdown {
     : run;
 }
 
-/** What is Markdown already. */
+/** Text that is already escaped. */
 interface Markdown {
   readonly markdown: string;
 }
@@ -137,7 +132,7 @@ function table(head: readonly string[], rows: readonly (readonly (string | Markd
   ].join("\n");
 }
 
-/** Uncut: there is room. */
+/** Not truncated: there is room. */
 function whole(text: string): string {
   return escaped(text, Infinity);
 }

@@ -3,8 +3,8 @@ import { junitDocument, runSuite, type TestCase, type TestSuite } from "../junit
 import { comparedInWords, slowerTimes, whyOf, wordOf } from "./words.ts";
 
 /**
- * All runs of a gate as one JUnit file: a test suite for each run, with what was not run as skipped, and one for the
- * gate, with the times that were compared and whether the environment was left whole. Ends in a newline.
+ * A gate as JUnit: a test suite per run, skipped if it didn't run, and one for the gate itself, with the compared times
+ * and whether the environment was left intact.
  */
 export function gateJunit(result: GateResult): string {
   return junitDocument([
@@ -22,7 +22,7 @@ function endedSuite(ended: EndedRun): TestSuite {
   const { judged, exitCode, drill, startedAt, tookMs } = ended;
   if (judged) {
     const suite = runSuite(judged, nameOf(ended));
-    // Overrides the journal: the gate knows better, as for a run that was ended by the time limit.
+    // The gate overrides the journal, as for a run that the time limit ended.
     return judged.verdict.exitCode === exitCode ? suite : { ...suite, cases: [...suite.cases, runCase(ended)] };
   }
   return {

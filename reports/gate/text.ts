@@ -14,14 +14,13 @@ export function nameOfRun({ drill, round }: PlannedRun): string {
   return drill.repeat === 1 ? drill.id : `${drill.id} ${round}/${drill.repeat}`;
 }
 
-/** A run that has ended, in a line. */
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
   const { exitCode, tookMs } = ended;
   const why = whyOf(ended);
   return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(nameOfRun(ended))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${cut(visible(why))}`}`;
 }
 
-/** The whole gate as a table, and its verdict last, where the eye is. Ends in a newline. */
+/** The gate as a table, with the verdict last, where people look. */
 export function gateText(result: GateResult, style: Style = plainStyle): string {
   const sections = [table(result, style), compared(result, style), lacking(result, style), verdict(result, style)];
   return `${sections

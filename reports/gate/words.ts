@@ -4,18 +4,16 @@ import { differenceInWords } from "../words/differences.ts";
 import { endWords, lastWordsOf } from "../words/gate.ts";
 import { exitMeaning } from "../words/verdicts.ts";
 
-/** The one sign for how a run ended. */
 export function signOf(exitCode: number): string {
   if (exitCode === 0) return "✓";
   return exitCode === 4 || exitCode === 3 ? "?" : "✗";
 }
 
-/** How a run ended, in a few words. */
 export function wordOf(exitCode: number): string {
   return endWords[exitCode] ?? `exit code ${exitCode}`;
 }
 
-/** Why a run ended as it did, in one sentence; empty for one that held. */
+/** Why a run ended as it did; empty if it held. */
 export function whyOf(ended: EndedRun): string {
   const { exitCode, judged } = ended;
   if (exitCode === 0) return "";
@@ -37,7 +35,7 @@ export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[]
   return comparison?.times.filter(({ slower }) => slower) ?? [];
 }
 
-/** How many of each kind of end, the worst first: `1 broken, 3 held, 2 not run`. */
+/** Worst first: `1 broken, 3 held, 2 not run`. */
 export function tallyOf({ runs, notRun }: GateResult): string {
   const codes = [...new Set(runs.map(({ exitCode }) => exitCode))].sort(
     (a, b) => Number(a === 0) - Number(b === 0) || b - a,

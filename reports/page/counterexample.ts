@@ -7,17 +7,14 @@ const box = { width: 960, left: 150, right: 30, top: 70, row: 46, bar: 26, axis:
 const charWidth = 6.6;
 const most = 60;
 
-/**
- * As an SVG file of its own, which follows the reader's choice of light and dark. See {@link counterexampleDrawing}.
- */
+/** {@link counterexampleDrawing} as a standalone SVG file that follows the reader's light or dark mode. */
 export function counterexamplePicture(counterexample: JudgedCounterexample): string {
   return `${drawing(counterexample, ownStyle).text}\n`;
 }
 
 /**
- * A picture of the operations that can't all have happened, for a page: a row for each client, a bar from call to
- * return (open to the right where no answer came), and a line where it can't go on. Brings no style along, which a page
- * would not allow.
+ * The operations that can't all have happened: a row per client, a bar from call to return (open-ended without an
+ * answer), and a line where the history gets stuck. Has no styles, which the page's policy would block.
  */
 export function counterexampleDrawing(counterexample: JudgedCounterexample): Markup {
   return drawing(counterexample, null);
@@ -49,9 +46,7 @@ ${operations.length > most && html`<text class="cx-faint" fill="#5a6475" x="16" 
 </svg>`;
 }
 
-/**
- * Where it is dark; else the colours are those that the elements bring along, as a page's policy allows nothing else.
- */
+/** Only for dark mode: the light colours are attributes, as the page's policy allows nothing else. */
 const ownStyle = html`<style>
 :root { color-scheme: light dark; }
 @media (prefers-color-scheme: dark) {
@@ -60,7 +55,7 @@ const ownStyle = html`<style>
 }
 </style>`;
 
-/** A client has one row; a second where an operation without an answer is still open when the next is called. */
+/** One row per client, and another if an unanswered operation is still open when the next is called. */
 function layOut(
   operations: readonly ShownOperation[],
   x: (ms: number) => number,
@@ -97,7 +92,7 @@ function barOf(
   const from = x(callMs);
   const width = Math.max(3, x(returnMs ?? endMs) - from);
   const y = box.top + row * box.row;
-  // A text that begins in the bar and leaves the picture is moved to the left.
+  // Shift a label left if it would leave the picture.
   const textX = Math.max(4, Math.min(from + 6, box.width - 8 - textWidth(text)));
   return html`<g><title>${text}</title><rect class="cx-bar${impossible && " cx-bad"}" fill="${impossible ? "#fbdcd9" : "#dbe7fb"}" stroke="${impossible ? "#b3261e" : "#3f6fb5"}"${returnMs === null && html` stroke-dasharray="4 3"`} x="${round(from)}" y="${y}" width="${round(width)}" height="${box.bar}" rx="3"/><text x="${round(textX)}" y="${y + 17}">${cut(text, box.width - 16)}</text></g>`;
 }

@@ -1,14 +1,13 @@
 import { createHash } from "node:crypto";
 import { html, Markup, type Content } from "./markup.ts";
 
-/** Hatchings, so that no meaning is in colour alone: the last are the kinds of failure, see `requests.ts`. */
+/** So that nothing is conveyed by colour alone. The last ones are the failure kinds of `requests.ts`. */
 const hatchings = [
   { id: "hatch-unknown", angle: 45 },
   { id: "hatch-bad", angle: 45 },
   { id: "hatch-off", angle: -45 },
   ...[0, 45, 0, 90, -45, 45, 0, 90, -45].map((angle, index) => ({ id: `fail-${index}`, angle })),
 ];
-/** Their definitions, for the page that refers to them. */
 export const patterns = html`<svg class="defs" aria-hidden="true" width="0" height="0"><defs>${hatchings.map(
   ({ id, angle }) => html`
 <pattern id="${id}" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(${angle})">
@@ -17,10 +16,7 @@ export const patterns = html`<svg class="defs" aria-hidden="true" width="0" heig
 )}
 </defs></svg>`;
 
-/**
- * The kinds of failure, in the order of `requests.ts`: the palette of Okabe and Ito, which all kinds of colour vision
- * tell apart, each with another hatching.
- */
+/** The colour-blind-safe palette of Okabe and Ito, in the order of the failure kinds in `requests.ts`. */
 const failureColours = [
   "#d55e00",
   "#e69f00",
@@ -38,8 +34,8 @@ const dots = "stroke-dasharray: 2 4;";
 const failureLines = ["stroke: none;", dark, thin, dark, thin, `${dark} ${dots}`, `${thin} ${dots}`, dark, dark];
 
 /**
- * The page's style sheet. Its hash is in the page's security policy, so no element has an inline style.
- * Colours are told apart by lightness too, and every state that matters has a hatching, a sign or a word besides.
+ * Its hash is in the page's security policy, so no element may have an inline style. Colours differ in lightness too,
+ * and every important state also has a hatching, a sign or a word.
  */
 export const style = `
 :root {
@@ -357,19 +353,15 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
 }
 `;
 
-/**
- * Nothing may be loaded, and nothing run but what is named by its hash: the style sheet, and the script of pages that
- * have one.
- */
+/** For the security policy, which allows only the style sheet and the script, by hash. */
 export const hashOf = (text: string): string => `sha256-${createHash("sha256").update(text).digest("base64")}`;
 const policyFor = (sheet: string): string =>
   `default-src 'none'; style-src '${hashOf(sheet)}'; base-uri 'none'; form-action 'none'`;
 const usualPolicy = policyFor(style);
 
 /**
- * A whole page that needs no network, and that reads well without its script. Ends without a newline.
+ * A whole page that needs no network and is readable without its script. Has no final newline.
  *
- * @param script the element, and the hash of its text
  * @param own this page's additions to the style sheet
  */
 export function document(
@@ -396,7 +388,6 @@ ${body}
 </html>`;
 }
 
-/** A part of the page under a heading of its own. */
 export function section(id: string, title: string, content: Content): Markup {
   return html`<section class="part" aria-labelledby="${id}"><h2 id="${id}">${title}</h2>
 ${content}</section>`;

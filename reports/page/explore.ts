@@ -20,7 +20,7 @@ import { andMore, cell, html, Markup, name, rowHead, tableHead } from "./markup.
 import { answeredIn, dueIn, spanOf } from "./requests.ts";
 import { drawnStreams, withoutPrefix } from "./timeline.ts";
 
-/** What each key does. The page's script has them in `browser/controls.ts`. */
+/** Implemented in `browser/controls.ts`. */
 const keys: readonly (readonly [keys: readonly string[], does: string])[] = [
   [["←", "→"], "move the crosshair"],
   [["Shift ←", "Shift →"], "move it far"],
@@ -31,18 +31,17 @@ const keys: readonly (readonly [keys: readonly string[], does: string])[] = [
   [["?"], "show this"],
 ];
 
-/** The buttons above the charts. Only the page's script makes them do anything, so only it shows them. */
+/** Hidden until the script runs, as they do nothing without it. */
 export const tools: Markup = html`<div class="tools scripted-only" role="group" aria-label="zoom">
 <button type="button" data-does="in">zoom in</button><button type="button" data-does="out">zoom out</button><button type="button" data-does="whole">whole run</button>
 <button type="button" data-does="keys">keys</button><span class="faint">shown: <output id="shown"></output></span>
 <span class="faint hint">Point at the charts, or press an arrow key, for the values at an instant.</span></div>`;
 
-/** The crosshair's time and the readings there. It stays in view while the charts are. */
+/** The crosshair's time and readings. Stays in view as long as the charts do. */
 export const readout: Markup = html`<div class="readout scripted-only" id="readout" role="group" aria-label="at the crosshair" tabindex="0" hidden="">
 <p><b id="readout-instant" class="num"></b> <span id="readout-utc" class="num faint"></span></p>
 <dl id="readout-values"></dl></div><p id="spoken" class="unseen-text scripted-only" role="status"></p>`;
 
-/** Opened by its key or its button; a browser keeps it closed until then. */
 export const keysDialog: Markup = html`<dialog id="keys" aria-labelledby="keys-title"><h2 id="keys-title">Keys</h2>
 <table class="plain keys" role="table">${tableHead([["key"], ["does"]])}
 <tbody role="rowgroup">${keys.map(([names, does]) => html`<tr role="row">${rowHead(names.map((one) => html`<kbd>${one}</kbd> `))}${cell(does)}</tr>`)}</tbody></table>
@@ -50,20 +49,18 @@ export const keysDialog: Markup = html`<dialog id="keys" aria-labelledby="keys-t
 <p><label><input type="checkbox" id="single-keys" checked=""/> enable single-key shortcuts</label></p>
 <form method="dialog"><button>close</button></form></dialog>`;
 
-/** The files of the page's script: each exports all of its functions and nothing that needs a page to be loaded. */
+/** Each must export all its functions, and nothing that needs a page at load time. */
 const files = ["../../runner/core/durations", "../words/lengths", "browser/charts", "browser/controls", "browser/time"];
 
 /**
- * The script of the page as one text. Its functions are written down as Node has them in memory, their types already
- * stripped, so that it takes no bundler and is the same from the checkout and from the package. By their addresses, as
- * they know a browser's types, which the rest of this project must not.
+ * Built from the functions' source as Node holds it, with types stripped, so it needs no bundler and is the same in a
+ * checkout and in the package. Imported by URL, to keep the browser's types out of the rest of the project.
  */
 export const script = await scriptText();
 
-/** How a security policy names it. */
 export const scriptHash = hashOf(script);
 
-/** The element; its text is our own, and has nothing that could end it. */
+/** Safe to inline: the text is our own and contains no closing tag. */
 export const scriptElement = new Markup(`<script>${script}</script>`);
 
 async function scriptText(): Promise<string> {
@@ -87,7 +84,7 @@ async function scriptText(): Promise<string> {
     .replaceAll("</", String.raw`<\/`);
 }
 
-/** As many as the charts draw; of the tables, as many as a reader can take in. */
+/** As many as the charts draw; for the tables, as many as a reader can take in. */
 const most = { faults: 12, lives: 40, loads: 6, lanes: 80, spans: 100 };
 
 interface Said {
@@ -102,7 +99,6 @@ interface Spoken {
   readonly said: readonly Said[];
 }
 
-/** What every lane says over time, as the block of JSON that the page's script reads. */
 export function readingsElement(run: JudgedRun): Markup {
   const json = JSON.stringify(readingsOf(run)).replaceAll("<", String.raw`\u003c`);
   return new Markup(`<script type="application/json" id="readings">${json}</script>`);
@@ -177,7 +173,7 @@ function spokenLanes(run: JudgedRun): Spoken[] {
   ];
 }
 
-/** What a command said last, at each moment. */
+/** A command's latest line of output at each moment. */
 function whileAtWork(run: JudgedRun, { says, fromMs, toMs }: MeasuredWork): Said[] {
   const lines = [{ atMs: fromMs, text: says }, ...outputOf(run)];
   return lines.map(({ atMs, text }, index) => ({
@@ -187,7 +183,7 @@ function whileAtWork(run: JudgedRun, { says, fromMs, toMs }: MeasuredWork): Said
   }));
 }
 
-/** A kill is over in an instant; what is undone, or not, lasts. */
+/** A kill is over in an instant; other faults last until they are undone. */
 function whileInPlace(run: JudgedRun, { kind, injectedMs, open, undone }: JudgedRun["faults"][number]): Said[] {
   if (injectedMs === null) return [];
   return [{ fromMs: injectedMs, toMs: open ? run.run.endMs : (undone?.atMs ?? injectedMs), text: kind }];
@@ -251,9 +247,7 @@ function latencyOf(called: string, latencies: readonly LatencySlice[]): Spoken {
   return { group: `${called} latency`, name: `${called} latency`, said };
 }
 
-/**
- * What every lane draws, as a table of its own: for those who can't see the charts, and for those who want the figures.
- */
+/** Each lane as a table, for screen readers and for those who want the figures. */
 export function chartTables(run: JudgedRun): Markup | null {
   const { lanes, texts } = readingsOf(run);
   if (lanes.length === 0) return null;

@@ -55,7 +55,6 @@ const most = {
   lines: 300,
 };
 
-/** Each fault with its targets, the quorum sum just before it, and how it was undone. */
 export function faultCards(run: JudgedRun): Markup {
   return html`${blastRadius(run)}
 ${
@@ -65,7 +64,6 @@ ${
 }`;
 }
 
-/** What was done about the faults, and what that was worth. */
 export function responseCards(run: JudgedRun, { given, leftOut }: JudgedResponses): Markup {
   return html`${leftOut && html`<p>The responses of this drill were left out.</p>`}
 ${worthInWords(run).map((text) => html`<p>${name(text)}</p>`)}
@@ -118,7 +116,6 @@ function tookHold(fault: JudgedFault): Content {
   return html`${fault.effect!.at && html`${moment(fault.effect!.at.max)}: `}${name(fault.effect!.says)}`;
 }
 
-/** Of a pod, also what keeps it alive and the node that it was on. */
 function whereOf({ kind, zone, namespace, workload, node }: Target): string {
   const onCluster =
     kind === "pod"
@@ -135,7 +132,6 @@ function undo(fault: JudgedFault): Content {
   return fault.open ? html`<b class="bad">may still be in place</b>` : "nothing to undo";
 }
 
-/** What each probe counted, and why its answers were bad. */
 export function probeTable(run: JudgedRun): Markup {
   const rows = run.probes.flatMap((probe) => {
     const total = totalRequests(probe);
@@ -173,7 +169,6 @@ function outageCount({ outages }: Pick<JudgedStream, "outages">): Content {
   return possible === 0 ? certain : html`${certain} <small>and ${possible} possible</small>`;
 }
 
-/** Of requests, also from where they are sent, how many and how fast they were. */
 function streamName(probe: JudgedProbe, { name: called, requests }: JudgedStream): Markup {
   return rowName(
     probe,
@@ -262,7 +257,6 @@ function pair(term: Content, value: Content): Markup {
   return html`<div><dt>${term}</dt><dd>${value}</dd></div>`;
 }
 
-/** What happened, in the order of time, each with a link to its instant. The page's script searches in it. */
 export function eventTable(run: JudgedRun): Markup {
   const all = eventsOf(run);
   const { shown, more } = cutEvents(all, most.events);
@@ -276,7 +270,6 @@ ${eventRows(run, shown, "events")}
 ${andMore(more, "event")}</details>`;
 }
 
-/** Events as a table, each with both names of its instant. */
 export function eventRows(run: JudgedRun, events: readonly RunEvent[], called: string): Markup {
   return html`<div class="scroll" tabindex="0" role="region" aria-label="${called}"><table class="plain events" role="table">
 ${tableHead([["at"], ["UTC"], ["kind"], ["what happened"]])}
@@ -290,7 +283,7 @@ ${tableHead([["at"], ["UTC"], ["kind"], ["what happened"]])}
   )}</tbody></table></div>`;
 }
 
-/** Each call that changed something, by the id that the platform's own audit log has it under. */
+/** Each call that changed something, with its id in the platform's audit log. */
 export function changeTable(changes: readonly JudgedChange[]): Markup {
   const { shown, more } = cut(changes, most.changes);
   return html`<details><summary>${count(changes.length, "call")}, each with the request id by which CloudTrail or the Kubernetes audit log knows it</summary>
@@ -303,7 +296,6 @@ ${cell(change.requestId === null ? nothing : html`<code>${change.requestId}</cod
   )}</tbody></table></div>${andMore(more, "call")}</details>`;
 }
 
-/** What came of the requests of each background load, and how the answers to those that were copied compared. */
 export function loadTable(run: JudgedRun): Markup {
   const { shown, more } = cut(run.loads ?? [], most.loads);
   return html`<div class="scroll" tabindex="0" role="region" aria-label="loads"><table class="plain">
@@ -319,7 +311,6 @@ ${differences.length > 0 && html`<ul class="differences">${differences.map((one)
 )}`;
 }
 
-/** What was down in which step, and all that the command said. */
 export function workSection(run: JudgedRun, work: MeasuredWork): Markup {
   const outages = cut(outagesByStep(run), most.outages);
   const output = cut(outputOf(run), most.lines);
@@ -344,7 +335,6 @@ ${andMore(output.more, "line")}</details>`
 }`;
 }
 
-/** What can't all have happened, drawn; null when nothing was found. */
 export function counterexampleSection(run: JudgedRun): Markup | null {
   const found = counterexamples(run);
   if (found.length === 0) return null;
@@ -359,7 +349,6 @@ ${counterexampleDrawing(shown)}`,
   );
 }
 
-/** What was found of each history, and what recording it has cost the cluster. */
 export function consistencySection(run: JudgedRun): Markup | null {
   if (!run.consistency?.length) return null;
   return section(

@@ -6,20 +6,20 @@ import { cut } from "../words/sentences.ts";
 import { moment, momentWithError, outageLength } from "../words/times.ts";
 import { html, type Content, type Markup } from "./markup.ts";
 
-/** A drawing's own units from left to right; it is stretched to the room there is, its lines are not. */
+/** In the drawing's own units. It is stretched to the available width; its strokes are not. */
 const drawingWidth = 1_000;
 
-/** A drawing whose units are pixels from top to bottom, and that is as wide as there is room. */
+/** A drawing with a height in pixels that fills the available width. */
 export function stretched(look: string, heightPx: number, drawing: Content): Markup {
   return html`<svg class="${look}" width="100%" height="${heightPx}" viewBox="0 0 ${drawingWidth} ${heightPx}" preserveAspectRatio="none">${drawing}</svg>`;
 }
 
-/** Where a moment is in a stretched drawing. Not clamped as the axis is: a step may begin before the chart does. */
+/** Not clamped like the axis: a step may begin before the chart does. */
 export function across(axis: Axis): (atMs: number) => number {
   return scaleLinear([axis.fromMs, axis.toMs], [0, drawingWidth]);
 }
 
-/** A place in a drawing: a tenth of a pixel is as exact as anybody sees. */
+/** Nobody sees more than a tenth of a pixel. */
 export function rounded(value: number): number {
   return Math.round(value * 10) / 10;
 }
@@ -31,7 +31,7 @@ export interface Step {
   readonly y: number;
 }
 
-/** A path of stairs, broken where steps don't follow each other. */
+/** A step line, broken at gaps. */
 export function stairs(steps: readonly Step[], axis: Axis): string {
   const x = across(axis);
   const corners = steps.flatMap((step, index): (readonly [number, number] | null)[] => {
@@ -50,24 +50,22 @@ export function stairs(steps: readonly Step[], axis: Axis): string {
   );
 }
 
-/** Whether nothing that matters is missing between two stretches of time. */
+/** Whether there is no significant gap between two spans. */
 export function follows(before: Omit<Step, "y"> | undefined, after: Omit<Step, "y">): boolean {
   return before !== undefined && after.fromMs - before.toMs < (after.toMs - after.fromMs) / 2;
 }
 
-/** Time from left to right, in percent of the width: charts that are as wide as there is room need no script. */
+/** Positions are percentages, so that charts fill the width without a script. */
 export interface Axis {
   readonly fromMs: number;
   readonly toMs: number;
-  /** Where a moment is, from 0 to 100; moments beyond the ends (infinity too) are at the ends. */
+  /** From 0 to 100; clamped, even for infinity. */
   at(atMs: number): number;
-  /** Round moments, in milliseconds. */
+  /** In milliseconds. */
   readonly ticks: readonly number[];
 }
 
-/**
- * @param count how many ticks at most; what is round decides
- */
+/** @param count the maximum number of ticks */
 export function timeAxis(fromMs: number, toMs: number, count = 10): Axis {
   const from = Number.isFinite(fromMs) ? fromMs : 0;
   const to = Number.isFinite(toMs) && toMs - from >= 1 ? toMs : from + 1;
@@ -80,10 +78,7 @@ export function timeAxis(fromMs: number, toMs: number, count = 10): Axis {
   };
 }
 
-/**
- * Round seconds for a minute or two, round minutes for what is longer. No more than asked for, so that their texts
- * don't run into each other.
- */
+/** Round seconds for a minute or two, round minutes beyond that. At most `most`, so that labels don't overlap. */
 function ticksOf(fromMs: number, toMs: number, most: number): number[] {
   const round =
     toMs - fromMs < 120_000
@@ -99,7 +94,6 @@ function ticksOf(fromMs: number, toMs: number, most: number): number[] {
   return [];
 }
 
-/** The axis of a whole run: wide enough for all that is drawn on it. */
 export function axisOf(run: JudgedRun): Axis {
   const ends = [
     run.run.startMs,
@@ -110,7 +104,6 @@ export function axisOf(run: JudgedRun): Axis {
   return timeAxis(Math.min(...ends), Math.max(...ends));
 }
 
-/** A coordinate for SVG attributes. */
 export function percent(value: number): string {
   return `${Number(value.toFixed(3))}%`;
 }
@@ -121,7 +114,7 @@ export function tickName(atMs: number): string {
   return atMs < 0 ? `−${text}` : atMs === 0 ? "0" : text;
 }
 
-/** How text beside a point is anchored so that it doesn't leave the chart. */
+/** Anchors a label so that it stays inside the chart. */
 export function anchorAt(position: number, edge = 3): "start" | "middle" | "end" {
   if (position < edge) return "start";
   return position > 100 - edge ? "end" : "middle";
@@ -133,13 +126,12 @@ export interface View {
   readonly gridId: string;
 }
 
-/** One row of the time axis: what it is called, and its drawing. */
 export interface Lane {
   readonly name: Content;
   readonly detail?: Content;
   /** The detail goes next to the name, for lanes that are one line high. */
   readonly compact?: boolean;
-  /** The drawing in words. */
+  /** For screen readers. */
   readonly label: string;
   readonly heightPx: number;
   readonly drawing: Content;
@@ -156,17 +148,14 @@ export function laneRow(view: View, lane: Lane): Markup {
 export interface Block {
   readonly fromMs: number;
   readonly toMs: number;
-  /** Its CSS class. */
   readonly look: string;
-  /** Shown when the pointer rests on it. */
+  /** The tooltip. */
   readonly hint: string;
-  /** Written in it, as far as there is room. */
+  /** Clipped to the block. */
   readonly text?: Content;
 }
 
-/**
- * A block on the time axis; nothing when it lies outside. Never thinner than a hair, so that no short outage is lost.
- */
+/** Has a minimum width, so that no short outage is lost. */
 export function block(
   axis: Axis,
   { fromMs, toMs, look, hint, text }: Block,
@@ -184,8 +173,8 @@ export function block(
 }
 
 /**
- * Joins what is too short to be seen into its neighbours, so that a flapping stream stays small on the page: of several
- * values within one thousandth of the width the worst is shown.
+ * Merges segments too short to see, so that a flapping stream doesn't bloat the page: the worst value within each
+ * thousandth of the width wins.
  */
 export function drawable(segments: JudgedStream["segments"], axis: Axis): JudgedStream["segments"] {
   const rank = { good: 0, unknown: 1, bad: 2 } as const;
@@ -229,7 +218,7 @@ function segmentHint(segment: JudgedStream["segments"][number]): string {
   return `${segment.value}${why}\n${moment(segment.fromMs)} to ${moment(segment.toMs)}, ${time(segment.toMs - segment.fromMs)}`;
 }
 
-/** The longest outages are drawn; those whose text would run into another's go without text. */
+/** The longest outages are drawn, without labels where those would overlap. */
 const most = { brackets: 60, texts: 3 };
 
 function brackets(axis: Axis, outages: readonly Outage[], y: number): Content {
@@ -244,7 +233,7 @@ function brackets(axis: Axis, outages: readonly Outage[], y: number): Content {
   return [shown.map((outage) => bracket(axis, outage, y)), texts.map((text) => drawnText(text, y))];
 }
 
-/** From where it certainly had begun to where it certainly still was: thick. The error bars: thin, with whiskers. */
+/** Thick where the outage is certain; thin, with whiskers, for the error bars. */
 function bracket(axis: Axis, outage: Outage, y: number): Markup {
   const end = outage.end ?? { min: axis.toMs, max: axis.toMs };
   return html`<g class="outage"><title>outage of ${outageInWords(outage)}: ${outage.why}
@@ -267,7 +256,7 @@ interface BracketText {
   readonly to: number;
 }
 
-/** About the width of a letter in percent, on a page that is neither wide nor narrow. */
+/** In percent, on a page of medium width. */
 const letterWidth = 1.2;
 
 /** On the side where there is room; on the bracket itself when it takes nearly all of the width. */
@@ -281,7 +270,7 @@ function bracketText(axis: Axis, outage: Outage): BracketText {
   return { outage, text, x, anchor: "middle", from: x - width / 2, to: x + width / 2 };
 }
 
-/** With the time that it is about, so that the page's script can keep it in view. */
+/** Carries its time range, so that the script can keep it in view. */
 function drawnText({ outage, text, x, anchor }: BracketText, y: number): Markup {
   const look = anchor === "middle" ? "note over" : "note";
   const dx = { start: 5, middle: 0, end: -5 }[anchor];
@@ -303,7 +292,6 @@ export function line(axis: Axis, fromMs: number, toMs: number, y: number, look: 
   return html`<line class="${look}" x1="${percent(axis.at(fromMs))}" x2="${percent(axis.at(toMs))}" y1="${y}" y2="${y}"/>`;
 }
 
-/** An upright line at a moment; nothing when it lies outside. */
 export function upright(
   axis: Axis,
   atMs: number,
@@ -316,9 +304,7 @@ export function upright(
   return html`<line class="${look}" x1="${x}" x2="${x}" y1="${y1}" y2="${y2}"/>`;
 }
 
-/**
- * The background of every lane: a hairline at each tick, a dashed line at each injection. Defined once, used by all.
- */
+/** The background that all lanes share: a hairline at each tick, a dashed line at each injection. */
 export function grid(view: View, run: JudgedRun): Markup {
   const injections = cut([...new Set(run.faults.map((fault) => fault.injectedMs))], 40).shown.filter(
     (atMs) => atMs !== null,

@@ -8,25 +8,24 @@ import { html, type Markup } from "./markup.ts";
 const box = { heightPx: 112, padPx: 10 } as const;
 const curves = ["max", "p99", "p50"] as const;
 
-/** The shortest slice that the judge makes: how long one lasts that stands alone. */
+/** The judge's shortest slice, used as the length of an isolated one. */
 const shortestSliceMs = 1_000;
 
-/** Asked less often than this, a slice has too few answers for a 99th percentile to mean anything. */
+/** With a longer interval, a slice has too few answers for a 99th percentile. */
 const oftenEnoughMs = 50;
 
 /** Anything faster is drawn at this value: the scale has no zero. */
 const fastestMs = 0.1;
 
-/** A probe that asks seldom has none, unless an objective is about its latency. */
+/** An infrequent probe has none, unless an SLO is about its latency. */
 export function hasLatencyLane(probe: JudgedProbe, { latency }: JudgedStream, judged: boolean): boolean {
   return latency.length > 0 && (judged || probe.everyMs <= oftenEnoughMs);
 }
 
 /**
- * The latency of good answers on a logarithmic scale, as the interesting values span four decades. Null without any,
- * and where {@link hasLatencyLane} says so.
+ * The latency of good answers, on a log scale as it spans four decades; null if there is nothing to show.
  *
- * @param judged whether an objective is about its latency
+ * @param judged whether an SLO is about its latency
  */
 export function latencyLane(view: View, probe: JudgedProbe, stream: JudgedStream, judged: boolean): Markup | null {
   if (!hasLatencyLane(probe, stream, judged)) return null;
@@ -63,9 +62,7 @@ function heightScale(slices: readonly LatencySlice[]) {
   return scaleLog([least, Math.max(10 * least, ...values)], [box.heightPx - box.padPx, box.padPx]).nice();
 }
 
-/**
- * A slice's figure stands for the whole slice. Nothing was good where slices are missing, and no line is drawn across.
- */
+/** The line breaks where slices are missing: there were no good answers. */
 export function percentileStairs(
   slices: readonly LatencySlice[],
   curve: keyof LatencySummary,
@@ -98,7 +95,7 @@ function inWords(slices: readonly LatencySlice[]): string {
   return `p50 usually ${time(p50s[Math.floor(p50s.length / 2)]!)}, the slowest good answer ${time(worst.max)}`;
 }
 
-/** Below this a slice is as quick as before: it is only a few answers. */
+/** A smaller factor is noise: a slice has only a few answers. */
 const slower = 1.5;
 /** If no second was this much slower, there is nothing to show. */
 const worthShowing = 3;
@@ -114,11 +111,11 @@ interface Slowdown {
   readonly fromMs: number;
   readonly toMs: number;
   readonly p50: number;
-  /** How many times as long as before the first fault. */
+  /** Relative to before the first fault. */
   readonly factor: number;
 }
 
-/** Each slice beside the median before the first fault, at which times begin; none where too little was seen before. */
+/** Compares each slice with the median before the first fault (time 0); empty if there is too little baseline. */
 export function slowdowns(
   latencies: readonly LatencySlice[],
 ): { readonly usualMs: number; readonly slices: readonly Slowdown[] } | undefined {
@@ -139,7 +136,7 @@ export function slowdowns(
 export const inTimes = (factor: number): string =>
   `${factor < 10 ? Math.round(factor * 10) / 10 : Math.round(factor)} ×`;
 
-/** How much worse each second was than before, as where nothing is down and everything slow. Null where nothing was. */
+/** How much slower each second was than the baseline, for when nothing is down but everything is slow. */
 export function slowdownLane(view: View, called: string, latencies: readonly LatencySlice[]): Markup | null {
   const found = slowdowns(latencies);
   const shown = found?.slices.filter(({ fromMs, factor }) => fromMs >= 0 && factor >= slower) ?? [];

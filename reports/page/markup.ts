@@ -9,25 +9,20 @@ export class Markup {
   }
 }
 
-/**
- * The values that a template accepts: texts and numbers are escaped, lists are joined, and absent values show nothing.
- */
+/** Strings and numbers are escaped, lists are joined, and absent values render nothing. */
 export type Content = string | number | Markup | null | undefined | false | readonly Content[];
 
-/**
- * A template for HTML and SVG in which every value is escaped, for elements and for quoted attributes alike. Values in
- * attributes must be quoted by the template.
- */
+/** Escapes every value, for elements and quoted attributes alike. The template must quote its attributes. */
 export function html(parts: TemplateStringsArray, ...values: readonly Content[]): Markup {
   return new Markup(parts.reduce((text, part, index) => `${text}${written(values[index - 1])}${part}`));
 }
 
-/** A name from the platform amid other words: right-to-left letters in it don't reorder those. */
+/** Isolates a name from the platform, so that right-to-left letters can't reorder the words around it. */
 export function name(text: string): Markup {
   return html`<bdi>${text}</bdi>`;
 }
 
-/** The same, with figures that aren't parted from their units or error bars where a line breaks. */
+/** Keeps figures on one line with their units and error bars. */
 export function figures(text: string): Markup {
   return name(
     text.replaceAll(/(?<=\d) (?=(?:ms|s|min|h|d|%)(?!\w))/g, "\u00a0").replaceAll(/(?<= ±) | (?=± )/g, "\u00a0"),
@@ -54,12 +49,12 @@ function escaped(text: string): string {
     .replaceAll("'", "&#39;");
 }
 
-/** A column's title and, where it has one, its look: `num` for figures, `chart` for drawings. */
+/** The look is `num` for figures, `chart` for drawings. */
 type Column = readonly [title: Content, look?: string];
 
 /**
- * The head of a table. Roles are written out in all tables, as a table that the style sheet turns into blocks on a
- * narrow page is no table any more to a screen reader.
+ * All tables have explicit roles: once the style sheet turns a table into blocks on a narrow page, screen readers no
+ * longer treat it as one.
  */
 export function tableHead(columns: readonly Column[]): Markup {
   const cells = columns.map(
@@ -68,7 +63,6 @@ export function tableHead(columns: readonly Column[]): Markup {
   return html`<thead role="rowgroup"><tr role="row">${cells}</tr></thead>`;
 }
 
-/** A cell, and a row header. */
 export function cell(content: Content, look = ""): Markup {
   return html`<td role="cell"${look !== "" && html` class="${look}"`}>${content}</td>`;
 }
@@ -77,7 +71,6 @@ export function rowHead(content: Content): Markup {
   return html`<th scope="row" role="rowheader">${content}</th>`;
 }
 
-/** Says how many items a list leaves out; nothing when it is complete. */
 export function andMore(more: number, item: string, of?: string): Content {
   return (
     more > 0 &&

@@ -31,9 +31,8 @@ import { andMore, html, joined, name, type Content, type Markup } from "./markup
 const mostLoads = 6;
 
 /**
- * How the requests of a stream went: how many there were, how they failed and how long they took.
- *
- * @param slos those that are about its probe
+ * The lanes for a stream's request rate, failures and latency.
+ * @param slos those of its probe
  */
 export function streamRequests(
   view: View,
@@ -43,12 +42,11 @@ export function streamRequests(
   return requestLanes(view, { name: called, slices: requests?.slices ?? [], latencies: latency, slos });
 }
 
-/** The same of all streams of a probe together, which is what its objectives are about. */
+/** The same for all streams of a probe together, which is what its SLOs judge. */
 export function totalLanes(view: View, total: TotalRequests, slos: readonly JudgedSlo[]): Markup {
   return requestLanes(view, { ...total, slos });
 }
 
-/** The same of the background loads, which no objective is about. */
 export function loadRequests(view: View, run: JudgedRun): Markup {
   const { shown, more } = cut(run.loads ?? [], mostLoads);
   return html`${shown.map((load) => ofLoad(view, load))}
@@ -75,7 +73,7 @@ ${heatLane(view, shown)}`;
 
 const rateBox = { heightPx: 52, padPx: 6 } as const;
 
-/** How many requests a second were due, and how many of them were answered. Null where there are none. */
+/** Requests due and answered per second; null without any. */
 function rateLane(view: View, { name, slices }: DrawnRequests): Markup | null {
   if (slices.length === 0) return null;
   const most = Math.max(1e-3, ...slices.map((slice) => perSecond(slice, dueIn(slice))));
@@ -136,14 +134,14 @@ function threeDigits(value: number): string {
 
 const failureBox = { heightPx: 60, padPx: 6 } as const;
 
-/** The kinds from the bottom of the stack to its top, each with a colour and a hatching of its own. */
+/** From the bottom of the stack to the top. */
 const looks: ReadonlyMap<string, string> = new Map(
   ["refused", "reset", "timeout", "unreachable", "dns", "tls", "5xx", "wrong answer"].map((kind, index) => [
     kind,
     `fail-${index}`,
   ]),
 );
-/** Of an unexpected status, and of a kind that this version doesn't know. */
+/** For an unexpected status, or a kind that this version doesn't know. */
 const other = "fail-8";
 const notSent = "not sent, or not heard";
 
@@ -152,7 +150,7 @@ const scaleEnds = [0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1];
 /** So that no failure is lost. */
 const leastPx = 1.5;
 
-/** Which share of the requests failed, stacked by how. Null where none did. */
+/** The share of failed requests, stacked by kind; null if none failed. */
 function failureLane(view: View, { name, slices, slos }: DrawnRequests): Markup | null {
   const kinds = kindsOf(slices);
   if (kinds.length === 0) return null;
@@ -213,7 +211,7 @@ interface Block {
   readonly heightPx: number;
 }
 
-/** The blocks of each kind, one on the other; neighbours that look alike are one. */
+/** Adjacent blocks that look the same are merged. */
 function stacked(
   slices: readonly RequestSlice[],
   kinds: readonly Kind[],
@@ -252,7 +250,7 @@ function share(value: number): string {
 }
 
 const heatBox = { heightPx: 132, padPx: 8 } as const;
-/** The last is on top: of few requests the 99.9th percentile is the 99th. */
+/** The last is drawn on top: with few requests, p99.9 equals p99. */
 const curves = ["p99", "p99.9", "p50"] as const;
 const limitParts = ["p50", "p99", "p99.9", "max"] as const;
 
@@ -262,8 +260,8 @@ const perDecade = 10;
 const shades = [0, 0.05, 0.15, 0.3, 0.5] as const;
 
 /**
- * How long requests took that succeeded: the darker, the larger the share of all that were due. The percentiles and
- * what the objectives allow are lines above it. Null where none succeeded.
+ * The latency of successful requests: the darker, the larger their share of all that were due. Percentiles and SLO
+ * limits are lines on top. Null if none succeeded.
  */
 function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests): Markup | null {
   const cells = cellsOf(slices);
@@ -311,16 +309,15 @@ function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests):
   });
 }
 
-/** A bucket over some slices in which it has about the same share. */
 interface Cell {
   readonly fromMs: number;
   toMs: number;
-  /** The upper end: so many tenths of a decade above a millisecond. */
+  /** The bucket's upper bound, in tenths of a decade above 1 ms. */
   readonly row: number;
   readonly shade: number;
 }
 
-/** Neighbours of one shade are one cell, so that a steady service is a few of them. */
+/** Merges neighbours of the same shade, so that a steady service needs few cells. */
 function cellsOf(slices: readonly RequestSlice[]): Cell[] {
   const cells: Cell[] = [];
   const open = new Map<number, Cell>();
@@ -377,7 +374,7 @@ function latenciesInWords({ axis }: View, latencies: DrawnRequests["latencies"])
   return `p50 usually ${time(p50s[Math.floor(p50s.length / 2)]!)}, the slowest that succeeded ${time(Math.max(...latencies.map(({ max }) => max)))}`;
 }
 
-/** What an objective allows, as a line across the part of the run that it is about. */
+/** An SLO's limit, as a line across its window. */
 interface Limit {
   /** In pixels from the top. */
   readonly y: number;
@@ -389,10 +386,9 @@ interface Limit {
 const duringInWords = { fault: ", during the fault", recovery: ", during recovery", all: "" } as const;
 /** Labels of lines closer than this would overlap, so every second one goes at the other end. */
 const textPx = 13;
-/** A line that ends before this, in percent, has room for its text behind its end. */
+/** A line that ends before this percentage has room for its label after it. */
 const roomyAt = 55;
 
-/** The limits that are in view, each with its text. */
 function limitLines({ axis }: View, limits: readonly Limit[]): readonly Markup[] {
   const shown = limits
     .map((limit) => ({
@@ -419,17 +415,14 @@ function limitLines({ axis }: View, limits: readonly Limit[]): readonly Markup[]
   });
 }
 
-/** Requests of one stream or endpoint, as they are drawn. */
 interface DrawnRequests {
   readonly name: string;
   /** Those in view. */
   readonly slices: readonly RequestSlice[];
   readonly latencies: readonly LatencySlice[];
-  /** The objectives that are about them. */
   readonly slos: readonly JudgedSlo[];
 }
 
-/** From when to when a slice is, in milliseconds. */
 export function spanOf({ atMs, forMs }: RequestSlice): { readonly fromMs: number; readonly toMs: number } {
   return { fromMs: atMs - forMs / 2, toMs: atMs + forMs / 2 };
 }
@@ -443,10 +436,10 @@ export function dueIn(slice: RequestSlice): number {
   return slice.ok + failedIn(slice) + slice.unknown;
 }
 
-/** Failures that are still answers; those with an unexpected status begin with that status. */
+/** Failures that still got an answer. The kind of an unexpected status begins with that status. */
 const isAnswer = (kind: string): boolean => kind === "wrong answer" || /^\dxx$|^\d{3}, /.test(kind);
 
-/** How many were answered, well or not. */
+/** Successfully or not. */
 export function answeredIn({ ok, failed }: RequestSlice): number {
   return Object.entries(failed).reduce((sum, [kind, count]) => sum + (isAnswer(kind) ? count : 0), ok);
 }

@@ -31,9 +31,8 @@ interface Choice {
 }
 
 /**
- * The time axis of the whole run, and close-ups where what matters is a small part of it: an election takes a second, a
- * recovery minutes. Radio buttons and the style sheet switch between them, so it takes no script; the page's script
- * magnifies whichever of them shows best what is looked at.
+ * The whole run and close-ups of it, since an election takes a second and a recovery minutes. Radio buttons and CSS
+ * switch between them without a script; the script zooms into whichever fits best.
  */
 export function timelines(run: JudgedRun): Markup {
   const choices = choicesOf(run);
@@ -50,7 +49,7 @@ ${choices.map(
 </div>`;
 }
 
-/** A close-up is offered when it is less than this part of the view before it. */
+/** A close-up is offered if it is less than this fraction of the previous view. */
 const worthIt = 0.6;
 
 function choicesOf(run: JudgedRun): Choice[] {
@@ -70,7 +69,7 @@ function choicesOf(run: JudgedRun): Choice[] {
   );
 }
 
-/** When the last thing changed that a fault had changed; 0 when nothing did. */
+/** The last change caused by a fault; 0 if there was none. */
 function lastChangeMs(run: JudgedRun): number {
   return latest([
     ...run.faults.flatMap((fault) => [fault.injectedMs, fault.undone?.atMs]),
@@ -83,7 +82,7 @@ function lastChangeMs(run: JudgedRun): number {
   ]);
 }
 
-/** When the first leader was there again and the first outage over, with some time to see what came after. */
+/** Shortly after the first new leader and the end of the first outage. */
 function firstRepairMs(run: JudgedRun): number {
   const ends = run.probes
     .flatMap((probe) => probe.streams.flatMap((stream) => stream.outages.map((outage) => outage.end?.max)))
@@ -98,10 +97,9 @@ function latest(moments: readonly (number | null | undefined)[]): number {
   return moments.reduce<number>((last, one) => (Number.isFinite(one ?? Number.NaN) ? Math.max(last, one!) : last), 0);
 }
 
-/** How many lanes a page can hold and stay readable; the rest are counted, and are in the JSON. */
+/** As many as keep a page readable; the rest are counted, and are in the JSON. */
 const most = { faults: 12, lives: 40, segments: 400, streams: 18, requests: 6, marks: 200 };
 
-/** All that happened on one time axis, lane under lane. */
 export function timeline(run: JudgedRun, view: View): Markup {
   return html`<div class="lanes" data-from="${rounded(view.axis.fromMs)}" data-to="${rounded(view.axis.toMs)}">
 ${grid(view, run)}
@@ -119,7 +117,7 @@ ${axisLane(run, view)}
 function axisLane(run: JudgedRun, view: View): Markup {
   const { axis } = view;
   const wanted = axis.ticks.filter((tick) => axis.at(tick) <= 99.5);
-  // The narrower the page, the fewer ticks have texts; zero always has.
+  // Narrower pages label fewer ticks, but always zero.
   const zero = Math.max(0, wanted.indexOf(0));
   const label = `time axis from ${moment(axis.fromMs)} to ${moment(axis.toMs)}; t counts from ${zeroOf(run)}`;
   const spacing = wanted.length > 1 ? axis.at(wanted[1]!) - axis.at(wanted[0]!) : 100;
@@ -129,7 +127,7 @@ function axisLane(run: JudgedRun, view: View): Markup {
     const x = axis.at(tick);
     const rank = ["whole", "odd", "half", "odd"][Math.abs(index - zero) % 4];
     const place = html`x="${percent(x)}" text-anchor="${anchorAt(x)}"`;
-    // The time of day is wide: close to an end it is left out where it would run into its neighbour or off the page.
+    // The time of day is wide: leave it out near an end if it would overlap its neighbour or leave the page.
     const roomy = (x > 4.6 && x < 95.4) || (anchorAt(x) !== "middle" && spacing > 14);
     return html`
 <g class="${rank}${x < 13 && " early"}${x > 87 && " late"}"><text ${place} y="13">${tickName(tick)}</text>${
@@ -183,13 +181,13 @@ export function faultInWords(fault: JudgedFault): string {
     .join("; ");
 }
 
-/** Requests of more streams than these are folded: their total and their outages are there without. */
+/** With more streams, their requests are collapsed; the total and the outages stay visible. */
 const mostOpen = 2;
 
 const cross = html`<line x1="-5" y1="-5" x2="5" y2="5"/><line x1="-5" y1="5" x2="5" y2="-5"/>`;
 const bull = html`<circle r="6"/><circle class="core" r="2"/>`;
 
-/** From intent to injection and on to the undo, or to the end of the run when it is open; a kill is a mark alone. */
+/** From intent through injection to the undo, or to the end of the run if it is still open. A kill is just a mark. */
 function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): Markup {
   const { axis } = view;
   const startMs = fault.injectedMs ?? fault.intentMs;
@@ -269,10 +267,7 @@ function leaderLane(run: JudgedRun, view: View): Markup {
   });
 }
 
-/**
- * How states look: a machine's, as EC2 names them, and those of pods and nodes. One that isn't here looks like
- * `stopped`.
- */
+/** The states of machines, as EC2 names them, and of pods and nodes. Any other looks like `stopped`. */
 const looks = new Map(
   Object.entries({
     ...Object.fromEntries(
@@ -286,7 +281,6 @@ const looks = new Map(
 
 type Life = JudgedRun["lives"][number];
 
-/** The groups of lanes, each with the states that its key explains. */
 const lifeKinds = [
   { kind: undefined, noun: "instance", states: ["pending", "running", "shutting-down", "terminated"] },
   { kind: "node", noun: "node", states: ["pending", "ready", "not ready"] },
@@ -300,17 +294,17 @@ function lifeLanes(run: JudgedRun, view: View): Content {
   });
 }
 
-/** So that a lost zone is seen as one. */
+/** Keeps the lanes of a lost zone together. */
 function byZone(left: Life, right: Life): number {
   return left.zone < right.zone ? -1 : Number(left.zone > right.zone);
 }
 
-/** What was hit, and below it what came in its place. */
+/** Puts each replacement below what it replaced. */
 function byBeginning(left: Life, right: Life): number {
   return (left.segments[0]?.fromMs ?? 0) - (right.segments[0]?.fromMs ?? 0);
 }
 
-/** How many letters a name and its detail may have to fit on one line; pods have long names, and get two. */
+/** How many characters of a name and its detail fit on one line; pods get two lines. */
 const oneLine = 24;
 
 function lifeGroup(lives: JudgedRun["lives"], view: View, noun: string, states: readonly string[]): Content {
@@ -350,11 +344,10 @@ function lookOf(state: string): string {
   return looks.get(state) ?? "stopped";
 }
 
-/** How many letters fit into a percent of the width, on a page that is neither wide nor narrow. */
+/** On a page of medium width. */
 const lettersInPercent = 0.9;
 const fewestLetters = 8;
 
-/** The work that was measured, as a block with each line of its output at its instant. */
 function workLane(run: JudgedRun, view: View, work: MeasuredWork): Markup {
   const { shown, more } = cut(outputOf(run), most.marks);
   const toMs = work.toMs ?? run.run.endMs;
@@ -382,7 +375,7 @@ function workLane(run: JudgedRun, view: View, work: MeasuredWork): Markup {
   });
 }
 
-/** With as much of its text as there is room for before the next one. */
+/** Shows as much text as fits before the next mark. */
 function mark(axis: Axis, { atMs, text }: OutputLine, nextMs: number): Markup {
   const letters = Math.floor((axis.at(Math.min(nextMs, axis.toMs)) - axis.at(atMs)) * lettersInPercent);
   const shortened = text.length > letters ? `${text.slice(0, Math.max(0, letters - 1))}…` : text;
@@ -392,10 +385,7 @@ function mark(axis: Axis, { atMs, text }: OutputLine, nextMs: number): Markup {
   }</g>`;
 }
 
-/**
- * The streams that have a lane, in their own order, and those of them whose requests are drawn: those that say
- * something first.
- */
+/** The streams that get a lane, in their own order, and those whose requests are drawn, most informative first. */
 export function drawnStreams({ streams }: JudgedProbe): {
   readonly shown: readonly JudgedStream[];
   readonly withRequests: ReadonlySet<JudgedStream>;
@@ -409,7 +399,7 @@ export function drawnStreams({ streams }: JudgedProbe): {
   };
 }
 
-/** What a stream is called among those of its probe: `peer-1` of `members/peer-1`. */
+/** `peer-1` for `members/peer-1`. */
 export function withoutPrefix(stream: string, probe: string): string {
   return stream.startsWith(`${probe}/`) ? stream.slice(probe.length + 1) : stream;
 }

@@ -9,7 +9,7 @@ import { section } from "./document.ts";
 import { percent } from "./lanes.ts";
 import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
 
-/** What must be read before anything else: that something may still be broken, and what to do. */
+/** The warning that something may still be broken, which goes above everything else. */
 export function alarm(run: JudgedRun): Markup | null {
   const open = openFaults(run);
   if (open.length === 0) return null;
@@ -26,7 +26,6 @@ export function alarm(run: JudgedRun): Markup | null {
 </section>`;
 }
 
-/** The verdict in one word and one sentence, how the run ended, and the figures that everyone asks for. */
 export function hero(run: JudgedRun): Markup {
   const { value, exitCode } = run.verdict;
   return html`<section class="hero ${value}" aria-labelledby="verdict">
@@ -114,7 +113,6 @@ function withoutLeader(run: JudgedRun): Figure | null {
   };
 }
 
-/** What was not as expected, before all that was. */
 export function surprises(run: JudgedRun): Markup | null {
   const found = run.slos.filter(({ surprise }) => surprise !== undefined);
   if (found.length === 0) return null;
@@ -125,7 +123,6 @@ export function surprises(run: JudgedRun): Markup | null {
   );
 }
 
-/** Each objective: what was asked, what was measured, and how much of what was allowed was used up. */
 export function objectives(run: JudgedRun): Markup {
   if (run.slos.length === 0) return html`<p>No objective was judged.</p>`;
   return html`<table class="slos" role="table">
@@ -145,7 +142,6 @@ ${cell(html`${usedBar(slo)}<small>${slo.margin === "" ? nothing : figures(slo.ma
 /** The limit is at four fifths of the bar, so that an overrun is visible. */
 const allowed = 80;
 
-/** How much of what is allowed was used up, as a bar. */
 export function usedBar(slo: JudgedSlo): Markup {
   if (slo.used === null || Number.isNaN(slo.used)) {
     return html`<svg class="used" width="100%" height="16" role="img" aria-label="not known">
@@ -163,7 +159,6 @@ export function usedBar(slo: JudgedSlo): Markup {
   }<line class="limit" x1="${percent(allowed)}" x2="${percent(allowed)}" y1="0" y2="16"/></svg>`;
 }
 
-/** The verdict's sign, drawn: a tick, a cross, a question mark. */
 export function sign(value: VerdictValue): Markup {
   const drawings: Readonly<Record<VerdictValue, Markup>> = {
     held: html`<polyline points="5,12.5 10,17.5 19,7"/>`,
@@ -173,7 +168,6 @@ export function sign(value: VerdictValue): Markup {
   return html`<svg class="sign" viewBox="0 0 24 24" aria-hidden="true">${drawings[value]}</svg>`;
 }
 
-/** A verdict as a small label. */
 export function badge(value: VerdictValue): Markup {
   return html`<span class="badge ${value}">${sign(value)}${value}</span>`;
 }

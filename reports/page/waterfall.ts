@@ -12,7 +12,7 @@ import { andMore, cell, html, name, rowHead, tableHead, type Markup } from "./ma
 
 const most = { targets: 24, steps: 30, events: 60 };
 
-/** One Gantt chart for each lost target, all on one scale, so that they can be compared by eye. */
+/** One Gantt chart per lost target, all on the same scale so that they can be compared. */
 export function waterfalls(run: JudgedRun): Markup {
   const { shown, more } = cut(run.waterfall, most.targets);
   const axis = sharedAxis(run);
@@ -84,7 +84,7 @@ function spread(bar: Bar): string {
   return time((bar.max - bar.min) / 2);
 }
 
-/** A bar from the step before to this one, and the error bar of this one at its end. */
+/** A bar from the previous step to this one, ending in this step's error bar. */
 function gantt(step: RecoveryStep, at: Bar, beforeMs: number | null, axis: Axis, slowest: boolean): Markup {
   const from = axis.at(beforeMs ?? middle(at));
   const to = axis.at(middle(at));
@@ -96,7 +96,7 @@ function gantt(step: RecoveryStep, at: Bar, beforeMs: number | null, axis: Axis,
 <g class="seen">${errorBar(axis, at, 10, 5)}</g></svg>`;
 }
 
-/** The part of an address that leads to a target: `target-peer-1`. The same name a second time gets a number. */
+/** URL fragments such as `target-peer-1`; a repeated name gets a number. */
 export function targetIds(recoveries: readonly Recovery[]): string[] {
   const taken = new Map<string, number>();
   return recoveries.map(({ target }) => {
@@ -111,11 +111,7 @@ export function targetIds(recoveries: readonly Recovery[]): string[] {
   });
 }
 
-/**
- * All that is known of how one target came back: both ends of each error bar, and what was seen of it.
- *
- * @param all the run's events
- */
+/** @param all the run's events */
 function targetDetails(run: JudgedRun, recovery: Recovery, all: readonly RunEvent[]): Markup {
   const { shown, more } = cut(recovery.steps, most.steps);
   const called = recoveryName(recovery);

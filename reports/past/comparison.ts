@@ -16,9 +16,8 @@ import { nothing } from "../words/times.ts";
 const mostBytes = { rows: 50_000, notes: 4_000 };
 
 /**
- * Runs side by side for the terminal. Pure, and ends in a newline.
- *
- * @param columns how many characters a line of the terminal has; undefined where there is none
+ * Runs side by side.
+ * @param columns the terminal's width, if there is one
  */
 export function comparisonText(comparison: RunsComparison, columns?: number): string {
   const { drill } = comparison;
@@ -39,7 +38,7 @@ export function comparisonText(comparison: RunsComparison, columns?: number): st
   return `${lines.join("\n")}\n`;
 }
 
-/** The same for a pull request; stays under what a comment may hold. */
+/** The same for a pull request, within a comment's size limit. */
 export function comparisonMarkdown(comparison: RunsComparison): string {
   const { shown, more } = fitting(
     [...grownLines(comparison), ...comparison.notes.map(comparisonNote)].map((note) => `- ${escaped(note, 500)}`),
@@ -63,7 +62,7 @@ function headOf({ sides }: RunsComparison): string[] {
   return ["what", ...sides.flatMap(({ name }, index) => (index === 0 ? [name] : [name, "difference"]))];
 }
 
-/** The columns of differences, and whose they are where there is more than one. */
+/** The difference columns, labelled by side if there are several. */
 function differencesOf({ sides }: RunsComparison): [number, string][] {
   return sides.slice(1).map(({ name }, index) => [3 + 2 * index, sides.length > 2 ? `${visible(name)}:` : ""]);
 }
@@ -87,7 +86,7 @@ function cellsOf({ sides, rows }: RunsComparison): string[][] {
   ];
 }
 
-/** Without changes: those are of figures. */
+/** A row without differences, which only figures have. */
 function besides(cells: readonly string[]): string[] {
   return cells.flatMap((cell, index) => (index === 0 ? [cell] : [cell, ""]));
 }

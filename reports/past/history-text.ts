@@ -9,7 +9,7 @@ import { backAfter } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
 
 const runningWord = "… running";
-/** What a narrow terminal has below each run. */
+/** The columns that move below each run on a narrow terminal. */
 const spare = [
   [8, "run"],
   [2, "in"],
@@ -19,7 +19,7 @@ const spare = [
   [7, "score"],
 ] as const;
 
-/** The runs of a folder for the terminal, a line each, newest first. Pure, and ends in a newline. */
+/** One line per run, newest first. */
 export function historyText({ runs, areas, campaigns, odd }: Listing, style: Style = plainStyle): string {
   const rows = runs.map(({ summary }) => [
     utcOf(summary.startedAt).slice(0, 16),

@@ -9,10 +9,10 @@ import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
 
 /**
- * The page over a folder of runs, which lies in that folder: its links are relative, so that it works from disk and
- * wherever the folder is copied. No network, no script: the filter is the style sheet's. Pure, and ends in one newline.
+ * The index of a folder of runs. Its links are relative, so it works from disk and wherever the folder is copied. Needs
+ * no network and no script.
  *
- * @param trends the pages beside it that show a drill over time, by the drill's name
+ * @param trends the trend pages next to it, by drill name
  */
 export function indexPage(listing: Listing, trends: ReadonlyMap<string, string> = new Map()): string {
   const { runs, areas, campaigns, odd } = listing;
@@ -45,7 +45,7 @@ function areaTable({ areas }: Listing): Markup {
 
 const shownStates = ["held", "broken", "inconclusive", "running"] as const;
 
-/** Which runs are shown, by how they ended: without a script. */
+/** Filters by outcome with CSS alone. */
 function filter(runs: readonly ListedRun[]): Markup | null {
   const states = shownStates.filter((state) => runs.some((run) => stateOf(run) === state));
   if (states.length < 2) return null;

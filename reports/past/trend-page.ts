@@ -12,10 +12,7 @@ import { trendChange, summedTime } from "../words/differences.ts";
 
 const box = { width: 900, height: 200, left: 70, right: 20, top: 12, bottom: 26 } as const;
 
-/**
- * Recovery times over runs as a page: a chart and a table for each time. No network, no script. Pure, and ends in one
- * newline.
- */
+/** Recovery times across runs, with a chart and a table for each. Needs no network and no script. */
 export function trendPage({ drill, series, leftOut }: Trend): string {
   return `${
     document(
@@ -32,7 +29,7 @@ ${series.map((one, index) => section(`series-${index}`, `${one.name} (${one.of})
 }
 
 function chart({ name: called, of, points, change }: TrendSeries): Markup {
-  // The scale is that of the times: beside a limit of minutes, nine times slower would be a small bump.
+  // Scale to the times, not the limit: against a limit of minutes, nine times slower would be a small bump.
   const ends = points.map(({ ms, plusMs }) => ms + plusMs).filter(Number.isFinite);
   const x = scalePoint<number>(
     points.map((_, index) => index),
@@ -59,7 +56,7 @@ ${last.limitMs !== null && y(last.limitMs) < box.top && html`<text class="faint"
 </svg></div><p class="faint">${last.limitMs !== null && y(last.limitMs) >= box.top && html`The dotted line is what was allowed, ${figures(time(last.limitMs))} in the newest run. `}${change && html`${trendChange(change)}`}</p>`;
 }
 
-/** A run: a dot with its error bar; a broken one is hollow, and one that had not ended is a cross at the top. */
+/** A dot with an error bar; hollow if the run was broken, and a cross at the top if the time hadn't ended. */
 function mark(point: TrendPoint, x: number, y: (ms: number) => number): Markup {
   const { ms, plusMs, minusMs, run, verdict, startedAt } = point;
   const told = html`<title>${`${run}: ${summedTime(point)}, ${verdict}, ${utcOf(startedAt)}`}</title>`;

@@ -8,19 +8,14 @@ import { trendChange, summedTime } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
 import { signs } from "../words/verdicts.ts";
 
-/** How many characters the longest bar has, where there is room. */
 const usualWidth = 40;
 const leastWidth = 10;
 /** The room needed next to a bar besides its time: when the run began, its sign, and the gaps. */
 const besideBar = 23;
 const eighths = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"] as const;
-/** Of a long history the newest are shown. */
 const mostRuns = 30;
 
-/**
- * A chart of bars for each time, a run a line, oldest first: all bars of one chart have one scale. Pure, and ends in a
- * newline.
- */
+/** A bar chart for each time, one run per line, oldest first. */
 export function trendText({ drill, series, leftOut }: Trend, style: Style = plainStyle): string {
   const parts = [
     ...series.map((one) => chart(one, style)),
@@ -57,7 +52,7 @@ function chart({ name, of, points, change }: TrendSeries, style: Style): string[
   ];
 }
 
-/** The scale is that of the times: beside a limit of minutes, nine times slower would be a small bump. */
+/** Bars are scaled to the times: against a limit of minutes, nine times slower would be a small bump. */
 function limitInWords(limitMs: number | null, longest: number): string {
   if (limitMs === null) return "";
   return limitMs <= longest
@@ -65,7 +60,6 @@ function limitInWords(limitMs: number | null, longest: number): string {
     : `; the limit, ${time(limitMs)} now, is off the chart`;
 }
 
-/** A bar, with the limit as a line before or after its end. */
 function bar({ ms, limitMs }: TrendPoint, longest: number, width: number): string {
   const whole = Number.isFinite(ms) ? (longest > 0 ? (ms / longest) * width : 0) : width;
   const full = "█".repeat(Math.floor(whole));

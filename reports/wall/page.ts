@@ -1,11 +1,11 @@
 import { patterns } from "../page/document.ts";
 import { html } from "../page/markup.ts";
 
-/** Nothing but the page's own script, style sheet and events; never within another page. */
+/** Allows only the page's own script, style sheet and events, and no framing. */
 export const wallPolicy =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/** The live page without a run in it: its script fills it. Ends in a newline. */
+/** The empty live page, which its script fills. */
 export function wallPage(): string {
   return `${
     html`<!doctype html>

@@ -1,6 +1,6 @@
 /**
- * The script of the live page: it shows what the server sends, counts the seconds between, and asks to stop. What it
- * puts into the page is markup that the server has made and escaped.
+ * Shows what the server sends, counts the seconds in between, and sends stop requests. It only inserts markup that the
+ * server has escaped.
  */
 export const wallScript = `'use strict';
 const part = (id) => document.getElementById(id);

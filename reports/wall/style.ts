@@ -1,6 +1,6 @@
 import { style as reportStyle } from "../page/document.ts";
 
-/** That of the report, and on it what a screen on a wall needs: read from three metres away. */
+/** The report's style, made readable from three metres away. */
 export const wallStyle = `${reportStyle}
 html { font-size: 18px; }
 body { max-width: none; padding: 16px 24px 32px; }

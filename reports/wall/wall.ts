@@ -7,11 +7,11 @@ import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
 import { cut } from "../words/sentences.ts";
 
-/** What a run is at. Times are those of its clock, in milliseconds. */
+/** Times are on the run's clock, in milliseconds. */
 export interface WallState {
   /** Undefined before the baseline. */
   readonly phase: PhaseName | undefined;
-  /** It breaks nothing itself, but measures what others do. */
+  /** The run breaks nothing, but measures what others do. */
   readonly measures?: boolean;
   readonly faults: readonly {
     readonly id: string;
@@ -20,10 +20,9 @@ export interface WallState {
     readonly atMs: number;
     readonly state: "under way" | "injected" | "failed" | "undone";
   }[];
-  /** What was hit and is not back, the last that was seen of it, and the step that comes next. */
+  /** Targets that aren't back yet, with their last state and the next expected step. */
   readonly missing: readonly { readonly name: string; readonly last: string; readonly waitsFor: string | undefined }[];
   readonly streams: readonly { readonly name: string; readonly value: "g" | "b" | "u"; readonly why: string }[];
-  /** It has come to its end. */
   readonly ended: boolean;
 }
 
@@ -35,14 +34,13 @@ const phaseWords: Readonly<Record<PhaseName, string>> = {
   done: "done",
 };
 
-/** The phase in one word, for the largest letters on the wall. */
 export function phaseWord({ phase, ended, measures }: Pick<WallState, "phase" | "ended" | "measures">): string {
   if (ended) return "ended";
   if (measures && phase === "inject") return "measuring";
   return phase === undefined ? "starting" : phaseWords[phase];
 }
 
-/** What is broken now, what is missing, and what the probes say: quick to draw, and drawn often. */
+/** Current faults, missing targets and probe results. Redrawn often, so it must be cheap. */
 export function nowMarkup(state: WallState): Markup {
   const bad = state.streams.filter(({ value }) => value !== "g");
   const broken = state.faults.filter((fault) => !isOver(fault, state.missing.length > 0));
@@ -84,7 +82,7 @@ function faultLine({ id, says, state, atMs }: WallState["faults"][number], measu
   return html`<li class="${!measures && "is-bad"}"><b>${name(id)}</b> <em>${lasts ? faultWords.injected : faultWords[state]}${lasts && html` <i data-since="${Math.round(atMs)}"></i>`}</em> <span>${name(says)}</span></li>`;
 }
 
-/** The first limit that would be passed if nothing changed, in the run's own times. */
+/** The first limit that will be exceeded if nothing changes, on the run's clock. */
 export function nextLimit(
   run: JudgedRun,
   badProbes: ReadonlySet<string>,
@@ -111,15 +109,12 @@ export function nextLimit(
   return limits.toSorted((a, b) => a.atMs - b.atMs)[0] ?? null;
 }
 
-/** How an SLO stands while its run goes on. */
 export type Standing = "broken" | "at risk" | "fine so far" | "not known yet";
 
-/** From this part of what is allowed on, an SLO is at risk. */
+/** An SLO is at risk once it has used this share of its limit. */
 const riskyPart = 0.5;
 
-/**
- * @param badProbes those that say something else than good right now
- */
+/** @param badProbes those that aren't good right now */
 export function standingOf(
   { verdict, used, probe }: JudgedSlo,
   badProbes: ReadonlySet<string>,
@@ -138,7 +133,6 @@ const signOf = {
 } as const;
 const rank: readonly Standing[] = ["broken", "at risk", "not known yet", "fine so far"];
 
-/** The objectives, the worst first. */
 export function slosMarkup(run: JudgedRun, badProbes: ReadonlySet<string>): Markup {
   const isBroken = run.faults.length > 0;
   const ended = run.run.outcome !== null;
@@ -152,7 +146,6 @@ export function slosMarkup(run: JudgedRun, badProbes: ReadonlySet<string>): Mark
   })}</ul>`;
 }
 
-/** The same picture as in the report, as far as it has come. */
 export function chartsMarkup(run: JudgedRun): Markup {
   return timeline(run, { axis: axisOf(run), gridId: "wall-grid" });
 }

@@ -2,9 +2,8 @@ import type { Style } from "../format.ts";
 import { nothing } from "../../runner/core/durations.ts";
 
 /**
- * Rows of a table for people, a line each: columns as wide as their widest cell.
- *
- * @param widest keeps one long cell from pushing all others away
+ * Pads cells into columns, one line per row.
+ * @param widest keeps one long cell from pushing the others away
  */
 export function aligned(rows: readonly (readonly string[])[], widest = Infinity): string[] {
   const widths = (rows[0] ?? []).map((_, column) =>
@@ -19,28 +18,20 @@ export function aligned(rows: readonly (readonly string[])[], widest = Infinity)
 }
 
 const gap = 2;
-/** Narrower than this a column can't be read. */
 const leastWide = 10;
-/** As wide as a column of sentences should be at least. */
 const readable = 20;
 
 export interface Table {
-  /** The column headers; left out where they are obvious. */
   readonly heads?: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /**
-   * Columns that move below the others when the terminal is too narrow, the first one first. Each has the word that
-   * labels it there.
-   */
+  /** Columns that move below the others on a narrow terminal, in this order, each with its label. */
   readonly spare?: readonly (readonly [column: number, called: string])[];
 }
 
 /**
- * The lines of each row of a table, headers first.
+ * The lines of each row, headers first.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none, and each row is one
- *   line
- * @param widest keeps one long cell from pushing all others away where each row is one line
+ * @param columns the terminal's width; without it, each row is one line, aligned as by {@link aligned}
  */
 export function tableLines(
   { heads, rows, spare = [] }: Table,
@@ -71,7 +62,6 @@ export function tableLines(
   ]);
 }
 
-/** The same below a title, indented by two characters. */
 export function indentedTable(table: Table, columns: number | undefined, widest = Infinity): string[] {
   return tableLines(table, columns === undefined ? undefined : columns - gap, widest)
     .flat()
@@ -83,7 +73,7 @@ export function sentenceLines(text: string, columns: number | undefined): string
   return columns === undefined ? [text] : brokenUp(text, columns);
 }
 
-/** A title, and beside it what else there is to know; below it where a terminal is too narrow. */
+/** A title with a note next to it, or below it on a narrow terminal. */
 export function titleLines(title: string, aside: string, { columns, strong, faint }: Style): string[] {
   if (`${title} ${aside}`.length <= (columns ?? Infinity)) return [`${strong(title)} ${faint(aside)}`];
   return [...sentenceLines(title, columns).map(strong), ...sentenceLines(aside, columns).map(faint)];
@@ -104,11 +94,9 @@ function linesBelow(row: readonly string[], below: NonNullable<Table["spare"]>, 
 }
 
 /**
- * Rows of a table that has to fit a terminal: cells that are too long go on in the next line, within their column.
+ * The lines of each row, with long cells wrapped within their column.
  *
- * @param width of all columns together, in characters
- * @param words how wide each column has to be for its words, which are broken only where there is no other way
- * @returns the lines of each row
+ * @param words each column's longest word; words are split only as a last resort
  */
 export function wrapped(rows: readonly (readonly string[])[], width: number, words?: readonly number[]): string[][] {
   const columns = (rows[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ""));
@@ -144,7 +132,7 @@ function longestWord(texts: readonly string[]): number {
   return widthOf(texts.flatMap((text) => text.split(breaks)));
 }
 
-/** A text in lines, broken between words where there are any, and in a name after a hyphen. At least one line. */
+/** Wraps between words, or in a name after a hyphen. Returns at least one line. */
 function brokenUp(text: string, width: number): string[] {
   const lines = [""];
   for (const word of text.split(breaks)) {

@@ -14,8 +14,6 @@ import { dayEnd, dayExit, dayHeadline, drillSays, drillState, leftBroken } from 
 import { aside, because, was } from "./sentences.ts";
 import { signs } from "./verdicts.ts";
 
-// What the terminal says about a game day while it goes on.
-
 export function decisionLine(go: boolean, answers: readonly Answer[]): string {
   return `${go ? "Go" : "No-go"}: ${answers.map(({ who, go: said, why }) => `${who} says ${said ? "go" : "no-go"}${aside(why)}`).join(", ")}`;
 }
@@ -33,7 +31,7 @@ export function restoredLine(run: string): string {
 }
 
 export const pauseLines = {
-  /** @param ofMs its whole length, if this is what was left of it */
+  /** @param ofMs the full length, if this is the remainder */
   begun: (forMs: number, ofMs: number | undefined): string =>
     ofMs === undefined ? `Pause of ${time(forMs)}` : `The pause of ${time(ofMs)} resumes: ${clockTime(forMs)} left`,
   status: (leftMs: number): string => `pause: ${clockTime(leftMs)} left`,
@@ -66,7 +64,6 @@ export const dayReasons = {
   planFailed: (code: number) => `firedrill plan ended with exit code ${code}`,
 };
 
-/** The go/no-go questions. */
 export const dayQuestions = {
   day: "Has everybody been told? Go or no-go for the day?",
   drill: (title: string) => `Go or no-go for “${title}”?`,
@@ -93,7 +90,6 @@ export function nextLine(coming: string, when: string): string {
   return `next${when && `, ${when} UTC`}: ${coming}`;
 }
 
-/** The summary that a day ends with. */
 export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
   const end = dayEnd(day);
   return [
@@ -118,11 +114,10 @@ interface AnnouncementInput {
   readonly steps: readonly PlannedStep[];
   /** UTC, milliseconds since 1970. */
   readonly wallMs: number;
-  /** What ends a drill from any terminal. */
+  /** Ends a drill from any terminal. */
   readonly stopCommand: string;
 }
 
-/** What is planned today, a line for each step. */
 function dayText(steps: readonly PlannedStep[]): string[] {
   let drills = 0;
   return steps.map((step) => {
@@ -144,7 +139,7 @@ export function stepText(steps: readonly PlannedStep[], index: number): string {
   return `drill ${drills.indexOf(step) + 1} of ${drills.length}, ${step.title}`;
 }
 
-/** The announcement, as text to copy into a chat or a mail. Ends without a newline. */
+/** The announcement, to paste into a chat or an email. Has no final newline. */
 export function announcementText({
   gameday,
   environment,
@@ -181,7 +176,6 @@ function whenText(wallMs: number, timeZone: string | undefined): string {
   return `${utc} (${there} in ${timeZone})`;
 }
 
-/** What the day begins with: what it is, and what is planned. */
 export function openingText(
   { gameday, environment, seed, steps, unattended }: DayBodies["day.started"],
   folder: string,

@@ -22,7 +22,6 @@ export function dayVerdict({ exitCode, drills }: JudgedDay): VerdictValue {
   return exitCode === 6 || drills.some(({ run }) => run?.verdict.value === "broken") ? "broken" : "inconclusive";
 }
 
-/** What came of the day, in a sentence. */
 export function dayHeadline(day: JudgedDay): string {
   const ran = day.drills.filter(({ state }) => state === "run");
   const howMany = (value: VerdictValue): number => ran.filter((drill) => drillVerdict(drill) === value).length;
@@ -37,7 +36,7 @@ export function dayHeadline(day: JudgedDay): string {
   return `${told.join("; ")}.`;
 }
 
-/** How the day came to its end, when it didn't go through all that was planned; null otherwise. */
+/** Why the day ended early; null if it didn't. */
 export function dayEnd({ day }: JudgedDay): string | null {
   switch (day.outcome) {
     case "finished":
@@ -53,17 +52,15 @@ export function dayEnd({ day }: JudgedDay): string | null {
   }
 }
 
-/** As the exit code of the day: what it means. */
 export function dayExit({ exitCode }: JudgedDay): string {
   return exitCode === 4 ? "inconclusive: a drill could not be judged, or was not run" : exitMeaning(exitCode);
 }
 
-/** The verdict on a drill; inconclusive for one that has none. */
+/** Inconclusive for a drill without a verdict. */
 export function drillVerdict({ run }: DayDrill): VerdictValue {
   return run?.verdict.value ?? "inconclusive";
 }
 
-/** What is shown in place of a drill's verdict. */
 export function drillState(drill: DayDrill): string {
   switch (drill.state) {
     case "run":
@@ -77,15 +74,12 @@ export function drillState(drill: DayDrill): string {
   }
 }
 
-/** The drill in a sentence: the headline of its verdict, or why it has none. */
+/** The verdict's headline, or why there is none. */
 export function drillSays({ run, state, why }: DayDrill): string {
   return run && state === "run" ? run.verdict.headline : why;
 }
 
-/**
- * The page of a drill's own report, seen from the day's folder beside it; null where it isn't known, or is no folder's
- * name.
- */
+/** The drill's report, relative to the day's folder; null if the run id is unknown or not a valid folder name. */
 export function reportLink({ runId }: DayDrill): string | null {
   return runId !== null && /^\d{8}T\d{6}Z-[a-z0-9-]+$/.test(runId) ? `../${runId}/report.html` : null;
 }
@@ -100,10 +94,7 @@ export function momentTime({ at }: DayMoment): string {
   return Number.isNaN(Date.parse(at)) ? at : new Date(at).toISOString().slice(11, 19);
 }
 
-/**
- * What happened, or who said what, as minutes say it: `Kim: go`; a note with how long the drill had been breaking
- * something.
- */
+/** A line of the minutes: `Kim: go`. A note also says how long the fault had been in place. */
 export function momentText({ kind, who, text, tMs }: DayMoment): string {
   if (kind === "note")
     return `Note${tMs === null ? "" : `, ${time(Math.abs(tMs))} ${tMs < 0 ? "before" : "after"} the first fault`}: ${text}`;
@@ -111,10 +102,7 @@ export function momentText({ kind, who, text, tMs }: DayMoment): string {
   return who === null ? `${text.slice(0, 1).toUpperCase()}${text.slice(1)}` : `${who}: ${text}`;
 }
 
-/**
- * Who said what to a drill: `go: Kim, Sam (all green)`; null when nobody was asked, or when it is why the drill wasn't
- * run.
- */
+/** `go: Kim, Sam (all green)`; null if nobody was asked, or if the answers are why the drill was skipped. */
 export function answersText({ answers, skippedFor }: DayDrill): string | null {
   if (skippedFor === "no-go") return null;
   const said = (word: string, isGo: boolean): string[] => {
@@ -133,7 +121,7 @@ export function dayTimes({ day: { startedAt, endedAt } }: JudgedDay): string {
   return `${from.slice(0, 10)}, ${from.slice(11, 16)} to ${isOneDate ? "" : `${to.slice(0, 10)}, `}${to.slice(11, 16)} UTC`;
 }
 
-/** Who led the day, who else answered, and who was to be told, each in a line. */
+/** A line each for who led the day, who else answered, and who was to be notified. */
 export function dayPeople({ day: { by, ledBy, people, tell } }: JudgedDay): string[] {
   const others = people.filter((name) => !ledBy.includes(name));
   return [
@@ -145,10 +133,10 @@ export function dayPeople({ day: { by, ledBy, people, tell } }: JudgedDay): stri
   ];
 }
 
-/** Where findings begin, in the Markdown: what people write below it is kept when the report is made again. */
+/** What people write below this marker is kept when the report is regenerated. */
 export const keptFrom = "<!-- From here on the file is yours: it is kept when the report is made again. -->";
 
-/** The report of a game day: its facts, with their words. */
+/** Adds the words to the facts of a game day. */
 export function dayInWords({ day, end, drills, timeline, ...rest }: DayFacts): JudgedDay {
   return {
     ...rest,
@@ -188,7 +176,6 @@ function whySkipped({ why }: DayBodies["step.skipped"], noGo: readonly Answer[])
   return noGo.length === 0 ? why : `no-go by ${saidNo(noGo)}`;
 }
 
-/** How a drill ended that has no verdict of its own. */
 function endOf({ code, signal, said }: DayBodies["drill.ended"]): string {
   const how =
     code === null

@@ -14,12 +14,11 @@ import { nothing } from "./times.ts";
 import { visible } from "./untrusted.ts";
 
 /**
- * What a comparison found, in the words that gates, comparisons, baselines and trends share: `slower by 800 ms (500 ms
- * to 1.1 s)`.
+ * `slower by 800 ms (500 ms to 1.1 s)`, for gates, comparisons, baselines and trends alike.
  *
  * @param runs the number of current runs
  * @param said formats a figure in its unit
- * @param words what is higher and what is lower; times are slower and quicker
+ * @param words for higher and lower; slower and quicker for times
  */
 export function differenceInWords(
   { finding, by, interval, more }: Pick<Difference, "finding" | "by" | "interval" | "more">,
@@ -62,15 +61,15 @@ export function weaknessLines({ broken, headline }: Pick<WeaknessFound, "broken"
     : broken.map(({ name, measured, why }) => `${name}: ${measured}${aside(why)}`);
 }
 
-/** A length that a run measured, with its error, as that run's own report tells it. */
+/** A measured duration with its error, as the run's own report shows it. */
 export function summedTime({ ms, plusMs, minusMs }: SummedTime): string {
   if (!Number.isFinite(ms)) return "not recovered";
   return measuredTime({ min: ms - minusMs, max: ms + plusMs }, ms);
 }
 
 /**
- * After how long all was well, as the run's report tells it: by the SLO on a recovery that used most of its time;
- * without one, by the last target.
+ * The recovery time as the run's report shows it: from the recovery SLO closest to its limit, or else from the last
+ * target.
  */
 export function backAfter({ slos, recovery }: RunSummary): string {
   const timed = slos.flatMap(({ used, times }) =>
@@ -81,9 +80,7 @@ export function backAfter({ slos, recovery }: RunSummary): string {
   return time ? summedTime(time) : nothing;
 }
 
-/**
- * The newest runs beside those before: `the newest 5 runs, beside the 20 before: slower by 800 ms (500 ms to 1.1 s)`.
- */
+/** `the newest 5 runs, beside the 20 before: slower by 800 ms (500 ms to 1.1 s)`. */
 export function trendChange(change: NonNullable<TrendSeries["change"]>): string {
   return `the newest ${count(change.newest, "run")}, beside the ${change.before} before: ${differenceInWords(change, change.newest)}`;
 }

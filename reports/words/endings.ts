@@ -5,13 +5,13 @@ import type { NoteFact, RunFacts } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { aside, because, clauses, firstClauses } from "./sentences.ts";
 
-/** How to speak of what a kind of probe watches. A probe's own name is only ever a label. */
+/** Phrases for what a kind of probe watches. A probe's own name is only ever a label. */
 export interface Watched {
-  /** Goes on with `for 1.2 s`. */
+  /** Followed by `for 1.2 s`. */
   readonly failed: string;
-  /** Goes on with `3 min after the fault`. */
+  /** Followed by `3 min after the fault`. */
   readonly still: string;
-  /** That nothing went wrong. Only kinds that show what users notice have it. */
+  /** Says that nothing went wrong; only for kinds that show what users notice. */
   readonly fine?: string;
 }
 
@@ -58,18 +58,17 @@ export function watchedByKind(kind: string): Watched | undefined {
   return Object.hasOwn(kinds, kind) ? kinds[kind] : undefined;
 }
 
-/** From the facts, or as it was recorded where a journal has only the text. */
+/** From the facts, or the recorded text if the journal has only that. */
 export function reasonOfEnd({ ending, outcomeReason }: RunFacts["run"]): string {
   return ending ? endingInWords(ending) : outcomeReason;
 }
 
-/** Why a run ended, in one line. */
 function endingInWords(ending: Ending): string {
   const { gist, details } = partsOfEnding(ending);
   return `${gist}${because(details)}`;
 }
 
-/** The same in two parts, which a headline makes two sentences of. `details` is empty where there are none. */
+/** In two parts, for the two sentences of a headline. `details` may be empty. */
 export function partsOfEnding(ending: Ending): { readonly gist: string; readonly details: string } {
   const told = (gist: string, ...details: readonly (string | undefined)[]) => ({
     gist,
@@ -222,7 +221,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
   }
 }
 
-/** What a run writes into its journal beside its facts. */
+/** The texts that a run writes into its journal. */
 export const journalWords: JournalWords = {
   ending: endingInWords,
   absence: absenceInWords,

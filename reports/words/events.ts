@@ -6,19 +6,17 @@ import { calledOf, cut, type Cut } from "./sentences.ts";
 import { moment, nothing, outageLength } from "./times.ts";
 import { certainOutages } from "./verdicts.ts";
 
-/** What sort of thing happened. The first are kept when there are too many to be shown. */
+/** In order of priority, for when there are too many to show. */
 export const eventKinds = ["run", "phase", "fault", "undo", "outage", "note", "platform", "call"] as const;
 
-/** Something that happened at an instant, in words. */
 export interface RunEvent {
   readonly atMs: number;
   readonly kind: (typeof eventKinds)[number];
   readonly what: string;
-  /** Whom it is about; empty when it is the whole platform. */
+  /** Empty for the whole platform. */
   readonly subjects: readonly string[];
 }
 
-/** What happened, in the order of time. */
 export function eventsOf(run: JudgedRun): RunEvent[] {
   return [
     ...ofRun(run),
@@ -133,7 +131,7 @@ function ofNotes(run: JudgedRun): RunEvent[] {
 
 function ofMilestone({ facet, subject, state, detail, notYet, seen, source }: Milestone): RunEvent {
   const since = notYet === null ? "when first observed" : `not yet at ${moment(notYet)}`;
-  // Of a member that is down, a pod that waits, a launch that was refused.
+  // Why a member is down, a pod is pending, or a launch was refused.
   const reason = detail?.["why"] ?? detail?.["message"];
   const why = reason === undefined ? "" : `: ${reason}`;
   return {
@@ -161,15 +159,11 @@ export interface OutputLine {
   readonly text: string;
 }
 
-/** What the command that was measured said, line by line. */
 export function outputOf({ notes }: JudgedRun): readonly OutputLine[] {
   return notes.flatMap(({ atMs, fact }) => (fact?.code === "output" ? [{ atMs, text: fact.text }] : []));
 }
 
-/**
- * The notes without the output of the command, which has a place of its own, and with what the verdict of an old run
- * rests on.
- */
+/** The notes without the command's output, which has its own section, plus the basis of an old run's verdict. */
 export function notesBesides(run: JudgedRun): JudgedRun["notes"] {
   const notes = run.notes.filter(({ fact }) => fact?.code !== "output");
   return run.run.rules < 2 ? [{ atMs: run.run.startMs, text: judgedAsThen }, ...notes] : notes;
@@ -189,7 +183,7 @@ export function endOfWork(work: MeasuredWork): string {
   return `${outcomeOfWork(work)}${work.toMs === null ? "" : ` after ${time(work.toMs - work.fromMs)}`}`;
 }
 
-/** What a phase is called: nothing is injected while others work. */
+/** A run that only measures injects nothing, so its phases have other names. */
 export function phaseCalled({ measured }: Pick<JudgedRun, "measured">, phase: PhaseName): string {
   return measured && phase === "inject" ? "measure" : phase;
 }
@@ -199,11 +193,11 @@ interface OutageInStep {
   readonly stream: string;
   readonly lasted: string;
   readonly why: string;
-  /** What the command had said last; undefined where it had said nothing, or there was none. */
+  /** The command's latest line of output, if any. */
   readonly after: string | undefined;
 }
 
-/** What was down for certain, in the order of time, and in which step of the command it began. */
+/** The certain outages in order, each with the step of the command in which it began. */
 export function outagesByStep(run: JudgedRun): readonly OutageInStep[] {
   const output = outputOf(run);
   const endMs = run.measured?.toMs ?? Infinity;

@@ -13,7 +13,6 @@ import type {
 import { absenceInWords } from "./endings.ts";
 import { aside, because, clauses, firstClauses, was } from "./sentences.ts";
 
-/** A fault or a response, with the words for its effect. */
 export function faultInWords<Fault extends FaultFacts>(
   fault: Fault,
 ): Omit<Fault, "effect"> & Pick<JudgedFault, "effect"> {
@@ -68,7 +67,7 @@ function sparedInPart({ targets, spared }: FaultFacts): string {
   )})${because(whySpared(spared))}`;
 }
 
-/** Faults and responses, each with what it is called: `fault zone`. */
+/** Faults and responses, each with its label: `fault zone`. */
 export function actsOf({ faults, responses }: RunFacts): (FaultFacts & { readonly called: string })[] {
   return [
     ...faults.map((fault) => ({ ...fault, called: `fault ${fault.id}` })),
@@ -82,8 +81,7 @@ function inProse(fault: FaultFacts, run: RunFacts): string {
 }
 
 /**
- * What a verdict of held doesn't rest on, a clause each: it was spared, nobody could see it, or it took effect only in
- * part.
+ * What a held verdict doesn't cover, a clause each: faults that were spared, unobservable, or only partly effective.
  */
 export function caveatsOf(run: RunFacts): string[] {
   return actsOf(run).flatMap((fault) => {
@@ -183,7 +181,7 @@ const deeds: Readonly<Record<string, string | ((subject: Subject) => string)>> =
   "zone-power-loss": ({ who }) => `${who} lost power`,
 };
 
-/** A node takes its pods with it: what a fault is about is the first of these that it hit. */
+/** A node takes its pods with it, so a fault's subject is the first of these kinds that it hit. */
 const kindsByWeight: readonly Target["kind"][] = [
   "instance",
   "node",
@@ -194,7 +192,7 @@ const kindsByWeight: readonly Target["kind"][] = [
   "pod",
 ];
 
-/** What was hit, as a clause. `replacedMs`: within which time the clause says it was replaced, if it does. */
+/** What was hit, as a clause. `replacedMs` is the replacement time that the clause mentions, if any. */
 export function whatWasHit(run: RunFacts): { readonly clause: string; readonly replacedMs?: number } {
   const groups = [
     ...Map.groupBy(
@@ -232,7 +230,7 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
 }
 
 function mainTargets(faults: readonly FaultFacts[]): Target[] {
-  // Several faults may have hit the same.
+  // Several faults may have hit the same target.
   const all = [
     ...new Map(
       faults.flatMap(({ targets }) => targets).map((target) => [`${target.id} ${target.name}`, target]),
@@ -294,7 +292,7 @@ function whoIn(
   return { who: who(), isOne: n === 1 };
 }
 
-/** The upper end of the slowest replacement, if all that the faults were about was lost and replaced. */
+/** The upper bound of the slowest replacement, if all the faults' subjects were lost and replaced. */
 function replacedWithin(faults: readonly FaultFacts[], { waterfall }: RunFacts): number | undefined {
   const targets = mainTargets(faults);
   const ways = waterfall.filter(

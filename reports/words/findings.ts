@@ -10,7 +10,6 @@ import { time } from "../../runner/core/durations.ts";
 import type { Cause, JudgedCounterexample, JudgedFinding, JudgedRun } from "../../runner/judging/index.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 
-/** What a consistency check found, with its words. */
 export function findingInWords({ counterexample, ...finding }: Finding): JudgedFinding {
   const worded = counterexample && {
     says: violationInWords(counterexample.violation),
@@ -172,7 +171,7 @@ function onKey(key: string): string {
   return key === "" ? "" : `key ${JSON.stringify(key)}: `;
 }
 
-/** What was found of a probe's history and what recording it has cost the cluster, each in one sentence. */
+/** One sentence on the findings in a probe's history, and one on what recording it cost the cluster. */
 export function consistencyInWords({ findings, cost }: NonNullable<JudgedRun["consistency"]>[number]): {
   readonly verdict: string;
   readonly cost: string | null;
@@ -194,7 +193,6 @@ export function consistencyInWords({ findings, cost }: NonNullable<JudgedRun["co
   };
 }
 
-/** The counterexamples of a run, with what they belong to. */
 export function counterexamples(
   run: JudgedRun,
 ): readonly { readonly probe: string; readonly check: string; readonly shown: JudgedCounterexample }[] {
@@ -203,7 +201,6 @@ export function counterexamples(
   );
 }
 
-/** The few operations of a counterexample, a line each. */
 export function operationLines({ operations }: JudgedCounterexample): readonly string[] {
   return operations.map(({ client, callMs, returnMs, text, impossible, line }) => {
     const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;
@@ -211,7 +208,7 @@ export function operationLines({ operations }: JudgedCounterexample): readonly s
   });
 }
 
-/** What was behind a verdict, as a clause; the platform's own words are in quotes. */
+/** The cause of a verdict, as a clause; the platform's own words are quoted. */
 export function causeInWords(cause: Cause): string {
   const others = "others" in cause ? cause.others : 0;
   return clauses(mainCause(cause), others > 0 && `${count(others, "more target")} had a similar problem`);

@@ -13,7 +13,6 @@ import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { clauses } from "./sentences.ts";
 
-/** What a gate found, with its words. */
 export function gateInWords(
   driven: Driven,
   conclusion: Conclusion,
@@ -32,7 +31,6 @@ export function gateInWords(
   };
 }
 
-/** How a run of a gate ended, by its exit code. */
 export const endWords: Readonly<Record<number, string>> = {
   0: "held",
   1: "broken",

@@ -23,7 +23,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
     ...(breach && basis.code === "held" ? [] : storyOf(run)),
     ...(failed === 0 ? [] : [`The command failed with exit code ${failed}.`]),
   ].join(" ");
-  // These begin with a word of their own, which matters more than the verdict.
+  // These start with their own keyword, which matters more than the verdict.
   const leadsItself = breach !== undefined || basis.code === "not-undone" || basis.code === "ended-early";
   return { summary, headline: leadsItself ? summary : `${verdictWords[value]}: ${summary}` };
 }
@@ -203,7 +203,7 @@ function leftBehind(
   return `${restored}, but ${listedInProse(notBack)} ${notBack.length === 1 ? "is" : "are"} not back yet`;
 }
 
-/** @returns with a label where the kind alone wouldn't say which probe is meant */
+/** Adds a label if the kind alone doesn't identify the probe. */
 function watchedBy(
   name: string,
   { probes, loads }: RunFacts,
@@ -217,7 +217,6 @@ function watchedBy(
     : { ...stateOf(`probe ${name} was`, "failing"), label: "", probe };
 }
 
-/** What users noticed of a run that held, a sentence each. */
 function whatUsersNoticed(run: RunFacts): string[] {
   const byProbe = [...Map.groupBy(run.slos, ({ probe }) => probe)];
   const service = byProbe.flatMap(([name, slos]) => (slos[0]!.counts === "attempts" ? [] : serviceOf(name, slos, run)));
@@ -256,7 +255,7 @@ function serviceOf(name: string, slos: readonly SloFacts[], run: RunFacts): stri
   const [good, bad] = [sum(probe, "good"), sum(probe, "bad")];
   if (probe.kind === "http" && bad > 0) return [`${bad} of ${count(good + bad, "request")} failed${label}`, ...slow];
   const outages = probe.streams.flatMap((stream) => stream.outages).filter(({ end }) => (end?.max ?? Infinity) > 0);
-  // An SLO also counts the stretches in which nobody could see: one of those forbids saying that all was fine.
+  // An SLO also counts blind spots, and with one of those we can't say that all was fine.
   const bySlo = slos.flatMap(({ measure }) => (measure.code === "outage" ? [measure.length] : []));
   const longest = [...bySlo, ...outages.map(({ length }) => length)].reduce<Bar | undefined>(
     (a, b) => (a && a.max >= b.max ? a : b),
@@ -289,15 +288,12 @@ function sum({ streams }: JudgedProbe, of: "good" | "bad"): number {
   return streams.reduce((total, stream) => total + stream[of], 0);
 }
 
-/** A bar that is wider than a tenth allows no plain figure. */
+/** An error bar wider than a tenth is too wide for a plain figure. */
 function atMost({ min, max }: Bar): string {
   return `${roughTime(max, "up")}${max - min > max / 10 ? " at most" : ""}`;
 }
 
-/**
- * A time that is over its limit, with as many digits as it takes to show that. Of a wide bar only the lower end is
- * certain.
- */
+/** A time over its limit, with enough digits to show that. For a wide error bar, only the lower end is certain. */
 function above({ min, max }: Bar, limitMs: number): string {
   const isWide = max - min > min / 10;
   return `${isWide ? "at least " : ""}${min < 1.1 * limitMs ? time(min, "down") : isWide ? roughTime(min, "down") : roughTime((min + max) / 2)}`;
@@ -323,9 +319,7 @@ function membersDown({ milestones, plan }: RunFacts): { down: readonly string[];
   };
 }
 
-/**
- * What went wrong with an SLO that is broken, as a clause; with the probe's own reason unless a better cause is known.
- */
+/** Why an SLO is broken, as a clause; with the probe's own reason unless a better cause is known. */
 function whatBroke(slo: SloFacts, run: RunFacts): string {
   const { measure, basis, causedBy, form } = slo;
   const { failed, still, label, probe } = watchedBy(slo.probe, run);

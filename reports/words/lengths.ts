@@ -1,18 +1,18 @@
-// The page's script has these functions too, so nothing here may need more than the language itself.
+// The page's script includes these functions, so they may use nothing but plain JavaScript.
 import { nothing } from "../../runner/core/durations.ts";
 
-/** Seconds with milliseconds, such as `12.345 s`; minus signs are real ones. */
+/** `12.345 s`, with a typographic minus sign. */
 export function seconds(durationMs: number): string {
   return Number.isFinite(durationMs) ? `${signed(durationMs / 1_000, 3)} s` : nothing;
 }
 
-/** A moment as it is counted in all reports: `t+12.345 s`, `t−0.500 s`; `t` is the first fault, or the run's start. */
+/** `t+12.345 s` or `t−0.500 s`, where `t` is the first fault, or the run's start. */
 export function moment(atMs: number): string {
   if (!Number.isFinite(atMs)) return nothing;
   return atMs < 0 && Math.round(atMs) !== 0 ? `t${seconds(atMs)}` : `t+${seconds(Math.abs(atMs))}`;
 }
 
-/** With this many decimal places; minus signs are real ones. */
+/** With a typographic minus sign. */
 export function signed(value: number, digits: number): string {
   const text = Math.abs(value).toFixed(digits);
   return value < 0 && Number(text) !== 0 ? `−${text}` : text;

@@ -11,12 +11,10 @@ import { visible } from "./untrusted.ts";
 /** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
 const worthALineMs = 500;
 
-/**
- * An entry as a plain line; undefined for those that would only flood it. `zeroMs`: the first fault on the run's clock.
- */
+/** Undefined for entries that would only be noise. `zeroMs` is the first fault on the run's clock. */
 type LineTeller = (entry: Entry, zeroMs: number | undefined) => string | undefined;
 
-/** Prints a run as plain lines, for a pipe or a log file. What a fault does to many targets alike is one line. */
+/** Prints a run as plain lines, for a pipe or a log file. The same action on many targets is one line. */
 export function lineTeller(stamp: "date and time" | "time" = "date and time"): LineTeller {
   let lastEffect = "";
   const names = new ActNames();
@@ -29,7 +27,6 @@ export function lineTeller(stamp: "date and time" | "time" = "date and time"): L
   };
 }
 
-/** A line with the time of an entry in front. */
 export function stamped(
   said: string,
   entry: Entry,
@@ -40,7 +37,7 @@ export function stamped(
   return `${stamp === "time" ? entry.at.slice(11, 19) : entry.at}${since}  ${visible(said)}`;
 }
 
-/** @param called a fault or a response, by its id */
+/** @param called names a fault or response by its id */
 function sayingOf(entry: Entry, called: (fault: string) => string): string | undefined {
   switch (entry.type) {
     case "run.started":
@@ -94,7 +91,7 @@ function instanceOf({
   return (facet === "instance" || facet === "group") && typeof id === "string" && id.startsWith("i-") ? ` (${id})` : "";
 }
 
-/** A stream has gone down, or is back after so long. */
+/** A stream went down, or came back. */
 export type Turn =
   | { readonly stream: string; readonly why: string }
   | { readonly stream: string; readonly downMs: number };
@@ -105,7 +102,7 @@ export function turnLine(turn: Turn): string {
     : `back: ${turn.stream}, after about ${roughTime(turn.downMs)}`;
 }
 
-/** The last change of state of something that was hit; null while none was seen. */
+/** A target's last state change; null if none was seen. */
 export type LastSeen = Pick<Milestone, "facet" | "state"> | null;
 
 export const allBack = "everything that was hit is back";
@@ -128,14 +125,13 @@ export function phaseInWords(phase: PhaseName | undefined, measures: boolean): s
     : "connecting";
 }
 
-/** An injection or an undo that is still to come. */
 export interface Step {
   readonly does: "inject" | "undo";
   readonly fault: string;
   readonly inMs: number;
 }
 
-/** What is ahead of a run. Whatever isn't known is left out. */
+/** What is ahead of a run, as far as it is known. */
 export interface Outlook {
   /** Until the phase ends as planned. */
   readonly leftMs?: number;
@@ -179,18 +175,14 @@ export const boardLabels = {
   more: (count: number): string => `and ${count} more`,
 } as const;
 
-/** A new phase in one line, for those who don't see the board. */
 export function phaseLine(phase: PhaseName, measures: boolean, outlook: Outlook): string {
   const now = [phaseInWords(phase, measures), timeLeftInWords(outlook)].filter(Boolean).join(", ");
   return outlook.next ? `${now}; next: ${nextInWords(outlook.next)}` : now;
 }
 
 /**
- * In a few words, for a status line.
- *
+ * For a status line.
  * @param sinceMs since the first fault; null before it
- * @param inPlace the faults that aren't undone yet
- * @param missing the targets that aren't back yet
  */
 export function stateInWords(sinceMs: number | null, inPlace: readonly string[], missing: readonly string[]): string {
   if (sinceMs === null) return "nothing is broken yet";
@@ -212,7 +204,7 @@ export class ActNames {
   }
 }
 
-/** What webhooks and Slack are told of a run. */
+/** The texts for webhooks and Slack. */
 export const noticeWords: NoticeWords = {
   start({ scenario, environment, run }, plan) {
     const first = time(scenario.baseline.for);

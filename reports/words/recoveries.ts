@@ -64,21 +64,20 @@ function remarkInWords(remark: Remark): string {
   }
 }
 
-/** What the target of a recovery is called. */
 export function recoveryName({ target, zone, node }: Recovery): string {
   return calledOf({ name: target, zone, ...(node === undefined ? {} : { kind: "instance", node }) });
 }
 
-/** How long a target was down, or that it is gone for good; null when what had to come was not seen to. */
+/** How long a target was down, or that it is gone for good; null if its recovery wasn't seen. */
 export function recoveryTime({ whole, forGood, steps }: Recovery): string | null {
   if (whole === null) return null;
   if (forGood !== undefined) return `gone for good after ${measuredTime(whole)}: ${forGood}`;
-  // Only the undo has looked: what runs there may have taken longer.
+  // Only the undo checked it: the software on it may have taken longer.
   if (steps.some(({ step }) => step === "restored")) return `restored after ${measuredTime(whole)}`;
   return whole.max === 0 ? "was never down" : `back after ${measuredTime(whole)}`;
 }
 
-/** What is said of a target in place of {@link recoveryTime}, when there is nothing to say. */
+/** Shown when {@link recoveryTime} is null. */
 export function unseenWay({ forGood }: Recovery): string {
   return forGood === undefined ? notBack : `not seen to disappear, and it has no replacement: ${forGood}`;
 }
@@ -86,8 +85,8 @@ export function unseenWay({ forGood }: Recovery): string {
 export const notBack = "not seen to come back";
 
 /**
- * The step that took most of a recovery, such as `new instance running (2.65 s, 59% of the way)`: the share is of the
- * time from the fault to the last of its own steps that was seen. Null when no step took any time.
+ * The slowest step: `new instance running (2.65 s, 59% of the way)`. The share is of the time from the fault to the
+ * last step seen. Null if no step took any time.
  */
 export function criticalPath({ steps, slowest }: Recovery): string | null {
   const step = steps.find((one) => one.step === slowest);
@@ -109,8 +108,8 @@ export function inForceInWords({ to, inForce, effect, error }: JudgedResponse): 
 }
 
 /**
- * What the responses are worth: when all was well with them and without, each in a sentence. Where there is no run to
- * compare with, how to make one. Empty for a run that ended early.
+ * Compares the recovery time with and without the responses, or says how to get a run to compare with. Empty for a run
+ * that ended early.
  */
 export function worthInWords(run: JudgedRun): string[] {
   const { responses } = run;
@@ -137,7 +136,7 @@ export function worthInWords(run: JudgedRun): string[] {
 
 type Well = Omit<WellAgain, "probe">;
 
-/** All is well when the last of them is. */
+/** The last one to recover decides. */
 function wellOf(well: Counterpart["well"]): Well {
   const open = well.some(({ maxMs }) => maxMs === undefined);
   return {
@@ -147,7 +146,7 @@ function wellOf(well: Counterpart["well"]): Well {
   };
 }
 
-/** Several runs, each with an interval: the truth about the next one lies somewhere in all of them. */
+/** The next run could fall anywhere within the intervals of these. */
 function together(runs: readonly Well[]): Well {
   const open = runs.some(({ maxMs }) => maxMs === undefined);
   return {
@@ -163,7 +162,6 @@ function wellInWords({ minMs, maxMs, onceUndone }: Well): string {
   return `${onceUndone ? "only when the drill had undone the fault, " : ""}after ${measuredTime({ min: minMs, max: maxMs })}`;
 }
 
-/** @param response with it, and then without */
 function soonerInWords(response: Well, nothing: Well): string {
   if (response.onceUndone || response.maxMs === undefined) return "the response did not help";
   const least = nothing.minMs - response.maxMs;

@@ -7,7 +7,7 @@ import { recoveryInWords } from "./recoveries.ts";
 import { scoreInWords } from "./verdicts.ts";
 import { sloInWords } from "./slos.ts";
 
-/** The report of a run: what the judge has found, and beside each fact its words. Every format is made from this. */
+/** Adds the words to the judge's facts. Every format is rendered from this. */
 export function inWords(facts: RunFacts): JudgedRun {
   const { schemaVersion, run, verdict, score, slos, faults, responses, waterfall, notes, consistency, ...figures } =
     facts;

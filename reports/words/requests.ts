@@ -16,8 +16,8 @@ type Row = readonly [whose: string, stands: string, rate: string, latency: strin
 export const requestHeads = ["requests of", "stands", "rate", "p50 / p99 / p99.9", "failed"] as const;
 
 /**
- * The requests of each stream as the cells of a row: whose, from where, how many a second, how long they took, failures
- * by kind. Where streams are alike their total comes first, and then those of which most failed.
+ * A row per stream: name, origin, rate, latency, failures by kind. Similar streams come after their total, those with
+ * the most failures first.
  */
 export function requestRows(run: JudgedRun): readonly Row[] {
   return run.probes.flatMap((probe) => {
@@ -30,7 +30,7 @@ export function requestRows(run: JudgedRun): readonly Row[] {
   });
 }
 
-/** The same of each endpoint of the background loads. */
+/** The same for each endpoint of the background loads. */
 export function loadRows(run: JudgedRun): readonly Row[] {
   return (run.loads ?? []).map(loadRow);
 }
@@ -87,7 +87,7 @@ function failures(all: number, bad: number, unknown: number, kinds: readonly str
   return unknown === 0 ? failed : `${failed}; ${unknown} not sent, or not heard`;
 }
 
-/** How many were due a second, over all of the run. */
+/** Requests due per second, over the whole run. */
 export function rateOf(slices: readonly RequestSlice[]): string {
   const due = slices.reduce((total, { ok, failed, unknown }) => total + ok + unknown + sum(failed), 0);
   const forMs = slices.reduce((total, slice) => total + slice.forMs, 0);
@@ -111,20 +111,19 @@ export interface TotalRequests {
   readonly good: number;
   readonly bad: number;
   readonly unknown: number;
-  /** Those of each stream. */
   readonly outages: JudgedStream["outages"];
-  /** How many failed how, most frequent first. */
+  /** Most frequent first. */
   readonly reasons: JudgedStream["reasons"];
   readonly slices: readonly RequestSlice[];
-  /** In slices; each percentile is the tightest upper bound that the buckets allow. */
+  /** Each percentile is the tightest upper bound that the buckets allow. */
   readonly latencies: readonly LatencySlice[];
-  /** The same of all slices together; null when no request succeeded. */
+  /** Over all slices; null if no request succeeded. */
   readonly latency: LatencySlice | null;
 }
 
 /**
- * The requests of all streams of a probe that are alike, such as those from several nodes; null where there is one, or
- * none counts requests.
+ * Totals a probe's similar streams, such as those from several nodes; null if there is only one, or none counts
+ * requests.
  */
 export function totalRequests({ name, streams }: JudgedProbe): TotalRequests | null {
   const counted = streams.flatMap(({ requests }) => (requests ? [requests] : []));
@@ -158,8 +157,8 @@ export function totalRequests({ name, streams }: JudgedProbe): TotalRequests | n
 }
 
 /**
- * The judge begins slices at multiples of their length, give or take what a probe sends at once: these are as long as
- * those of each stream.
+ * The judge starts slices at multiples of their length, give or take one batch of requests. The merged slices keep that
+ * length.
  */
 function together(streams: readonly (readonly RequestSlice[])[]): RequestSlice[] {
   const known = streams.flatMap((slices, stream) =>
@@ -203,7 +202,7 @@ function latencyOf(buckets: Readonly<Record<string, number>>, atMs: number, slow
   return [{ atMs, p50: below(0.5), p99: below(0.99), "p99.9": below(0.999), max: slowestMs || sorted.at(-1)!.bound }];
 }
 
-/** A load's endpoint as the cells of a row: load, endpoint, ok, failed by kind, not sent, latency. */
+/** The cells: load, endpoint, ok, failed by kind, not sent, latency. */
 export function loadCells({
   load,
   endpoint,
@@ -236,7 +235,7 @@ export function loadCells({
 
 export const loadHeads = ["load", "endpoint", "succeeded", "failed", "not sent", "p50 / p99 / p99.9 / max"] as const;
 
-/** How the answers to copied requests compared: a sentence for each endpoint, and what differed first. */
+/** A sentence per endpoint on how the answers to copied requests compared, and the first difference. */
 export function shadowsInWords(
   run: JudgedRun,
 ): readonly { readonly sentence: string; readonly differences: readonly string[] }[] {

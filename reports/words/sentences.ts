@@ -1,18 +1,17 @@
 import type { Target } from "../../runner/core/index.ts";
 import { listed } from "../../runner/core/counts.ts";
 
-/** A clause as a sentence. Begin no clause with a name: it would get a capital. */
+/** Don't begin the clause with a name: it would be capitalized. */
 export function sentence(clause: string): string {
   const begun = /^etcd\b/.test(clause) ? clause : `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}`;
   return /[.!?…]$/.test(begun) ? begun : `${begun}.`;
 }
 
-/** A reason after a colon, if there is one. */
 export function because(why: string | undefined): string {
   return why ? `: ${why}` : "";
 }
 
-/** The same in parentheses, for a clause that goes on or has a colon already. */
+/** A reason in parentheses, for a clause that continues or already has a colon. */
 export function aside(why: string | undefined): string {
   return why ? ` (${why})` : "";
 }
@@ -21,17 +20,16 @@ export function was(n: number): string {
   return n === 1 ? "was" : "were";
 }
 
-/** Clauses in a row, without those that have nothing to say. */
 export function clauses(...all: readonly (string | false | undefined)[]): string {
   return all.filter(Boolean).join("; ");
 }
 
-/** The same for what may be many: the first three, and how many more. */
+/** The first three, and how many more. */
 export function firstClauses(all: readonly string[]): string {
   return clauses(...(all.length > 4 ? [...all.slice(0, 3), `and ${all.length - 3} more`] : all));
 }
 
-/** A list cut to what a reader takes in, and how many were left out. */
+/** A shortened list, and how many items were left out. */
 export interface Cut<T> {
   readonly shown: readonly T[];
   readonly more: number;
@@ -41,9 +39,7 @@ export function cut<T>(items: readonly T[], most: number): Cut<T> {
   return { shown: items.slice(0, most), more: Math.max(0, items.length - most) };
 }
 
-/**
- * A nested object as rows of path and values, in its own order: `aws.region`, `eu-west-1`. Lists of words are one row.
- */
+/** Flattens an object into rows such as `aws.region`, `eu-west-1`. A list of words is one row. */
 export function flattened(value: unknown, path = ""): { path: string; values: readonly string[] }[] {
   if (value === undefined) return [];
   if (value === null || typeof value !== "object") return [{ path, values: [String(value)] }];
@@ -57,8 +53,8 @@ export function flattened(value: unknown, path = ""): { path: string; values: re
 type Named = Pick<Target, "name" | "zone" | "node"> & { readonly kind?: Target["kind"] };
 
 /**
- * What a target is called: nodes by the first label of their host names, and a machine that is one with it, as those of
- * a group share their name: `worker ip-10-200-1-9`.
+ * Nodes go by the first label of their host name. Machines of a group share a name, so theirs is added: `worker
+ * ip-10-200-1-9`.
  */
 export function calledOf({ kind, name, node }: Named): string {
   if (kind === "node") return firstLabel(name);

@@ -6,7 +6,6 @@ import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from "../../runne
 import { basisInWords, causeInWords, violationInWords } from "./findings.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 
-/** An SLO with the texts of its row in a report. */
 export function sloInWords(slo: SloFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
   return {
@@ -21,12 +20,12 @@ export function sloInWords(slo: SloFacts): JudgedSlo {
   };
 }
 
-/** The name by which other systems follow an SLO from run to run, whatever it is called today. */
+/** The name that other systems track an SLO by, which survives a rename. */
 export function trackedName({ name, slo }: JudgedSlo): string {
   return slo.formerly ?? name;
 }
 
-/** The part of the run that an SLO is about, to end a clause with; empty for the whole run. */
+/** The SLO's window, to end a clause with; empty for the whole run. */
 export function partOf({ slo }: SloFacts): string {
   return { fault: " during the fault", recovery: " during recovery", all: "" }[slo.during ?? "all"];
 }
@@ -154,7 +153,6 @@ function marginOf(slo: SloFacts): string {
   }
 }
 
-/** Why an SLO has its verdict. */
 export function reasonFor(slo: SloFacts): string {
   const { lag, probe, verdict, basis } = slo;
   if (!lag || verdict !== "inconclusive" || basis.code === "unwatched") return withDetails(slo);
@@ -364,7 +362,7 @@ export function countOutages({ certain, possible }: OutageCount): string {
     : `${count(certain, "outage")} and ${count(possible, "possible one")}`;
 }
 
-/** An expectation with its reason in words; one that follows from the plan quotes its probe. */
+/** An expectation derived from the plan quotes its probe. */
 export function expectationInWords(expected: Expectation | Learned): Expectation {
   if ("says" in expected) return expected;
   const { verdict, held, runs } = expected;

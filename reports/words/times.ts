@@ -9,12 +9,11 @@ export { moment, seconds } from "./lengths.ts";
 
 type Timed = Pick<JudgedRun, "run">;
 
-/** An outage's length, with its error bar. */
 export function outageLength({ length: bar, lengthMs }: Outage): string {
   return measuredTime(bar, lengthMs);
 }
 
-/** A moment with its error bar: `t+1.240 s ± 0.020 s`. */
+/** `t+1.240 s ± 0.020 s`. */
 export function momentWithError(bar: Bar): string {
   if (!Number.isFinite(bar.min)) return Number.isFinite(bar.max) ? `before ${moment(bar.max)}` : nothing;
   if (!Number.isFinite(bar.max)) return `after ${moment(bar.min)}`;
@@ -28,17 +27,17 @@ export function middle(bar: Bar): number {
   return (bar.min + bar.max) / 2;
 }
 
-/** The date and time of a moment of the run: `2026-11-23 10:21:33.123 UTC`. */
+/** `2026-11-23 10:21:33.123 UTC`. */
 export function utc(run: JudgedRun, atMs: number): string {
   return utcOf(isoOf(run, atMs));
 }
 
-/** The time of day of a moment of the run: `10:21:33.123`. */
+/** `10:21:33.123`. */
 export function clock(run: Timed, atMs: number): string {
   return isoOf(run, atMs)?.slice(11, 23) ?? nothing;
 }
 
-/** An ISO 8601 time as it is shown: `2026-11-23 10:21:33.123 UTC`; a text that is not a time stays as it is. */
+/** Formats an ISO 8601 time as `2026-11-23 10:21:33.123 UTC`; any other text is unchanged. */
 export function utcOf(iso: string | null): string {
   if (iso === null) return nothing;
   const timeMs = Date.parse(iso);
@@ -46,7 +45,7 @@ export function utcOf(iso: string | null): string {
   return `${new Date(timeMs).toISOString().replace("T", " ").replace("Z", "")} UTC`;
 }
 
-/** What `t` counts from, in a sentence's words. */
+/** What `t` counts from, as a phrase. */
 export function zeroOf(run: JudgedRun): string {
   if (run.run.firstFaultAt === null) return `the start of the run, ${utcOf(run.run.startedAt)}`;
   const what =

@@ -2,16 +2,16 @@ import { count } from "../../runner/core/counts.ts";
 import type { Cut } from "./sentences.ts";
 
 /**
- * Characters that change how the text around them is read or shown without being seen: controls, line and paragraph
- * separators, bidirectional marks, zero-width characters, byte order mark, half of a surrogate pair, tags.
+ * Invisible characters that affect the text around them: controls, line and paragraph separators, bidirectional marks,
+ * zero-width characters, byte order marks, lone surrogates, tags.
  */
 const unseen =
   // oxlint-disable-next-line no-control-regex -- control characters are what this is about
   /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]|\p{Surrogate}|[\u{e0000}-\u{e007f}]/gu;
 
 /**
- * Text from the platform or the drill's author, made fit for one line: line breaks become spaces, and characters that
- * could reorder or hide neighbouring text are spelled out (`\u202e`). The format's own escaping comes after.
+ * Makes untrusted text safe for one line: line breaks become spaces, and characters that could reorder or hide text are
+ * spelled out (`\u202e`). Apply the format's own escaping afterwards.
  */
 export function visible(text: string): string {
   return text
@@ -20,7 +20,7 @@ export function visible(text: string): string {
     .replaceAll(unseen, spelled);
 }
 
-/** The same, for a whole JSON text: there too a reversed name must not deceive the reader of the file. */
+/** The same for a JSON text, where a reversed name could deceive a reader too. */
 export function visibleJson(json: string): string {
   return json.replaceAll(unseen, (character) => (character === "\n" ? character : spelled(character)));
 }
@@ -36,17 +36,15 @@ export function csvLine(cells: readonly string[]): string {
   return `${cells.join(",")}\r\n`;
 }
 
-/** In quotes where it has to be; what a spreadsheet would take for a formula begins with an apostrophe. */
+/** Quotes as needed, and puts an apostrophe before anything that a spreadsheet would read as a formula. */
 export function csvText(words: string): string {
   const shown = visible(words);
   const inert = /^\s*[=+\-@\uff1d\uff0b\uff0d\uff20]/.test(shown) ? `'${shown}` : shown;
   return /[",]|^\s|\s$/.test(inert) ? `"${inert.replaceAll('"', '""')}"` : inert;
 }
 
-/** How long a text may be before it is cut. */
 export const mostCharacters = { cell: 160, sentence: 500, command: 1_000 };
 
-/** A part that is folded away. */
 export function details(summary: string, body: string): string {
   return `<details><summary>${summary}</summary>\n\n${body}\n\n</details>`;
 }
@@ -60,14 +58,13 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
   return more === 0 ? lines.join("\n") : `${lines.join("\n")}\n\n… and ${count(more, "more row")}, in report.json.`;
 }
 
-/** The first texts that fit together, and how many don't. */
 export function fitting(texts: readonly string[], limitBytes: number): Cut<string> {
   let sizeBytes = 0;
   const tooMuch = texts.findIndex((text) => (sizeBytes += Buffer.byteLength(text) + 2) > limitBytes);
   return tooMuch === -1 ? { shown: texts, more: 0 } : { shown: texts.slice(0, tooMuch), more: texts.length - tooMuch };
 }
 
-/** Text that Markdown and HTML leave alone, in one line and cut to a cell's length. */
+/** Escapes text for Markdown and HTML, on one line and truncated. */
 export function escaped(text: string, limit: number = mostCharacters.cell): string {
   return (
     short(text, limit)
@@ -84,7 +81,7 @@ export function escaped(text: string, limit: number = mostCharacters.cell): stri
   );
 }
 
-/** As code: in HTML, as a pipe or a backquote in backquotes would end the cell or the code. */
+/** Uses HTML, since a pipe or a backquote between backquotes would end the cell or the code. */
 export function code(text: string): string {
   return `<code>${escaped(text)}</code>`;
 }
@@ -94,7 +91,6 @@ export function codeBlock(text: string): string {
   return fenced("sh", short(text, mostCharacters.command));
 }
 
-/** Lines of text as they are, in a fence longer than any run of backquotes in them. */
 export function textBlock(text: string): string {
   return fenced(
     "text",

@@ -11,10 +11,9 @@ import { quoted } from "../../scenarios/shell.ts";
 import { countOutages } from "./slos.ts";
 import { outageLength, utcOf } from "./times.ts";
 
-/** A sign beside each verdict, as colour alone is not seen by everyone. */
+/** Not everyone can tell the colours apart. */
 export const signs: Readonly<Record<VerdictValue, string>> = { held: "✓", broken: "✗", inconclusive: "?" };
 
-/** What the exit code means, as the README's table says it. */
 export function exitMeaning(code: number): string {
   switch (code) {
     case 0:
@@ -45,10 +44,7 @@ export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
 }
 
-/**
- * Whether a fault took effect, and for as long as it was to, where that is in doubt; null when it was seen to, or
- * nothing is recorded of that.
- */
+/** Any doubt on whether a fault took effect and lasted; null if it was confirmed, or nothing was recorded. */
 export function effectInWords({ effect }: JudgedFault): string | null {
   switch (effect?.value) {
     case "hit-nothing":
@@ -62,12 +58,10 @@ export function effectInWords({ effect }: JudgedFault): string | null {
   }
 }
 
-/** What to type when something may still be broken. */
 export function recoverCommand(run: JudgedRun): string {
   return `firedrill recover ${quoted(run.run.id)}`;
 }
 
-/** Why an SLO has its verdict, and what was behind it where that is known. */
 export function reasonOf({ reason, cause }: JudgedSlo): string {
   return [reason, cause ?? ""].filter((text) => text !== "").join("; ");
 }
@@ -81,7 +75,7 @@ export function tally(run: JudgedRun): string {
   return parts.length === 0 ? "no SLO judged" : parts.join(", ");
 }
 
-/** The outage of a stream that may have been longest, as an SLO on the longest outage tells it. */
+/** The outage that may have been the longest, as an SLO on the longest outage picks it. */
 export function longestOutage(outages: readonly Outage[]): Outage | null {
   return outages.reduce<Outage | null>(
     (longest, outage) => (longest === null || outage.length.max > longest.length.max ? outage : longest),
@@ -89,7 +83,7 @@ export function longestOutage(outages: readonly Outage[]): Outage | null {
   );
 }
 
-/** Those that were outages for sure: late answers on a busy machine look like one, too. */
+/** Leaves out the possible ones: late answers on a busy machine look like an outage too. */
 export function certainOutages(outages: readonly Outage[]): Outage[] {
   return outages.filter(({ length }) => length.min > 0);
 }
@@ -99,7 +93,7 @@ export function outagesInWords(outages: readonly Outage[]): string {
   return countOutages({ certain, possible: outages.length - certain });
 }
 
-/** A stream in one sentence, for those who can't see its lane. */
+/** A stream in one sentence, for screen readers. */
 export function streamInWords(stream: JudgedStream): string {
   const longest = longestOutage(stream.outages);
   const outages =
@@ -119,7 +113,6 @@ export function scoreInWords({ value, slo, basis }: ScoreFacts): string {
   return `${value < 0 ? "−" : ""}${Number(Math.abs(value * 100).toFixed(1))}%${basis === "margin-at-most" ? " at most, as others are not known" : ""}, by “${slo!}”`;
 }
 
-/** A fact for an auditor. */
 interface Fact {
   readonly what: string;
   readonly says: string;

@@ -12,25 +12,23 @@ import {
   type Window,
 } from "./time.ts";
 
-/** What the page shows of the run. All that people do changes this and then has it shown again. */
+/** The page's state: every interaction changes it and then redraws. */
 export interface Explorer {
   readonly charts: readonly Chart[];
   readonly waterfalls: readonly Waterfall[];
   readonly whole: Window;
   readonly readings: Readings;
   window: Window;
-  /** Where the crosshair is; null while there is none. */
   atMs: number | null;
 }
 
-/** An element that the page is known to have. @throws Error when it hasn't */
 export function need<T extends Element = HTMLElement>(selector: string, within: ParentNode = document): T {
   const found = within.querySelector<T>(selector);
   if (!found) throw new Error(`the page has no ${selector}`);
   return found;
 }
 
-/** An element with a class and a text, which is never read as HTML. */
+/** The text is never parsed as HTML. */
 export function made(tag: string, look: string, text = ""): HTMLElement {
   const element = document.createElement(tag);
   element.className = look;
@@ -38,14 +36,14 @@ export function made(tag: string, look: string, text = ""): HTMLElement {
   return element;
 }
 
-/** One drawing of the time axis with all of its lanes, and what of it moves when it is magnified. */
+/** One drawing of the time axis with all its lanes. */
 export interface Chart extends Window {
   readonly element: HTMLElement;
-  /** The radio button that shows it; null when there is only one. */
+  /** The radio button that shows it; null if it is the only chart. */
   readonly choice: HTMLInputElement | null;
-  /** The drawings of the lanes, each in a frame of its own that is moved and widened. */
+  /** One per lane; zooming moves and widens them. */
   readonly frames: readonly SVGElement[];
-  /** Its axes, with the ticks that came with the page. */
+  /** With their original ticks. */
   readonly axes: readonly { readonly drawing: SVGElement; readonly ticks: readonly Node[] }[];
   readonly grid: SVGElement;
   readonly gridTicks: readonly Node[];
@@ -53,7 +51,7 @@ export interface Chart extends Window {
   readonly selection: HTMLElement;
 }
 
-/** The way back of one target. Its time is the run's, so the crosshair of the charts stands in it, too. */
+/** The recovery of one target. It uses the run's time, so it shows the crosshair too. */
 export interface Waterfall extends Window {
   readonly table: HTMLElement;
   /** Above its steps, as wide as they are drawn. */
@@ -69,8 +67,8 @@ export function svg(tag: string, attributes: Readonly<Record<string, string>>, t
 }
 
 /**
- * A drawing's content in a frame: percentages within it are of the frame, so one number moves or widens all of it. The
- * texts of its scale stay where they are.
+ * Wraps a drawing's content in a frame. Percentages inside are relative to it, so one number pans or zooms everything
+ * but the scale's labels.
  */
 export function framed(drawing: SVGElement): SVGElement {
   const frame = svg("svg", { width: "100%", height: "100%", overflow: "visible" });
@@ -106,17 +104,16 @@ export function chartOf(element: HTMLElement, index: number): Chart {
   };
 }
 
-/** The chart that is on the screen. */
 export function shownChart({ charts, window }: Explorer): Chart {
   return charts[finest(charts, window)]!;
 }
 
-/** Where the drawing is on the screen: from which pixel on, and how wide. */
+/** In screen pixels. */
 export function chartBox({ axes }: Chart): { readonly left: number; readonly width: number } {
   return axes[0]!.drawing.getBoundingClientRect();
 }
 
-/** Shows the window: in the chart that is drawn finest for it, magnified as far as it takes. */
+/** Picks the most detailed chart that covers the window, and zooms in as needed. */
 export function showWindow(explorer: Explorer): void {
   const chart = shownChart(explorer);
   const { window, readings } = explorer;
@@ -169,7 +166,7 @@ export function axisTick(
   return group;
 }
 
-/** A text in a block that begins left of the window moves to where the block can be seen. */
+/** Moves the label of a block that starts left of the window into view. */
 export function keepTextsInView({ frames }: Chart): void {
   for (const frame of frames) {
     const left = frame.parentElement!.getBoundingClientRect().left;
@@ -181,8 +178,8 @@ export function keepTextsInView({ frames }: Chart): void {
 }
 
 /**
- * The length of an outage is read as a whole or not at all: half a figure is another one. What would be cut moves to
- * the middle of the part of its outage that is shown.
+ * Half a figure reads as a different figure, so a length that would be clipped moves to the middle of the visible part
+ * of its outage.
  */
 export function keepLengthsInView({ frames }: Chart, window: Window, magnified: boolean): void {
   for (const frame of frames) {
@@ -201,7 +198,6 @@ export function keepLengthsInView({ frames }: Chart, window: Window, magnified: 
   }
 }
 
-/** Draws the crosshair, and names its instant and what every lane says there. */
 export function showCrosshair(explorer: Explorer): void {
   const { atMs, charts, window, readings } = explorer;
   for (const { line } of charts) line.hidden = true;
@@ -239,7 +235,7 @@ export function readingRow({ group, said }: GroupReading): HTMLElement {
   return row;
 }
 
-/** The same for those who hear the page. Only when the crosshair is moved by keys: a pointer moves too often. */
+/** For screen readers. Only when keys move the crosshair: a pointer moves too often. */
 export function sayInstant({ atMs, readings }: Explorer): void {
   if (atMs === null) return;
   const said = readAll(readings, atMs).map(
@@ -262,10 +258,7 @@ export function waterfallOf(table: HTMLElement): Waterfall {
   };
 }
 
-/**
- * Draws the crosshair in those whose time holds its instant. All is measured before a line moves: the page is laid out
- * once.
- */
+/** Measures everything before moving any line, so that the page is laid out only once. */
 export function showInWaterfalls({ waterfalls, atMs, readings }: Explorer): void {
   const places = waterfalls.map((waterfall) =>
     atMs === null || !holds(waterfall, atMs) ? null : placeIn(waterfall, atMs),
@@ -282,7 +275,7 @@ export function showInWaterfalls({ waterfalls, atMs, readings }: Explorer): void
   });
 }
 
-/** Where an instant is within the article around a waterfall, in pixels, and how far along the scale. */
+/** An instant's position in the article around a waterfall, in pixels, and along the scale. */
 export function placeIn(
   waterfall: Waterfall,
   atMs: number,
@@ -300,7 +293,6 @@ export function placeIn(
   };
 }
 
-/** @param point puts the crosshair at an instant */
 export function listenToWaterfall({ table, scale, fromMs, toMs }: Waterfall, point: (atMs: number) => void): void {
   table.addEventListener("pointermove", ({ clientX, pointerType }) => {
     const { left, width } = scale.getBoundingClientRect();

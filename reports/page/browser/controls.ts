@@ -25,9 +25,7 @@ import {
   type Window,
 } from "./time.ts";
 
-/**
- * Makes the page one that can be explored. It reads well without; so whatever only works with this is shown by this.
- */
+/** The page is readable without a script, so the controls stay hidden until this runs. */
 export function start(): void {
   document.documentElement.classList.add("scripted");
   document.addEventListener("DOMContentLoaded", explore);
@@ -51,25 +49,24 @@ export function explore(): void {
   }
   for (const chart of charts) {
     listenToPointer(explorer, chart);
-    // Also of the one that is chosen: that leads back from a part of it.
+    // Also for the selected chart: clicking it resets the zoom.
     chart.choice?.addEventListener("click", () => look(explorer, { fromMs: chart.fromMs, toMs: chart.toMs }));
   }
   for (const waterfall of waterfalls) listenToWaterfall(waterfall, (atMs) => point(explorer, atMs));
   listenToKeys(explorer);
   look(explorer, chosenView(explorer));
-  // A window of another width has room for other ticks.
+  // A different width has room for different ticks.
   globalThis.addEventListener("resize", () => look(explorer, explorer.window));
   globalThis.addEventListener("hashchange", () => followLink(explorer, location.hash));
   followLink(explorer, location.hash);
 }
 
-/** A browser remembers which view was chosen when a page is loaded again. */
+/** Browsers remember the selected view across a reload. */
 export function chosenView({ charts, whole }: Explorer): Explorer["whole"] {
   const chosen = charts.find(({ choice }) => choice?.checked);
   return chosen ? { fromMs: chosen.fromMs, toMs: chosen.toMs } : whole;
 }
 
-/** Shows a part of the run. */
 export function look(explorer: Explorer, window: Window): void {
   explorer.window = window;
   showWindow(explorer);
@@ -82,7 +79,7 @@ export function look(explorer: Explorer, window: Window): void {
   need<HTMLButtonElement>('[data-does="out"]').disabled = isWhole;
 }
 
-/** Puts the crosshair at an instant of the run, and moves the window along when it has to. */
+/** Moves the crosshair, and pans if necessary. */
 export function point(explorer: Explorer, atMs: number | null): void {
   explorer.atMs = atMs === null ? null : Math.min(Math.max(atMs, explorer.whole.fromMs), explorer.whole.toMs);
   const window = explorer.atMs === null ? explorer.window : following(explorer.window, explorer.whole, explorer.atMs);
@@ -90,7 +87,7 @@ export function point(explorer: Explorer, atMs: number | null): void {
   else look(explorer, window);
 }
 
-/** By keys: so many steps to the right, of which 200 are the width. */
+/** Moves the crosshair to the right; the window is 200 steps wide. */
 export function step(explorer: Explorer, steps: number): void {
   const { window, atMs } = explorer;
   const from = atMs ?? (window.fromMs + window.toMs) / 2;
@@ -98,13 +95,12 @@ export function step(explorer: Explorer, steps: number): void {
   sayInstant(explorer);
 }
 
-/** Closer or farther around the crosshair, or around the middle when there is none. */
 export function zoom(explorer: Explorer, factor: number): void {
   const { window, whole, atMs } = explorer;
   look(explorer, zoomed(window, whole, factor, atMs ?? (window.fromMs + window.toMs) / 2));
 }
 
-/** Follows a link into the report: to an instant, to a part of the run, or to a target, whose details it opens. */
+/** The link may be to an instant, a time range, or a target, whose details it opens. */
 export function followLink(explorer: Explorer, hash: string): void {
   const time = linkedTime(hash);
   if (!time) {
@@ -122,7 +118,6 @@ export function followLink(explorer: Explorer, hash: string): void {
   need("#timeline").scrollIntoView();
 }
 
-/** What each key does, by the name that the browser gives it. */
 export function keyActions(explorer: Explorer): Readonly<Record<string, (event: KeyboardEvent) => void>> {
   const { whole } = explorer;
   const stride = ({ shiftKey }: KeyboardEvent): number => (shiftKey ? 20 : 1);
@@ -149,7 +144,7 @@ export function openHelp(): void {
   need<HTMLDialogElement>("#keys").showModal();
 }
 
-/** Keys belong to whatever takes text or has keys of its own; single ones can be switched off in the help. */
+/** Ignores keys meant for other controls. Single-key shortcuts can be turned off in the help. */
 export function listenToKeys(explorer: Explorer): void {
   const actions = keyActions(explorer);
   document.addEventListener("keydown", (event) => {
@@ -169,7 +164,7 @@ export function listenToKeys(explorer: Explorer): void {
   });
 }
 
-/** The pointer moves the crosshair; a click makes the instant the page's address; dragging chooses what is shown. */
+/** Hovering moves the crosshair, clicking puts the instant in the URL, dragging zooms. */
 export function listenToPointer(explorer: Explorer, chart: Chart): void {
   const { element, selection } = chart;
   const timeAt = (clientX: number): number => {
@@ -180,7 +175,7 @@ export function listenToPointer(explorer: Explorer, chart: Chart): void {
   let startX: number | null = null;
 
   element.addEventListener("pointerdown", (event) => {
-    // What unfolds charts lies between them, and is no instant.
+    // The toggles between the charts don't select an instant.
     if (event.button !== 0 || !isOverCharts(event.clientX) || (event.target as Element).closest("summary")) return;
     startX = event.clientX;
     if (event.pointerType === "mouse") element.setPointerCapture(event.pointerId);
@@ -236,7 +231,6 @@ export function drawSelection(chart: Chart, startX: number, endX: number): void 
   chart.selection.hidden = to - from < 5;
 }
 
-/** Shows the events that have every word of what is typed, and of the kind that is chosen. */
 export function listenToSearch(): void {
   const field = need<HTMLInputElement>("#search");
   const kinds = need<HTMLSelectElement>("#event-kind");
