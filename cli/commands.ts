@@ -5,7 +5,7 @@ import type { AnyCommand, Group } from "./options.ts";
 /** A command's name, the folder whose `command.ts` exports it under that name, and its line in the help. */
 type Line = readonly [name: string, folder: string, summary?: string];
 
-/** All commands, as the help shows them. Only the first of each group are on the first screen. */
+/** In the order of the help. Only each group's `first` are on the first screen. */
 const groups: readonly { readonly title: string; readonly first: readonly Line[]; readonly more: readonly Line[] }[] = [
   {
     title: "Start",
@@ -56,7 +56,7 @@ const groups: readonly { readonly title: string; readonly first: readonly Line[]
   },
 ];
 
-/** Former names, which keep working, and the command that is typed now. They are declared next to that command. */
+/** Former names, which keep working, and their replacements. Each is declared next to its replacement. */
 export const renamed: Readonly<Record<string, string>> = {
   observe: "during --for",
   compare: "history --compare",
@@ -77,12 +77,10 @@ export const commands = [...shown, ...hidden].map(([name, folder, summary]) => (
 
 const require = createRequire(import.meta.url);
 
-/** Loads a command's declaration. */
 export function declarationOf({ name, folder }: (typeof commands)[number]): AnyCommand | Group {
   return (require(`./${folder}/command${extname(import.meta.url)}`) as Record<string, AnyCommand | Group>)[name]!;
 }
 
-/** What `firedrill --help` prints. */
 export function firstScreen({ all }: { readonly all: boolean }): string {
   const lists = groups.map(({ title, first, more }) => {
     const lines = [...first, ...(all ? more : [])].map(([name, , summary]) => `  ${name.padEnd(13)}${summary}\n`);

@@ -39,10 +39,7 @@ async function hasEnter(file: string): Promise<boolean> {
   }
 }
 
-/**
- * Returns a check for whether the platform that this process has entered has ended: its first process is gone, and
- * nothing inside answers any more. Where that can't be seen, the check is always false.
- */
+/** Returns a check for whether the entered platform's first process is gone. Always false where that can't be seen. */
 export function watchPlatform(): () => boolean {
   const first = "/proc/1";
   const isSeen = steppedInto() !== undefined && existsSync(first);
@@ -50,11 +47,9 @@ export function watchPlatform(): () => boolean {
 }
 
 /**
- * Where the platform's addresses exist only inside the namespaces of another process, this program starts itself again
- * in them, in place of itself (execve): same process, same terminal, signals as before. Does not return then.
- *
- * @param file the environment's file
- * @throws ExpectedError when that process is gone
+ * If the platform exists only inside another process's namespaces, re-executes this program there and doesn't return.
+ * execve keeps the process, the terminal and the signals.
+ * @throws ExpectedError if that process is gone
  */
 export function stepInside(environment: Environment, file: string): void {
   const { enter } = environment;

@@ -1,7 +1,6 @@
 #!/usr/bin/env node
-// Plain JavaScript, and so is what it imports before the cache is on: Node would load its TypeScript machinery for a
-// first file in TypeScript, while files that are imported once the cache is on come out of it compiled, their types
-// already stripped.
+// Plain JavaScript, like everything it imports before the cache is on: a first TypeScript file would make Node load its
+// type stripper, whereas later files come from the cache already stripped.
 import module from "node:module";
 
 const args = process.argv.slice(2);

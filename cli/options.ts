@@ -1,5 +1,5 @@
-// How a command is declared, and the options that several commands share. Declarations are plain data that import no
-// engine, so help and completion are quick, and a command can enter a lab before it loads anything big.
+// Command declarations are plain data that import no engine, so help and completion are quick, and a command can enter
+// a lab before it loads anything big.
 
 /** An option, under its name in camel case: `failFast` is `--fail-fast`. */
 export interface Option {
@@ -13,7 +13,6 @@ export interface Option {
   /** Makes it a whole number within these bounds. */
   readonly range?: readonly [least: number, most: number];
   readonly repeats?: true;
-  /** Options that it can't be combined with. */
   readonly conflicts?: readonly string[];
   /** The option without which it means nothing. */
   readonly needs?: string;
@@ -21,7 +20,6 @@ export interface Option {
 
 type Options = Readonly<Record<string, Option>>;
 
-/** What a command does on its platform. */
 export interface PlatformUse {
   /** It measures time, and so gets a higher priority, which can only be requested outside of a lab. */
   readonly measures?: boolean;
@@ -46,13 +44,11 @@ interface Command<O extends Options = Options> {
   action(options: Given<O>, ...args: never[]): Promise<number | void>;
 }
 
-/** Any command, whatever its options. */
 export interface AnyCommand extends Omit<Command, "platform" | "action"> {
   platform?(options: never): PlatformUse | undefined;
   action(options: never, ...args: never[]): Promise<number | void>;
 }
 
-/** A command that only has subcommands. */
 export interface Group {
   readonly help: string;
   readonly commands: Readonly<Record<string, AnyCommand>>;
@@ -72,13 +68,11 @@ type Given<O> = { readonly [K in keyof O]?: Value<O[K]> } & {
   readonly [K in keyof O as O[K] extends { default: unknown } ? K : never]: Value<O[K]>;
 };
 
-/** The options that a command's action receives. */
 export type OptionsOf<C extends { readonly options: Options }> = Given<C["options"]>;
 
 /** Infers the types of a command's options from their declarations. */
 export const command = <const O extends Options>(declared: Command<O>): Command<O> => declared;
 
-/** `--fail-fast` for `failFast`. */
 export function flagOf(name: string, option?: Option): string {
   return `--${option?.default === true ? "no-" : ""}${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }

@@ -6,17 +6,11 @@ import { version } from "./version.js";
 
 type Work = () => Promise<number>;
 
-/** A mistake on the command line. */
 class UsageError extends Error {
   readonly exitCode = 2;
 }
 
-/**
- * Runs a command line. Only the declaration of the command that it names is loaded before it is understood.
- *
- * @param args without the program's own name
- * @returns the exit code; see docs/gate.md
- */
+/** Loads only the named command's declaration before parsing. The exit codes are in docs/gate.md. */
 export async function runProgram(args: readonly string[]): Promise<number> {
   const [first, second] = args.filter((word) => !word.startsWith("-"));
   const named = first === "help" ? second : first;
@@ -36,9 +30,7 @@ export async function runProgram(args: readonly string[]): Promise<number> {
 }
 
 /**
- * The parser of the command line.
- *
- * @param choose receives the work that a parsed command line asks for
+ * @param choose receives the work that the command line asks for
  * @param only the commands to load; all by default
  */
 export function makeProgram(choose: (work: Work) => void, only?: readonly string[]): Parser {
@@ -113,7 +105,7 @@ function wholeNumber(flag: string, [least, most]: readonly [number, number]): (t
   };
 }
 
-/** Makes a parser throw instead of ending the process, and name the one word that was most likely meant. */
+/** Makes a parser throw instead of exiting, and suggest only the closest word. */
 function throwing(parser: Parser): Parser {
   return parser.exitOverride((error) => {
     if (!error.message.startsWith("error: ")) throw error;

@@ -9,7 +9,6 @@ const signatureBegins = "-----BEGIN SSH SIGNATURE-----";
 const mostBytes = 64 * 1024;
 
 const wordsSchema = z.strictObject({
-  /** What is approved, and its hash. */
   approves: z.string().regex(/^(?:plan \d{1,10}|drill [a-z][a-z0-9-]*)-[0-9a-f]{64}$/),
   drill: z.string(),
   environment: z.string(),
@@ -17,11 +16,9 @@ const wordsSchema = z.strictObject({
   at: z.iso.datetime(),
 });
 
-/** What an approval says, a line for each key. */
 export type ApprovalWords = z.output<typeof wordsSchema>;
 
 export interface ApprovalFile extends ApprovalWords {
-  /** Of the plan, or of the drill. */
   readonly hash: string;
   /** The signed text: all lines above the signature. */
   readonly text: string;
@@ -31,15 +28,13 @@ export interface ApprovalFile extends ApprovalWords {
 
 /**
  * The default path of an approval.
- *
- * @param hash of the plan, or of the drill
- * @param out where runs are kept
+ * @param hash of the plan or the drill
  */
 export function approvalPath(hash: string, environment: Environment, out: string): string {
   return join(approvalRule(environment)?.folder ?? out, `${hash}.approval`);
 }
 
-/** The text of an approval, ready to be signed. Ends in a newline. */
+/** The text to sign. */
 export function approvalText({ approves, drill, environment, by, at }: ApprovalWords): string {
   return `${title}\n${Object.entries({ approves, drill, environment, by, at })
     .map(([key, value]) => `${key}: ${value}\n`)
@@ -47,9 +42,8 @@ export function approvalText({ approves, drill, environment, by, at }: ApprovalW
 }
 
 /**
- * The approvals in a file: one, or several in a row.
- *
- * @throws ExpectedError when the file can't be read, or has anything else in it
+ * A file may hold several in a row.
+ * @throws ExpectedError if it is unreadable or holds anything else
  */
 export async function readApprovals(path: string): Promise<ApprovalFile[]> {
   try {

@@ -6,7 +6,6 @@ import { drillWords, shellWords, type DrillWords } from "../terminal/arguments.t
 import { approvalPath } from "./approval-file.ts";
 import { givenApproval } from "./given-approval.ts";
 
-/** A drill that is to run, and how the command line names it. */
 export interface DrillToRun {
   readonly scenario: Scenario;
   readonly environment: Environment;
@@ -16,23 +15,19 @@ export interface DrillToRun {
   /** `--env <file>` or `--lab <name>`. */
   readonly platform: readonly string[];
   readonly allowProtected: string | undefined;
-  /** Where runs are kept. */
   readonly out: string;
 }
 
-/** Whether somebody else has approved a drill. */
 export interface ApprovalState {
   /** The approver; undefined when there is none, or none is required. */
   readonly by?: string;
   /** Why it would be refused for lack of an approval; empty when it would not. */
   readonly lacks: readonly string[];
-  /** What the second person types. */
   readonly command: string;
-  /** Where the resulting file must be put. */
   readonly file: string;
 }
 
-/** Looks for the approval that a drill would be given if it ran now. */
+/** Looks for the approval that a drill would get if it ran now. */
 export async function approvalState({
   scenario,
   environment,
@@ -77,8 +72,7 @@ export async function unapproved(drill: DrillToRun): Promise<string[]> {
 }
 
 /**
- * For plans that are made right before they run, when nobody is there to approve them.
- *
+ * For plans made right before they run, too late to approve.
  * @throws Refused where only plans can be approved
  */
 export function requireDrillApprovals(environment: Environment): void {
@@ -90,9 +84,8 @@ export function requireDrillApprovals(environment: Environment): void {
 }
 
 /**
- * For drills that run one after another, unattended.
- *
- * @throws Refused when one of them lacks an approval
+ * For unattended drills.
+ * @throws Refused if one lacks an approval
  */
 export async function requireApprovals(drills: readonly DrillToRun[]): Promise<void> {
   for (const { environment } of drills) requireDrillApprovals(environment);

@@ -35,14 +35,12 @@ const runsFolder = "runs";
 type ApproveOptions = OptionsOf<typeof approve>;
 
 /**
- * `firedrill approve`: the second person's part. Plans again, shows the plan, and records its approval. A whole drill
- * can be approved instead, whatever it selects; the plan is then only an example.
+ * Plans again, shows the plan, and records its approval. A whole drill can be approved instead, whatever it selects;
+ * the plan is then only an example.
  *
- * @param what the hash of a plan; the drill itself where all its plans are approved
+ * @param what a plan's hash, or the drill if all its plans are approved
  * @param ofPlan the drill that the plan belongs to
- * @returns the exit code
- * @throws Refused when the plan has changed or would be refused; ExpectedError for bad input, and when nobody confirms
- *   it
+ * @throws Refused if the plan has changed or would be refused
  */
 export async function approveCommand(
   what: string,
@@ -134,9 +132,9 @@ export async function approveCommand(
 }
 
 /**
- * What other allowed signers have already put into the file for the same plan or drill, as text.
+ * The approvals by other allowed signers that the file already holds for this plan or drill.
  *
- * @throws ExpectedError when the new signature would not count, or the file is something else
+ * @throws ExpectedError if the new signature would not count, or the file is something else
  */
 export async function ofOtherSigners(
   file: string,
@@ -155,7 +153,6 @@ export async function ofOtherSigners(
   return kept;
 }
 
-/** @throws ExpectedError when the environment would not take such an approval */
 function requireUseful(environment: Environment, { key }: ApproveOptions, isOfDrill: boolean): void {
   const rule = approvalRule(environment);
   if (rule?.signers !== undefined && key === undefined)

@@ -8,20 +8,15 @@ import { approvalPath, readApprovals, type ApprovalFile } from "./approval-file.
 import { keyThatSigns, ownKeys, signerOf, type Signer } from "./ssh-signature.ts";
 
 export interface ApprovalOptions {
-  /** The plan's hash. */
   readonly plan?: string | undefined;
-  /** The file of its approval. */
   readonly approval?: string;
-  /** Where runs are kept. */
   readonly out: string;
 }
 
 /**
- * The approval that a run was given: the file that was named, or, where the environment requires one, the plan's or
- * else the drill's, from the approvals folder.
- *
- * @returns undefined when there is none
- * @throws ExpectedError when the file is not an approval
+ * The file that was named or, if the environment requires an approval, the plan's or else the drill's from the
+ * approvals folder.
+ * @throws ExpectedError if the file is not an approval
  */
 export async function givenApproval(
   { plan, approval: named, out }: ApprovalOptions,

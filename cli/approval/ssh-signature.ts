@@ -10,7 +10,6 @@ import { FileRefused, readText } from "../../scenarios/read-file.ts";
 const agentDeadlineMs = 30_000;
 const limitBytes = 1024 * 1024;
 
-/** What is known of who signed a text. */
 export interface Signer {
   /** Their name in the allowed signers file; undefined if there is no such file or it doesn't list the key. */
   readonly name?: string;
@@ -24,9 +23,8 @@ const ofApprovals = "firedrill-approval";
 const ofJournals = "firedrill";
 
 /**
- * The namespace that an approval must be signed for. A key that may sign journals must not thereby approve, so
- * approvals have their own namespace. The journals' namespace is accepted only if no journal is signed and the signers
- * file doesn't mention the other.
+ * Approvals have their own signing namespace, so that a key for journals can't approve. The journals' namespace is
+ * accepted only if journals aren't signed and the signers file doesn't mention the other.
  */
 export async function approvalNamespace(environment: Environment): Promise<string> {
   const { signers } = approvalRule(environment) ?? {};
@@ -35,11 +33,7 @@ export async function approvalNamespace(environment: Environment): Promise<strin
   return isShared ? ofJournals : ofApprovals;
 }
 
-/**
- * Who signed an approval, according to `ssh-keygen`. Without an allowed signers file, only the key is known.
- *
- * @throws ExpectedError when there is no ssh-keygen
- */
+/** According to `ssh-keygen`. Without an allowed signers file, only the key is known. */
 export async function signerOf(text: string, signature: string, environment: Environment): Promise<Signer> {
   const { signers } = approvalRule(environment) ?? {};
   const wanted = await approvalNamespace(environment);
@@ -73,18 +67,14 @@ async function withFile<T>(signature: string, use: (file: string) => Promise<T>)
   }
 }
 
-/** The fingerprints of the keys that whoever runs this is known to have: those in the agent and in `~/.ssh`. */
+/** The fingerprints of this user's known keys: those in the agent and in `~/.ssh`. */
 export async function ownKeys(variables: NodeJS.ProcessEnv): Promise<ReadonlySet<string>> {
   const inAgent = variables["SSH_AUTH_SOCK"] ? await agentKeys() : "";
   const keys = [inAgent, ...(await keyFilesIn(join(homedir(), ".ssh")))].flatMap(publicKeysIn);
   return new Set(keys.map(fingerprintOf));
 }
 
-/**
- * The fingerprint of a key, found by signing with it: the `.pub` file beside it may belong to another key.
- *
- * @throws ExpectedError when it can't sign
- */
+/** Finds a key's fingerprint by signing with it: the `.pub` file next to it may belong to another key. */
 export async function keyThatSigns(key: string): Promise<string> {
   const text = "whose key is this?";
   return withFile(await signWithSsh(text, key), async (file) => (await checkSshSignature(text, file)).key!);
@@ -121,8 +111,8 @@ async function textIn(file: string): Promise<string> {
 }
 
 /**
- * Of lines such as `ssh-ed25519 AAAA… drills@ops-1`, or of a private key, which has its public half in the clear
- * (OpenSSH's PROTOCOL.key).
+ * From lines such as `ssh-ed25519 AAAA…`, or from a private key, which holds its public half in the clear (OpenSSH's
+ * PROTOCOL.key).
  */
 function publicKeysIn(text: string): Buffer[] {
   const [, body] = /^-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)/.exec(text) ?? [];

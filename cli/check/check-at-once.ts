@@ -4,18 +4,15 @@ import { checkCommand } from "./check.ts";
 import { check } from "./command.ts";
 
 /**
- * `firedrill check` without the parser of the command line, which takes longer to load than most histories take to
- * judge.
- *
- * @param words what follows `check`
- * @returns the exit code; undefined where the whole program is needed
+ * `firedrill check` without the command-line parser, which takes longer to load than most histories take to judge.
+ * Returns undefined if the whole program is needed.
  */
 export async function checkAtOnce(words: readonly string[]): Promise<number | undefined> {
   const call = readCheckCall(words);
   return call && runGuarded(() => checkCommand(call.history, call.options));
 }
 
-/** Reads one history and its options; undefined for anything else, such as a mistake or `--help`. */
+/** Undefined for anything but one history and its options, such as a mistake or `--help`. */
 export function readCheckCall(
   words: readonly string[],
 ): { history: string; options: OptionsOf<typeof check> } | undefined {

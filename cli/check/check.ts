@@ -9,11 +9,7 @@ import type { check as declared } from "./command.ts";
 
 type CheckOptions = OptionsOf<typeof declared>;
 
-/**
- * `firedrill check`: judges a recorded history.
- *
- * @returns 0 when it is linearizable and nothing else is wrong, 1 when something is, 4 when it isn't known
- */
+/** @returns 0 if the history is linearizable and nothing else is wrong, 1 if not, 4 if that is unknown */
 export async function checkCommand(path: string, options: CheckOptions): Promise<ExitCode> {
   const budget = budgetOf(realClock, givenDuration("--within", options.within), parseSize(options.memory));
   const { readHistory } = await loadChecks();

@@ -7,38 +7,29 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { givenDuration } from "../terminal/arguments.ts";
 
-/** A drill as the user asked for it. */
 interface ChosenDrill {
   readonly scenario: Scenario;
-  /** As the user named it. */
   readonly source: string;
   readonly read: DrillFile;
 }
 
-/** The options a user may give for a drill besides its name. */
 export interface DrillOptions {
-  /** `name=value` texts, one for each parameter that is set. */
+  /** `name=value`. */
   readonly set?: readonly string[];
   readonly recoveryTimeout?: string | undefined;
   readonly undoTimeout?: string | undefined;
-  /** Skips the drill's responses to its faults, to see what they are worth. */
+  /** Skips the drill's responses, to measure what they gain. */
   readonly withoutResponses?: boolean | undefined;
 }
 
-/**
- * Finds a drill by its catalogue name or path, and loads it.
- *
- * @throws ExpectedError, ScenarioError
- */
+/** Loads a drill by catalogue name or path. */
 export async function chooseDrill(source: string, kinds: Kinds, options: DrillOptions): Promise<ChosenDrill> {
   return drillIn(await findDrill(source), source, kinds, options);
 }
 
 /**
- * The same for a drill that a suite or a game day names. They come with pull requests and can name any file on the
- * runner, and the loader quotes what it refuses: so it is only given a file that has the keys of a drill.
- *
- * @throws ExpectedError, ScenarioError
+ * For a drill that a suite or game day names. A pull request can make those name any file on the runner, and the loader
+ * quotes what it rejects, so it only gets files with a drill's keys.
  */
 export async function chooseListedDrill(source: string, kinds: Kinds, options: DrillOptions): Promise<ChosenDrill> {
   const read = await findDrill(source);
@@ -51,11 +42,6 @@ export async function chooseListedDrill(source: string, kinds: Kinds, options: D
   );
 }
 
-/**
- * Loads a drill whose file has been read.
- *
- * @throws ExpectedError, ScenarioError
- */
 export function drillIn(
   read: DrillFile,
   source: string,

@@ -17,7 +17,6 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseDrill } from "./drill.ts";
 
-/** A drill of the catalogue, and whether a platform can run it. */
 export type FittingDrill = {
   readonly name: string;
   readonly title: string;
@@ -35,10 +34,8 @@ export type FittingDrill = {
 );
 
 /**
- * Plans all drills of the catalogue on the platform as it is now. Those that fit come first, and at the top the one to
- * begin with: harmless, quick, and undone by itself. Touches nothing.
- *
- * @throws ExpectedError when the platform can't be read
+ * Plans every catalogue drill on the platform, read-only. Those that fit come first, led by the best one to start with:
+ * harmless, quick and self-undoing.
  */
 export async function fittingDrills(environment: Environment, known?: Kinds): Promise<FittingDrill[]> {
   const kinds = known ?? (await loadKinds());
@@ -59,7 +56,6 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
   });
 }
 
-/** Whether the platform can run these drills unchanged. */
 export function fitsHere(scenarios: readonly Scenario[], environment: Environment, kinds: Kinds): Promise<Fit[]> {
   return lookThere(environment, kinds, (input) => fitsOf(scenarios, input));
 }
@@ -100,10 +96,7 @@ async function thingsHere(world: World, { groups, kubernetes }: Inventory): Prom
   };
 }
 
-/**
- * The drills with these names or paths; by default, the catalogue drills that the environment can run, or all if it can
- * run none.
- */
+/** By default, the catalogue drills that the environment can run, or all if it can run none. */
 export async function drillsFor(
   names: readonly string[],
   environment: Environment | undefined,
@@ -126,7 +119,6 @@ export function canRun(scenario: Scenario, environment: Environment, kinds: Kind
   return absentFrom(environment, rights).length === 0 && rights.rbac.every(({ namespace }) => isAllowed(namespace));
 }
 
-/** What drills can target on a platform. */
 export interface ThingsHere {
   readonly groups: Inventory["groups"];
   readonly services: Snapshot["services"];
@@ -145,9 +137,8 @@ interface Choice {
 }
 
 /**
- * Values for the parameters by which a drill names what it breaks.
- *
- * @returns as `--set` takes them; none if the platform has the drill's default target, or nothing of that kind
+ * `--set` values that point a drill at this platform; none if it has the drill's default target, or nothing of that
+ * kind.
  */
 export function parametersHere(
   { parameters }: Pick<Scenario, "parameters">,

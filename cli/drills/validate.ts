@@ -17,12 +17,7 @@ interface Checked {
   readonly bad: number;
 }
 
-/**
- * `firedrill validate`: loads drills, suites and game days, and says what is wrong with each.
- *
- * @param named drills by name, files, and folders, in which every such file is checked; the whole catalogue when empty
- * @returns 2 when one has a problem
- */
+/** @param named drills, files and folders; the whole catalogue if empty */
 export async function validateCommand(named: readonly string[], options: { set: readonly string[] }): Promise<number> {
   const kinds = await loadKinds();
   const chosen = named.length > 0 ? (await Promise.all(named.map(filesOf))).flat() : await catalogue();
@@ -73,7 +68,7 @@ async function kindOf(text: string): Promise<Kind | undefined> {
   return ofGameday.some((key) => key in value) ? "game day" : "suite";
 }
 
-/** All drills, suites and game days in a folder, at any depth; other YAML files are ignored. */
+/** Recursive; ignores YAML files that aren't drills, suites or game days. */
 async function filesOf(named: string): Promise<string[]> {
   if (!isFolder(named)) return [named];
   const entries = await readdir(named, { recursive: true, withFileTypes: true });

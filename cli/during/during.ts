@@ -21,11 +21,7 @@ import { commandName, followCommand } from "./followed-command.ts";
 import type { during } from "./command.ts";
 import { inPlaceOfFaults, scenarioFor, type Work } from "./scenario.ts";
 
-/**
- * `firedrill during -- <command>`: what the platform went through while the command ran.
- *
- * @returns the objectives' exit code; if they held, {@link exitCodes.commandFailed} for a command that failed
- */
+/** @returns the SLOs' exit code; if they held and the command failed, {@link exitCodes.commandFailed} */
 export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {
   if ((words.length === 0) === (options.for === undefined))
     throw new ExpectedError("give either a command to run, after --, or a time to watch for, such as --for 2h");
@@ -71,10 +67,7 @@ function interruptAfter(signal: (name: NodeJS.Signals) => boolean): AbortSignal 
   return controller.signal;
 }
 
-/**
- * `firedrill during --for 2h`: what the platform goes through while others work. It ends after that time, or when it is
- * interrupted: either way with a verdict on what was seen.
- */
+/** `firedrill during --for 2h`. Gives a verdict on what it saw even if it is interrupted. */
 async function observeCommand(time: string, options: WatchOptions): Promise<number> {
   const forMs = givenDuration("--for", time);
   if (forMs === 0) throw new ExpectedError(`--for is "${time}"; give more than zero, such as 2h`);
@@ -100,7 +93,7 @@ async function observeCommand(time: string, options: WatchOptions): Promise<numb
 
 type WatchOptions = OptionsOf<typeof during>;
 
-/** The options as they were given, for the command that measures again. */
+/** For the command that repeats the measurement. */
 function watchWords(options: WatchOptions): string[] {
   return [
     ...platformWords(options),
@@ -118,11 +111,7 @@ async function watchedEnvironment(options: WatchOptions): Promise<Environment> {
   return environment;
 }
 
-/**
- * The part of a run's input that is the same for a command and for the work of others.
- *
- * @param command the fault that runs the command
- */
+/** @param command the fault that runs the command, if there is one */
 async function watchedRun(work: Work, options: WatchOptions, environment: Environment, command?: Fault) {
   const { name, drill, probe: probes, objective: objectives, out, allowProtected } = options;
   const source = "firedrill during";

@@ -32,9 +32,8 @@ interface Surroundings {
 }
 
 /**
- * A command as the only fault of a drill. It uses the terminal as usual, and its output lines appear on the timeline.
+ * A command as a drill's only fault. It uses the terminal as usual, and its output appears on the timeline.
  *
- * @param words the program and its arguments
  * @param text its name in all output
  */
 export function followCommand(
@@ -127,10 +126,9 @@ function lineReader(each: (line: string) => void): (chunk: Buffer) => void {
 }
 
 /**
- * All that is recorded of a command: its program and its subcommand, such as `helm upgrade …`. Any other word may be a
- * secret.
+ * Only the program and its subcommand are recorded, such as `helm upgrade …`: any other word may be a secret.
  *
- * @param variables what a shell may have put into it
+ * @param variables what a shell may have expanded into it
  */
 export function commandName(words: readonly string[], variables: NodeJS.ProcessEnv, mask: Pick<Mask, "text">): string {
   // For a shell's command line, use the command that it runs.

@@ -1,7 +1,7 @@
 /** Carries the variables that a command needs to find its lab into the lab, where they can no longer be looked up. */
 const marker = "FIREDRILL_COMMAND_VARIABLES";
 
-/** Called before this process steps into the lab. */
+/** Call before entering the lab. */
 export async function keepVariables(lab: string): Promise<void> {
   const { labExec } = await import("../../lab/index.ts");
   const { env } = await labExec(lab, ["sh"]);

@@ -12,28 +12,22 @@ export type Work = { readonly command: string } | { readonly forMs: number };
 
 interface Watched {
   readonly work: Work;
-  /** What its runs are called; made from the work when left out. */
+  /** Derived from the work by default. */
   readonly name?: string | undefined;
   /** `<kind>`, or `http <url>`. */
   readonly probes: readonly string[];
   /** `longestOutage: 5s` */
   readonly objectives: readonly string[];
-  /** The existing Auto Scaling Groups. */
   readonly groups?: readonly Pick<Group, "roles">[];
 }
 
-/**
- * What a client of the platform sees: an objective is about that, and not about each machine that is replaced
- * meanwhile.
- */
+/** SLOs apply to what clients see, not to each machine that is replaced meanwhile. */
 const ofClients = ["etcd-write", "http"];
 const longest = "10m";
 
 /**
- * The drill that measures what others do: firedrill breaks nothing in it.
- *
- * @param kinds including the command's own kind
- * @throws ExpectedError when the environment has nothing to watch; ScenarioError for an invalid probe or objective
+ * A drill that breaks nothing, and measures what others do.
+ * @param kinds including the command's own
  */
 export function scenarioFor(
   { work, name, probes, objectives, groups = [] }: Watched,
@@ -64,7 +58,7 @@ export function scenarioFor(
     title: "command" in work ? `While running: ${work.command}` : "While others worked",
     why: "Changes ship every day, and each has a cost. This shows what was down, and for how long.",
     probes: watched,
-    // Nobody has to wait before others work.
+    // Short, so as not to hold up the work.
     baseline: { for: "5s", within: "command" in work ? "2m" : "30s" },
     ...("command" in work
       ? { faults: [{ ...workOfCommand, at: "0s" }] }
@@ -93,10 +87,7 @@ export function inPlaceOfFaults(
   return { ...named, title: `${drill.title}, while others worked`, faults: [], observe: work.forMs };
 }
 
-/**
- * A recovery time limit becomes a limit on the longest outage: other people's work has no moment of injection to count
- * from.
- */
+/** A recovery limit becomes a limit on the longest outage: other people's work has no injection to count from. */
 function countedFromNoFault({ from: _from, during: _during, recoversWithin, ...slo }: Slo): Slo {
   return recoversWithin === undefined ? slo : { ...slo, longestOutage: recoversWithin };
 }
@@ -174,7 +165,7 @@ function usualName(work: Work): string {
   return "command" in work ? `during-${nameOf(work.command)}` : "observe";
 }
 
-/** For the folder of the run: the program, and its first word that is no flag. */
+/** For the run's folder: the program and its first argument that isn't a flag. */
 function nameOf(command: string): string {
   const [program = "command", ...words] = command.split(/\s+/);
   const first = words.find((word) => /^[a-z]/i.test(word)) ?? "";

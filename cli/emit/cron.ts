@@ -5,19 +5,16 @@ import { plainCron } from "../../scenarios/cron.ts";
 const dayMinutes = 24 * 60;
 const halfMonthMs = 15 * 24 * 3_600_000;
 
-/** Expressions in UTC that stand for one in a time zone. */
 interface UtcCron {
   readonly crons: readonly string[];
-  /** How far ahead of UTC the zone is when these are right, in minutes. */
+  /** The zone's offset from UTC while these apply. */
   readonly offsetMinutes: number;
 }
 
 /**
- * A cron expression of a time zone in UTC, once for each offset that the zone has within two years: one where its
- * clocks are never changed.
+ * A cron expression in UTC, once for each offset that the zone has within two years of `fromMs`.
  *
- * @param fromMs from when it must be correct: UTC, milliseconds since 1970
- * @throws ExpectedError when UTC can't express it: a day of the month or a month, at a time that is another day in UTC
+ * @throws ExpectedError for a day of the month or a month, at a time that falls on another day in UTC
  */
 export function utcCrons(expression: string, timeZone: string, fromMs: number): UtcCron[] {
   const offsets = new Set(
@@ -35,7 +32,7 @@ function shifted(expression: string, timeZone: string, offsetMinutes: number): s
     string,
   ];
   const { minutes, hours, weekdays } = cronFields(expression);
-  // Of each day in UTC, from the one before to the one after: which minutes of which hours.
+  // Minutes by hour, for the previous, the same and the next day in UTC.
   const days = new Map<number, Map<number, number[]>>();
   for (const hour of hours) {
     for (const minute of minutes) {
@@ -73,12 +70,10 @@ function shifted(expression: string, timeZone: string, offsetMinutes: number): s
     });
 }
 
-/** A star for all of them. */
 function short(list: string, count: number): string {
   return list.split(",").length === count ? "*" : list;
 }
 
-/** A cron expression, each field as the numbers that it means. */
 export interface CronFields {
   readonly minutes: readonly number[];
   readonly hours: readonly number[];
@@ -89,7 +84,7 @@ export interface CronFields {
   readonly weekdays: readonly number[] | undefined;
 }
 
-/** @param expression one that `cronProblem` takes */
+/** @param expression already checked by `cronProblem` */
 export function cronFields(expression: string): CronFields {
   const plain = plainCron(expression);
   const { minute, hour, day, month, dayOfWeek } = new CronPattern(plain, undefined, { mode: "5-part" });

@@ -25,11 +25,7 @@ import { writing } from "../terminal/output.ts";
 
 type EmitOptions = OptionsOf<typeof declared> & Required<Pick<OptionsOf<typeof declared>, "emit">>;
 
-/**
- * `firedrill gameday schedule --emit`: writes the schedule for an existing scheduler. Touches no platform.
- *
- * @throws ExpectedError when the target can't express it, or the files can't be written
- */
+/** Writes the schedule for an existing scheduler. Touches no platform. */
 export async function emitCommand(file: string, options: EmitOptions): Promise<number> {
   const gameday = await readGameday(file);
   const schedule = scheduleOf(gameday);
@@ -100,7 +96,6 @@ function requireSource(source: string | undefined): string {
   );
 }
 
-/** Every drill that a slot names or may draw, loaded as it will be run. */
 async function drillsOfAll(
   schedule: readonly GamedaySlot[],
   file: string,

@@ -6,11 +6,10 @@ import { utcCrons } from "./cron.ts";
 interface GithubInput extends EmitInput {
   /** Where firedrill is installed from: a repository and a commit, as npm takes them. */
   readonly source: string;
-  /** From when the UTC times must be correct; milliseconds since 1970. */
+  /** The UTC times must be correct from this moment on. */
   readonly fromMs: number;
   /** Where the game day's file is in the repository; its drills and the environment file are next to it. */
   readonly folder: string;
-  /** The name of the environment file there. */
   readonly environmentFile: string;
 }
 
@@ -24,11 +23,8 @@ const actions = {
 };
 
 /**
- * The schedule as a workflow of GitHub Actions. GitHub's cron is UTC only: where a zone changes its clocks there is a
- * line for each of its offsets, and firedrill, which knows the zone, does nothing when it is started by the wrong one.
- * Pure.
- *
- * @throws ExpectedError when UTC can't express a schedule
+ * GitHub's cron is UTC only, so a zone with daylight saving time gets a line per offset. firedrill knows the zone, and
+ * does nothing when the wrong line starts it.
  */
 export function emitGithub({
   name,

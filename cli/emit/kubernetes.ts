@@ -5,10 +5,7 @@ import { addHarnessRules, rolesFor, RuleSet, type Role } from "../../runner/plan
 import { plainCron } from "../../scenarios/cron.ts";
 import { startsWithinSeconds, timerGroups, zoneName, type EmitInput, type EmittedFile } from "./schedule.ts";
 
-/**
- * The schedule as CronJobs, with all that they need, as a folder for `kubectl apply -k`. Each CronJob starts firedrill,
- * which runs what is due and exits; the record of slots already run is kept on a volume. Pure.
- */
+/** A folder for `kubectl apply -k`. Each CronJob runs what is due and exits; a volume records the slots already run. */
 export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
   const { name, title, namespace, roles } = input;
   const labels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/instance": name };
@@ -81,7 +78,7 @@ export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
   ];
 }
 
-/** What is left to pin, for the first line. */
+/** Says in the first line what still has to be pinned. */
 function pinned(image: string): string {
   return /@sha256:[0-9a-f]{64}$/.test(image)
     ? ""
@@ -96,17 +93,14 @@ function configMap({ files, environment }: KubernetesInput, metadata: object): o
   return { apiVersion: "v1", kind: "ConfigMap", metadata, data };
 }
 
-/** What is written for a cluster. */
 export interface KubernetesInput extends EmitInput {
   readonly namespace: string;
   readonly image: string;
-  /** What the drills need, as `rolesFor` makes them. */
   readonly roles: readonly Role[];
-  /** Zones that the drills name: the pod of the harness is put elsewhere. */
+  /** The harness's pod is kept out of these. */
   readonly zonesHit: readonly string[];
 }
 
-/** The service account of the harness and of its watchdog. */
 export const accountName = "firedrill";
 
 /** A key can't contain a slash: the volume restores each file's path. */
@@ -119,7 +113,7 @@ const userId = 65_532;
 const configPath = "/etc/firedrill";
 const dataPath = "/var/lib/firedrill";
 
-/** The pod for one run of the schedule: not root, and read-only except for its volumes. */
+/** Not root, and read-only except for its volumes. */
 function podOf({ name, image, files, gamedayFile, zonesHit }: KubernetesInput): object {
   return {
     serviceAccountName: accountName,
@@ -199,9 +193,8 @@ function awayFrom(zones: readonly string[]): object {
 }
 
 /**
- * What the harness needs besides what its drills do, where the environment file names nothing else: in its own
- * namespace the lock, the watchdog's Job, and the undo records that the two share; in the cluster its nodes, to find
- * out where it runs.
+ * What the harness needs by default besides its drills' rights: the lock, the watchdog's Job and their shared undo
+ * records in its own namespace, and the nodes, to find out where it runs.
  */
 export function ownRights(name: string, namespace: string, labels: Readonly<Record<string, string>>): Role[] {
   const rules = new RuleSet();
@@ -210,8 +203,8 @@ export function ownRights(name: string, namespace: string, labels: Readonly<Reco
 }
 
 /**
- * An environment file as it is used in the cluster that it names: the service account in place of a kubeconfig, a lock
- * that other machines see, and a watchdog that outlives the pod. Everything else is kept, comments included. Pure.
+ * Adapts an environment file for use inside its cluster: the service account instead of a kubeconfig, a lock that other
+ * machines see, and a watchdog that outlives the pod. Keeps everything else, including comments.
  */
 export function environmentInCluster(
   text: string,
@@ -225,7 +218,7 @@ export function environmentInCluster(
     if (!file.has("watchdog"))
       file.set("watchdog", file.createNode({ job: { namespace, image, serviceAccount: account } }));
   }
-  // The namespaces of a process on the machine where this was written.
+  // It refers to a process on this machine.
   file.delete("enter");
   return file.toString({ lineWidth: 0 });
 }

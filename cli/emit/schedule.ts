@@ -1,32 +1,25 @@
 import type { Recurring } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 
-/** A file that is written for another system. */
 export interface EmittedFile {
-  /** Within the folder. */
   readonly path: string;
   readonly text: string;
 }
 
-/** What is written for another system. */
 export interface EmitInput {
-  /** The game day's identifier. */
   readonly name: string;
   readonly title: string;
   readonly recurring: readonly Recurring[];
-  /** The game day's file and the drills that it names by path: as they are, by their paths from its folder. */
+  /** The game day's file and the drills it names by path, relative to its folder. */
   readonly files: readonly EmittedFile[];
   /** Which of them is the game day. */
   readonly gamedayFile: string;
-  /** The environment file's text. */
   readonly environment: string;
-  /** The version of this firedrill. */
   readonly version: string;
 }
 
-/** Slots that one timer starts: those of one expression in one zone. */
+/** The slots that share an expression and a zone, and so a timer. */
 export interface TimerGroup {
-  /** A name for it: that of its first slot. */
   readonly name: string;
   readonly cron: string;
   readonly timeZone: string;
@@ -39,10 +32,7 @@ export function timerGroups(recurring: readonly Recurring[]): TimerGroup[] {
   return [...groups.values()].map((of) => ({ name: of[0]!.name, cron: of[0]!.cron, timeZone: of[0]!.timeZone, of }));
 }
 
-/**
- * A time zone as CronJobs and systemd take it: an offset by its name in the IANA database, where signs are the other
- * way round.
- */
+/** CronJobs and systemd need an offset's IANA name, in which the sign is reversed. */
 export function zoneName(timeZone: string): string {
   const [, sign, hours, minutes] = /^([+-])(\d\d):?(\d\d)?$/.exec(timeZone) ?? [];
   if (sign === undefined) return timeZone;
@@ -53,7 +43,7 @@ export function zoneName(timeZone: string): string {
   return Number(hours) === 0 ? "UTC" : `Etc/GMT${sign === "+" ? "-" : "+"}${Number(hours)}`;
 }
 
-/** The longest delay after its slot at which one of these runs may start, jitter included; seconds. */
+/** The longest that one of these runs may start after its slot, including jitter. */
 export function startsWithinSeconds({ of }: TimerGroup): number {
   return Math.ceil(Math.max(...of.map(({ jitterMs, lateMs }) => jitterMs + lateMs)) / 1_000);
 }

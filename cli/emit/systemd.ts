@@ -3,10 +3,7 @@ import { timerGroups, zoneName, type EmitInput, type EmittedFile, type TimerGrou
 
 const weekdayNames = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
-/**
- * The schedule as a service and timers of systemd: each timer starts the service, which runs what is due and ends.
- * Pure.
- */
+/** Each timer starts the service, which runs what is due and exits. */
 export function emitSystemd(input: EmitInput): EmittedFile[] {
   const { name, title, files, gamedayFile, environment, version } = input;
   const unit = `firedrill-${name}`;

@@ -27,12 +27,7 @@ import { knownReceipts, notHere } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
 import type { evidence as declared } from "./command.ts";
 
-/**
- * `firedrill evidence`: one folder that an auditor can read and check without firedrill.
- *
- * @returns 0, whatever the runs' verdicts
- * @throws ExpectedError for bad input, and when the folder already exists or can't be written
- */
+/** Writes a folder that an auditor can read and check without firedrill. Returns 0 whatever the verdicts. */
 export async function evidenceCommand({
   since,
   until,
@@ -159,10 +154,7 @@ async function addDays(
   return { days, odd };
 }
 
-/**
- * @throws ExpectedError for a journal that is a link: it may lead to another of this user's journals, not meant to be
- *   handed out
- */
+/** A link may lead to another of this user's journals that isn't meant to be handed out. */
 function requireNoLink(source: string, journal: string): void {
   if (lstatSync(join(source, journal), { throwIfNoEntry: false })?.isSymbolicLink())
     throw new ExpectedError("its journal is a link, and links are not followed");

@@ -10,10 +10,9 @@ import { fileHash } from "../../runner/journal/index.ts";
 
 const sumsFile = "SHA256SUMS";
 
-/** The folder for an auditor, while it is being written. Only its owner can read it. */
+/** The auditor's folder while it is being written. Only its owner can read it. */
 export class EvidenceFolder {
   readonly path: string;
-  /** Each run's folder name. */
   readonly #runs = new Map<string, string>();
   readonly #files: string[] = [];
 
@@ -21,7 +20,7 @@ export class EvidenceFolder {
     this.path = path;
   }
 
-  /** @throws ExpectedError when it already exists: what was handed over once must not change */
+  /** @throws ExpectedError if it exists: evidence must not change once it is handed over */
   static async create(path: string): Promise<EvidenceFolder> {
     try {
       await mkdir(path, { mode: privateFolder.mode });
@@ -38,12 +37,7 @@ export class EvidenceFolder {
     return new EvidenceFolder(path);
   }
 
-  /**
-   * Adds the report of a run, or of a game day, and copies of its other selected files.
-   *
-   * @param source its own folder
-   * @param isWanted by the names of the files there
-   */
+  /** Adds the report of a run or game day, and copies the wanted files from its folder. */
   async add(source: string, run: string, report: string, isWanted: (file: string) => boolean): Promise<void> {
     // Its name comes from a journal, which may be anybody's.
     const folder = `runs/${run.replaceAll(/[^\w.-]/g, "_").replace(/^\.+/, "_")}`;
@@ -58,11 +52,7 @@ export class EvidenceFolder {
     }
   }
 
-  /**
-   * Writes the page, the data and the hashes of all files.
-   *
-   * @param key an SSH key that signs the hashes, and with them the folder
-   */
+  /** @param key an SSH key that signs the hashes of all files */
   async finish(evidence: Evidence, key: string | undefined): Promise<void> {
     await this.#write(
       "evidence.html",

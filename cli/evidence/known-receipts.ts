@@ -4,19 +4,17 @@ import { ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { keptReceipts, previousOf, receiptsIn, type Receipt } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
 
-/** Every receipt for the records in a folder of runs: from this machine, from later runs, and from the user. */
 interface KnownReceipts {
   /** The receipts that the user supplied. */
   readonly brought: readonly Receipt[];
-  /** For `verifyRun`, of the record in the folder of this name. */
   of(folder: string): (run: string | null) => Receipt[];
-  /** One for each run or day that is not among these. */
+  /** One for each run or day that isn't in `here`. */
   without(here: ReadonlySet<string>): Receipt[];
 }
 
 /**
- * @param against a file with receipts in it, or a folder of such files
- * @throws ExpectedError when that can't be read, or has none
+ * The receipts from this machine, from later runs, and from the user.
+ * @param against a file or folder of receipts
  */
 export async function knownReceipts(out: string, against: string | undefined): Promise<KnownReceipts> {
   const brought = against === undefined ? [] : receiptsAt(against);

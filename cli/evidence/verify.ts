@@ -21,13 +21,8 @@ type VerifyOptions = OptionsOf<typeof verify>;
 const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...data }, null, 2);
 
 /**
- * `firedrill verify`: whether the journal of a run or of a game day, and the files that it names, are as they were
- * written.
- *
- * @param name its name below `--out`, its folder, or its journal; undefined: all below `--out`
- * @returns 0 when nothing was changed, as far as we can tell, 1 when something was, and 4 when a record can't be
- *   checked against `--against`
- * @throws ExpectedError when there is no such run, or signatures can't be checked here
+ * @param name a run or game day by name, folder or journal; all in `--out` by default
+ * @returns 0 if no change was found, 1 if one was, 4 if a record can't be checked against `--against`
  */
 export async function verifyCommand(name: string | undefined, options: VerifyOptions): Promise<ExitCode> {
   const { out } = options;

@@ -32,10 +32,8 @@ import { prove, provingRuns, withFittingProofs } from "./prove.ts";
 type ForecastOptions = OptionsOf<typeof declared>;
 
 /**
- * `firedrill forecast`: what would break. Changes nothing on the platform, except with `--prove`.
- *
- * @returns 0; with `--fail-on` 1 when its condition is met, 4 when that is unknown
- * @throws ExpectedError for bad input, or a platform of which nothing can be read
+ * Read-only, except with `--prove`.
+ * @returns with `--fail-on`, 1 if its condition is met and 4 if that is unknown
  */
 export async function forecast(options: ForecastOptions): Promise<number> {
   requireFitting(options);
@@ -65,7 +63,6 @@ export async function forecast(options: ForecastOptions): Promise<number> {
   return proved === exitCodes.held ? exitCodeOf(made, options.failOn, compared) : proved;
 }
 
-/** @throws ExpectedError for options that don't go together */
 function requireFitting({ failOn, compare, from, lab, kubeconfig, prove: proves }: ForecastOptions): void {
   if (failOn === "worse" && compare === undefined)
     throw new ExpectedError("--fail-on worse needs something to compare with: give --compare a file that --save wrote");
@@ -100,19 +97,13 @@ async function tell(
 
 const write = (path: string, text: string): Promise<void> => writing(path, () => writeNamedFile(path, text));
 
-/** A live platform, and the file that names it. */
 interface NamedPlatform {
   readonly environment: Environment;
   /** Undefined for a kubeconfig alone. */
   readonly file: string | undefined;
 }
 
-/**
- * The platform that the user means.
- *
- * @returns undefined where none is named
- * @throws ExpectedError when two are, or it doesn't exist
- */
+/** Undefined if none is named. */
 async function namedPlatform({
   kubeconfig,
   context,
@@ -145,11 +136,6 @@ async function currentContext(kubeconfig: string): Promise<string> {
 const mostSavedBytes = 256 * 1024 * 1024;
 const usualName = "accepted-risks.yaml";
 
-/**
- * Reads what `--save` has written.
- *
- * @throws ExpectedError when it is something else
- */
 async function readSaved(path: string): Promise<Snapshot> {
   let value: unknown;
   try {
@@ -170,12 +156,7 @@ async function readSaved(path: string): Promise<Snapshot> {
   );
 }
 
-/**
- * The accepted risks.
- *
- * @param named by the user; otherwise the one next to the environment file, if any
- * @throws ScenarioError with all that is wrong with the file
- */
+/** @param named defaults to the file next to the environment file, if there is one */
 async function readAccepted(
   named: string | undefined,
   environmentFile: string | undefined,

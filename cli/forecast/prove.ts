@@ -23,7 +23,7 @@ import { reportOf } from "../report/judged-run.ts";
 import { warn, writing } from "../terminal/output.ts";
 import type { forecast } from "./command.ts";
 
-/** The drills whose runs settle claims: no other runs are read. */
+/** Reads only the runs of drills that settle claims. */
 export async function provingRuns({ claims }: Pick<Forecast, "claims">, out: string): Promise<ProvingRun[]> {
   const drills = new Set(claims.map(({ proof }) => proof.drill));
   if (drills.size === 0) return [];
@@ -52,10 +52,8 @@ export async function provingRuns({ claims }: Pick<Forecast, "claims">, out: str
 }
 
 /**
- * Runs the drills that settle the most important claims, after asking. What the environment refuses is named and left
- * out.
- *
- * @returns the exit code if it must be passed on (something is still broken, or it was interrupted); else 0
+ * Runs the drills that settle the most important claims, after asking, and skips those that the environment refuses.
+ * Returns 0 unless something is still broken or it was interrupted.
  */
 export async function prove(
   { claims }: Forecast,
@@ -104,7 +102,7 @@ async function withinPolicy(
   return allowed;
 }
 
-/** JSON is YAML. @throws ExpectedError when it can't be written */
+/** JSON is valid YAML. */
 async function writeSuite(claims: readonly Claim[], out: string): Promise<string> {
   const path = join(out, `${runId("forecast", realClock.wall())}.yaml`);
   const suite = {
@@ -120,7 +118,7 @@ async function writeSuite(claims: readonly Claim[], out: string): Promise<string
   return path;
 }
 
-/** The risks, without the drills that this platform can't run: suggesting those would only waste time. */
+/** Drops the suggested drills that this platform can't run. */
 export async function withFittingProofs(risks: readonly Risk[], environment: Environment): Promise<Risk[]> {
   const kinds = await loadKinds();
   const proofs = new Map(risks.flatMap(({ proof }) => (proof ? [[keyOf(proof), proof] as const] : [])));

@@ -33,20 +33,14 @@ interface ConductInput extends PeopleInput {
   /** The commands that stop a drill from any terminal, and that undo what this run has left. */
   readonly stopCommand: string;
   recoverCommand(run: string | null): string;
-  /** Called after each step: the report is written then. */
   onStep(): Promise<void>;
 }
 
 type End = DayBodies["day.ended"];
 
-/** How often to check whether a plan has been approved. */
 const approvalEveryMs = 1_000;
 
-/**
- * Runs the day from the announcement to its end, however that comes. Everything is recorded in the journal.
- *
- * @throws ExpectedError when the journal can't be written
- */
+/** Runs the day from the announcement to its end, and records everything in the journal. */
 export async function conduct(input: ConductInput): Promise<void> {
   const { journal } = input;
   const people = new People(input);
@@ -68,7 +62,7 @@ export async function conduct(input: ConductInput): Promise<void> {
   }
 }
 
-/** What a drill had left may be restored by now. */
+/** What a drill left behind may have been restored since. */
 async function noteRestored({ journal, drills, conversation }: ConductInput): Promise<void> {
   for (const restored of await restoredSince(journal.entries, drills.judged)) {
     await journal.append("drill.restored", restored);
@@ -131,7 +125,7 @@ class Day {
     return end;
   }
 
-  /** When all else is done: which of the drills that were a no-go is run after all; undefined for none. */
+  /** At the end, offers the no-go drills again; returns the one to run, if any. */
   async #takenUpAgain(): Promise<number | undefined> {
     const { journal, conversation, unattended } = this.#input;
     const drills = dayInWords(judgeDay(journal.entries)).drills.filter(
@@ -222,12 +216,7 @@ class Day {
       : stopped(dayReasons.noGoAfter(drill.title, true));
   }
 
-  /**
-   * Where the environment demands a second person's approval, waits for that.
-   *
-   * @returns `skip` when the drill is not to be run; `again` when somebody wants to see it planned anew: the platform
-   *   may have changed meanwhile
-   */
+  /** Waits for a second person's approval, if required. Returns `again` if somebody wants a fresh plan. */
   async #approval(step: number, drill: PlannedDrill, plan: string): Promise<"go-on" | "skip" | "again"> {
     const { journal, conversation, drills, clock, unattended } = this.#input;
     let { by, lacks, command, file } = await drills.approval(drill, plan);
@@ -257,7 +246,7 @@ class Day {
     return "go-on";
   }
 
-  /** @returns whether the drill is to begin: it may still be left out */
+  /** @returns false if the drill was skipped */
   async #countDown(step: number, drill: PlannedDrill): Promise<boolean> {
     const { journal, conversation, clock } = this.#input;
     for (;;) {
@@ -284,10 +273,7 @@ class Day {
     );
   }
 
-  /**
-   * Records how a drill ended, and says what to do if something may be left. Returns the outcome as a sentence without
-   * a full stop.
-   */
+  /** Records how a drill ended and says what to do about leftovers. Returns a sentence without a full stop. */
   async #conclude(step: number, end: Omit<DayBodies["drill.ended"], "step">, run: string | null): Promise<string> {
     const { journal, conversation, recoverCommand } = this.#input;
     await journal.append("drill.ended", { step, ...end });
@@ -320,9 +306,8 @@ function stopped(reason: string): End {
 const saidMs = [30_000, 10_000, 5_000, 4_000, 3_000, 2_000, 1_000];
 
 /**
- * Counts down, announcing the time left each minute, and each second towards the end.
- *
- * @throws the reason of `stop` when that aborts
+ * Announces the time left each minute, and each second near the end.
+ * @throws the reason of `stop`
  */
 async function countDown(forMs: number, clock: Clock, say: (leftMs: number) => void, stop: AbortSignal): Promise<void> {
   const untilMs = clock.now() + forMs;

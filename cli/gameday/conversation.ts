@@ -11,17 +11,14 @@ export interface Conversation {
   /** Shows lines, which may contain text from the platform. */
   say(text: string): void;
   /**
-   * Asks for a line.
-   *
-   * @returns what was typed; null when nobody is there to answer (any more)
-   * @throws the reason of `stop` when that aborts first
+   * @returns null if nobody is there to answer
+   * @throws the reason of `stop`
    */
   ask(prompt: string, stop: AbortSignal): Promise<string | null>;
-  /** The prompt shown while no question is open. */
   prompt(text: string): void;
-  /** Keeps a line above the one that is typed, and asks for it again each second; null for none. */
+  /** Shows a line above the input, refreshed each second; null removes it. */
   status(line: (() => string) | null): void;
-  /** Sets the listener for lines typed while no question is open. */
+  /** For lines typed while no question is open. */
   onLine(listener: (line: string) => void): void;
   close(): void;
 }
@@ -41,9 +38,8 @@ export function monologue(output: NodeJS.WritableStream): Conversation {
 const everyMs = 1_000;
 
 /**
- * On a terminal. Output goes above the line being typed, which is left intact.
- *
- * @param interrupted called on Ctrl-C, which the terminal passes only to this program, as a key press
+ * Prints above the line being typed.
+ * @param interrupted called on Ctrl-C, which arrives only here, as a key press
  */
 export function onTerminal(
   input: NodeJS.ReadableStream,
@@ -76,7 +72,7 @@ export function onTerminal(
       cursorTo(output, 0);
       clearScreenDown(output);
     }
-    // The prompt is drawn as many rows further up as it had.
+    // Redrawing the prompt first moves up by as many rows as it had.
     output.write(`${visibleLines(text)}\n${"\n".repeat(rows)}`);
     show();
   };
@@ -137,10 +133,7 @@ export function onTerminal(
   };
 }
 
-/**
- * The keys that control the day, each followed by Enter. None acts without Enter: most typing is notes, and a letter
- * in a note must not break anything.
- */
+/** Each needs Enter: most typing is notes, and a letter in a note must not break anything. */
 const keys = {
   go: { typed: /^(?:g|go|y|yes)$/i, shown: "g go" },
   "no-go": { typed: /^(?:n|no|no[- ]?go)$/i, shown: "n no-go" },
@@ -154,18 +147,14 @@ const keys = {
 
 export type Key = keyof typeof keys;
 
-/** A typed key with its argument: a reason, the text of a note, the length of a pause. */
 export interface Pressed {
   readonly key: Key;
   readonly text: string;
 }
 
 /**
- * Parses `n`, `n: the dashboards are red`, `p 20m`. A key is followed by a colon or a comma, as a name may begin with
- * the same letter.
- *
- * @param among the keys that work now
- * @returns undefined for everything else
+ * Parses `n`, `n: the dashboards are red` or `p 20m`; undefined for anything else. The colon or comma is needed because
+ * a name may begin with the same letter.
  */
 export function readKey(line: string, among: readonly Key[]): Pressed | undefined {
   const [, word = "", behind = ""] = /^([^:,]*)(?:[:,](.*))?$/s.exec(line) ?? [];
@@ -182,12 +171,10 @@ export function nearestKey(typed: string): Key | undefined {
   return readKey(typed, all)?.key ?? all.find((key) => key === nearest(typed, all));
 }
 
-/** The keys that answer a question, in a line. */
 export function keysText(among: readonly Key[]): string {
   return `Keys, then Enter: ${shown(among)}`;
 }
 
-/** The prompt shown while no question is open: the keys that work then. */
 export function notePrompt(among: readonly Key[]): string {
   return `${shown(among)} · or a note> `;
 }

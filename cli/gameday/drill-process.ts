@@ -17,65 +17,56 @@ import { judgedJustNow, judgedRun } from "../report/judged-run.ts";
 import { terminalColumns } from "../terminal/output.ts";
 import type { Conversation } from "./conversation.ts";
 
-/** The result of checking the platform before a drill. */
 export interface Look {
   /** 0 when the drill may run; otherwise what it would have ended with. */
   readonly code: number;
-  /** Why it may not, or what went wrong; empty when it may. */
+  /** Why it may not run, or what went wrong. */
   readonly said: readonly string[];
   /** What would be hit, for people; empty when there is no plan. */
   readonly text: string;
-  /** The plan's id, so that exactly this plan is run. */
+  /** So that exactly this plan is run. */
   readonly hash: string;
-  /** The longest that the drill may take, in milliseconds. */
   readonly takesMs: number;
 }
 
-/** How a drill's process ended. */
 export interface DrillEnd {
   /** Null when it was killed. */
   readonly code: number | null;
   readonly signal: string | null;
-  /** The last lines of its standard error. */
   readonly said: readonly string[];
   /** Its run, judged from its own journal; null when it had none. */
   readonly run: DayRun | null;
 }
 
-/** What a drill reports while it runs. */
 export interface DrillEvents {
   onEntry(entry: Entry): void;
-  /** A line of standard error. */
   onLine(line: string): void;
 }
 
-/** Runs the drills of a day, each by itself. */
 export interface DrillRunner {
-  /** Touches nothing. @throws the reason of `stop` when that aborts */
+  /**
+   * Read-only.
+   * @throws the reason of `stop`
+   */
   look(drill: PlannedDrill, stop: AbortSignal): Promise<Look>;
-  /** Whether a second person has approved the plan yet. */
   approval(drill: PlannedDrill, plan: string): Promise<ApprovalState>;
-  /** Runs to the end. When `stop` aborts, asks the drill to stop and waits until it has undone its faults. */
+  /** When `stop` aborts, asks the drill to stop and waits until it has undone its faults. */
   run(drill: PlannedDrill, plan: string, events: DrillEvents, stop: AbortSignal): Promise<DrillEnd>;
-  /** What is known of a run from its journal; null when nothing is. */
+  /** From its journal; null without one. */
   judged(run: string): Promise<DayRun | null>;
 }
 
 interface DrillProcessOptions {
-  /** This program: Node, and the file that it runs. */
+  /** Node and its script. */
   readonly program: readonly string[];
   readonly platform: { readonly env?: string; readonly lab?: string };
   readonly environment: Environment;
-  /** Where runs are kept. */
   readonly out: string;
   readonly allowProtected?: string | undefined;
   scenarioOf(drill: PlannedDrill): Promise<Scenario>;
 }
 
-/**
- * Each drill is a process of its own, the same command that is typed by hand: what ends one of them doesn't end the
- * day, and its exit code is that of `firedrill run`.
- */
+/** Each drill is a `firedrill run` process of its own, so that its crash doesn't end the day. */
 export function drillProcesses({
   program,
   platform,
@@ -147,7 +138,7 @@ export function drillProcesses({
   };
 }
 
-/** Judges runs by their names, from their own journals as these are now. */
+/** Judges runs by name, from their journals as they are now. */
 export function judgedIn(out: string): DrillRunner["judged"] {
   return async (run) => keptOf(await judgedRun(join(out, run)));
 }
@@ -156,20 +147,17 @@ function keptOf(run: JudgedRun | undefined): DayRun | null {
   return run ? dayRunOf(run) : null;
 }
 
-/** A drill that is followed. */
 interface WatchedDrill {
   readonly events: DrillEvents;
-  /** The name of its run, once it is known. */
   run(): string | null;
-  /** Its current status in a few words: what is broken, and since when. @param wallMs UTC, milliseconds since 1970 */
+  /** What is broken and since when, in a few words. */
   state(wallMs: number): string;
-  /** Resolves when what it said is in the day's journal. @throws ExpectedError when that can't be written */
+  /** Resolves once its events are in the day's journal. */
   written(): Promise<void>;
 }
 
 /**
- * Shows what a drill does as it does it, and keeps in the day's journal which run it is and when it first broke
- * something.
+ * Shows a drill's progress, and records its run id and its first fault in the day's journal.
  *
  * @param began called with the start of the run's clock, in milliseconds since 1970
  */

@@ -9,11 +9,8 @@ import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
 import { canRun } from "../drills/fitting-drills.ts";
 
 /**
- * Loads every drill that a game day names, and those that it may draw by their tag: of the catalogue, what this
- * environment can run: no drill for Kubernetes where it has none.
- *
- * @param file of the game day: paths begin in its folder
- * @throws ExpectedError, ScenarioError for a drill that can't be loaded as the game day sets it
+ * Loads every drill that a game day names or may draw.
+ * @param file the game day's, which paths are relative to
  */
 export async function drillsOf(
   gameday: Gameday,
@@ -35,10 +32,7 @@ export async function drillsOf(
   return { named: (name) => byName.get(name)!, catalogue: drawsByTag ? await candidates(kinds, environment) : [] };
 }
 
-/**
- * The drills of the catalogue that this environment can run, and allows the namespaces of: a draw of another would be
- * refused on the day.
- */
+/** Only the catalogue drills that this environment can run and allows: any other would be refused on the day. */
 export async function candidates(kinds: Kinds, environment: Environment): Promise<Candidate[]> {
   const found: Candidate[] = [];
   for (const name of await catalogue()) {
@@ -48,10 +42,7 @@ export async function candidates(kinds: Kinds, environment: Environment): Promis
   return found;
 }
 
-/**
- * The drill as it was planned. @throws ExpectedError, ScenarioError when it has changed so that it can't be loaded any
- * more
- */
+/** Loads a planned drill again, which fails if its file has become invalid. */
 export async function scenarioOf({ drill, set }: Pick<PlannedDrill, "drill" | "set">, kinds: Kinds): Promise<Scenario> {
   return (await chooseListedDrill(drill, kinds, { set })).scenario;
 }

@@ -26,11 +26,10 @@ export interface PeopleInput {
   readonly clock: Clock;
   /** Aborts when the day is to end: Ctrl-C, SIGTERM. */
   readonly interrupt: AbortSignal;
-  /** With --yes: all questions are go, and the record says that nobody was asked. */
+  /** With --yes: every answer is go, and the record says that nobody was asked. */
   readonly unattended: boolean;
 }
 
-/** Somebody has stopped the day by a key. */
 export class StoppedBy extends Error {
   override readonly name = "StoppedBy";
   readonly by: string;
@@ -40,18 +39,17 @@ export class StoppedBy extends Error {
   }
 }
 
-/** The default length of an unplanned pause. */
 const ownPauseMs = 10 * 60_000;
 
-/** The people of a day: who leads, what they answer, press and note. All of it is in the day's journal. */
+/** Who leads a day, and what people answer, press and note; all of it goes into the journal. */
 export class People {
   readonly #input: PeopleInput;
   readonly #started: DayEntry & { type: "day.started" };
   readonly #stopped = new AbortController();
-  /** Aborts when the day is to end, whoever wants it. */
+  /** Aborts when the day is to end, for any reason. */
   readonly stop: AbortSignal;
   #lead = "";
-  /** Where typed notes belong: the step, and when its run's clock began, on that of the day. */
+  /** Where typed notes belong: the step, and the start of its run on the day's clock. */
   #now: { readonly step: number | null; readonly runOriginMs: number | null } = { step: null, runOriginMs: null };
   /** The keys that work while nothing is asked. */
   #keys: readonly Key[] = ["stop"];
@@ -75,15 +73,13 @@ export class People {
     await journal.append("lead", { who: this.#lead });
   }
 
-  /** @param runOriginMs when the clock of the run that is under way began, on that of the day */
+  /** @param runOriginMs the start of the current run, on the day's clock */
   isAt(step: number | null, runOriginMs: number | null = null): void {
     this.#now = { step, runOriginMs };
   }
 
   /**
-   * What comes next, and when, where that is known.
-   *
-   * @param step that it comes after; or what comes, in words
+   * @param step the step before, or a description of what is next
    * @param when `at 10:45`
    */
   next(step: number | string | null, when = ""): string {
@@ -91,28 +87,25 @@ export class People {
     return nextLine(coming, when);
   }
 
-  /** The time of day in so many milliseconds, in UTC: `10:45`. */
+  /** In UTC: `10:45`. */
   timeIn(inMs: number): string {
     return new Date(this.#input.clock.wall() + inMs).toISOString().slice(11, 16);
   }
 
-  /** Skips a drill at the lead's request. */
   async leaveOut(step: number, { text }: Pressed): Promise<void> {
     const why = dayReasons.leftOutBy(this.#who(), text);
     await this.#input.journal.append("step.skipped", { step, because: "left out", why, code: exitCodes.inconclusive });
     this.#input.conversation.say(drillLines.skipped(why));
   }
 
-  /** An unplanned pause at the lead's request. */
   async pauseNow(step: number | null, { text }: Pressed, then: string): Promise<void> {
     await this.pause(step, parseDuration(text) ?? ownPauseMs, { by: this.#who() }, then);
   }
 
   /**
    * Asks go or no-go.
-   *
-   * @returns undefined when the step is left out: that is written down
-   * @throws NobodyThere; the reason of {@link stop} when that aborts
+   * @returns undefined if the step was skipped
+   * @throws NobodyThere; the reason of {@link stop}
    */
   async ask(step: number | null, about: Asked, text: string): Promise<boolean | undefined> {
     const { conversation } = this.#input;
@@ -148,10 +141,8 @@ export class People {
   }
 
   /**
-   * A pause, until it is over or somebody ends it.
-   *
    * @param more extra keys for its journal entry
-   * @param then what follows it, if not the next step
+   * @param then what follows, if not the next step
    */
   async pause(
     step: number | null,
@@ -175,12 +166,10 @@ export class People {
   }
 
   /**
-   * Waits for something during which people may press these keys, or stop the day; what else they type is a note.
+   * Waits for `work`, which one of these keys or a stop cancels; anything else that is typed is a note.
    *
-   * @param work is given up when a key is pressed
-   * @param status gives a one-line status; called repeatedly
-   * @returns the key; null when the work is done
-   * @throws the reason of {@link stop} when that aborts
+   * @returns the key; null if the work finished
+   * @throws the reason of {@link stop}
    */
   async waiting(
     keys: readonly Key[],
@@ -243,15 +232,14 @@ interface AskGoInput {
   readonly conversation: Conversation;
   readonly interrupt: AbortSignal;
   readonly unattended: boolean;
-  /** The lead, to whom key presses are attributed. */
   readonly lead: string;
-  /** What it is about; null for the day as a whole. */
+  /** Null for the day as a whole. */
   readonly step: number | null;
   readonly about: Asked;
   readonly text: string;
-  /** What else can be pressed; `onKey` does it, and the question is asked again. */
+  /** Other keys that work; after `onKey` the question is asked again. */
   readonly keys: readonly Key[];
-  /** @returns whether the question is settled by it */
+  /** @returns whether that settles the question */
   onKey(pressed: Pressed): Promise<boolean>;
 }
 
@@ -264,11 +252,10 @@ export class NobodyThere extends Error {
 }
 
 /**
- * Asks for go or no-go, and who says so: each answer is recorded at once with its name and time. Somebody has to
- * answer, and one no-go is a no-go.
+ * Records each answer at once, with name and time. Somebody has to answer, and a single no-go decides.
  *
- * @returns whether it is a go; undefined when a key has settled it
- * @throws NobodyThere; the reason of `interrupt` when that aborts
+ * @returns undefined if a key settled it
+ * @throws NobodyThere; the reason of `interrupt`
  */
 async function askGo(input: AskGoInput): Promise<boolean | undefined> {
   const { journal, conversation, unattended, step, about, text } = input;

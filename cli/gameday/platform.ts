@@ -5,10 +5,7 @@ import { chooseEnvironment, type ChosenEnvironment } from "../platform/environme
 import { shellWords } from "../terminal/arguments.ts";
 import { requireMayRun, type Unnamed } from "../trust/may-run.ts";
 
-/**
- * Where a game day's drills run: the command line takes precedence over the environment that the file names, which
- * isn't even read then.
- */
+/** The command line overrides the environment that the file names, which then isn't even read. */
 export function platformOptions(
   { environment }: Gameday,
   file: string,
@@ -18,10 +15,8 @@ export function platformOptions(
 }
 
 /**
- * The same, loaded.
- *
- * @returns undefined when neither names one
- * @throws ExpectedError when it can't be read, or the file alone has chosen one that has to be named
+ * Undefined if neither names one.
+ * @throws ExpectedError if the file alone chose one that has to be named
  */
 export async function platformOfDay(
   gameday: Gameday,
@@ -40,11 +35,7 @@ interface NamedOptions {
   readonly lab?: string;
 }
 
-/**
- * The environment that the command line names, if any.
- *
- * @throws ExpectedError for a name in front, as a gate takes it: a game day has one environment
- */
+/** @throws ExpectedError for a gate's `name=file` form: a game day has one environment */
 export function namedOptions({ env, lab }: NamedOptions): { env?: string; lab?: string } | undefined {
   if (env === undefined && lab === undefined) return undefined;
   const [, name, value] = /^([a-z][a-z0-9-]*)=(.+)$/s.exec(env ?? lab ?? "") ?? [];

@@ -12,12 +12,7 @@ import { shellWords } from "../terminal/arguments.ts";
 import { visibleLines } from "../terminal/output.ts";
 import { judgedIn, type DrillRunner } from "./drill-process.ts";
 
-/**
- * `firedrill gameday report`: prints a day's result from its journal, and rewrites its reports.
- *
- * @returns the exit code of the day
- * @throws ExpectedError if the folder isn't a game day's
- */
+/** Prints a day's result from its journal, rewrites its reports, and returns its exit code. */
 export async function gamedayReportCommand(folder: string): Promise<number> {
   const entries = await readDay(folder);
   const last = entries.at(-1)!;
@@ -32,21 +27,14 @@ export async function gamedayReportCommand(folder: string): Promise<number> {
   return day.exitCode;
 }
 
-/**
- * The short text that a day ends with, and where the rest is. Ends in a newline.
- *
- * @param folder of the day
- */
+/** The closing summary, and where the reports are. */
 export function closingText(day: JudgedDay, folder: string, paths: readonly string[]): string {
   const lines = ["", ...closingLines(day, shellWords(["firedrill", "gameday", "run", "--resume", folder])), ...paths];
   return `${visibleLines(lines.join("\n"))}\n`;
 }
 
 /**
- * Writes `report.html` and `report.md` of a day. What people have filled in at the end of a `report.md` that is there
- * is kept. A file that can't be written doesn't hold up the other.
- *
- * @param folder of the day
+ * Writes `report.html` and `report.md`, keeping what people have filled in. One failure doesn't stop the other file.
  */
 export async function writeDay(folder: string, day: JudgedDay): Promise<WrittenReports> {
   const paths: string[] = [];
@@ -73,12 +61,7 @@ async function filledIn(path: string): Promise<string | undefined> {
   return at === -1 ? undefined : text.slice(at + keptFrom.length + 1);
 }
 
-/**
- * Drills that may have left something broken when they ended, and of which nothing is left by now: `firedrill recover`
- * or the watchdog has restored it since.
- *
- * @param judged what the run's own journal says today
- */
+/** The drills whose leftovers `firedrill recover` or the watchdog has restored since they ended. */
 export async function restoredSince(
   entries: readonly DayEntry[],
   judged: DrillRunner["judged"],

@@ -41,18 +41,14 @@ export interface GamedayRunOptions {
   readonly out: string;
   readonly yes?: boolean;
   readonly allowProtected?: string;
-  /** The folder of a day that was killed. */
   readonly resume?: string;
 }
 
 type Platform = DayBodies["day.started"]["platform"];
 
 /**
- * `firedrill gameday run`: conducts a game day.
- *
- * @param file of the game day; not needed with --resume
- * @returns the exit code: the worst of the day's drills
- * @throws ExpectedError when the day can't begin: nothing was touched then
+ * @param file not needed with --resume
+ * @returns the worst exit code of the day's drills
  */
 export async function gamedayRunCommand(file: string | undefined, options: GamedayRunOptions): Promise<number> {
   const attended = process.stdin.isTTY && process.stdout.isTTY;
@@ -120,7 +116,6 @@ interface OpenedDay {
   readonly journal: DayJournal;
   readonly platform: Platform;
   readonly chosen: ChosenEnvironment;
-  /** Where runs are kept. */
   readonly out: string;
 }
 
@@ -211,7 +206,7 @@ async function dayAgain(folder: string, file: string | undefined, options: Gamed
   return { journal, platform, chosen, out: shown(dirname(resolve(folder))) };
 }
 
-/** A path as people type it: from the working folder when it is below that. */
+/** Relative to the working folder if it is inside it. */
 function shown(path: string): string {
   const short = relative(".", path);
   return short.startsWith("..") ? resolve(path) : short === "" ? "." : short;

@@ -7,14 +7,7 @@ import { textOf } from "../../scenarios/read-file.ts";
 import { fileOn } from "./git.ts";
 import { isFolder } from "../terminal/arguments.ts";
 
-/**
- * A baseline by what the user calls it: a file, a folder of files, or `main` for the file as it is on git's branch
- * main.
- *
- * @param path where it is when it is on the branch
- * @returns the baseline, and its origin for messages
- * @throws ExpectedError
- */
+/** @param source a file, a folder of files, or `main` for `path` on that branch */
 export async function readBaseline(source: string, path: string): Promise<{ baseline: Baseline; source: string }> {
   if (source !== "main") return { baseline: readBaselineAt(source), source };
   const name = `${path} on branch main`;
@@ -44,10 +37,8 @@ function textAt(path: string): string {
 }
 
 /**
- * Puts what some drills measured into a baseline; the others in it stay as they are.
- *
- * @param path a file, or a folder: then each drill has a file of its own
- * @returns the files that were written
+ * Updates these drills and leaves the others alone. In a folder, each drill has its own file. Returns the files
+ * written.
  */
 export async function updateBaseline(path: string, drills: Baseline["drills"]): Promise<string[]> {
   const before = existsSync(path) ? readBaselineAt(path).drills : {};

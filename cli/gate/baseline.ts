@@ -21,11 +21,9 @@ import type { update } from "./command.ts";
 import { readRecord, type GateRecord } from "./record.ts";
 
 /**
- * `firedrill baseline update`: saves a gate's measurements as the baseline for later gates. Only good runs are
- * accepted: they held, were no slower than the previous baseline, and there are enough of them to compare with.
- *
- * @param gate its name; the newest by default
- * @returns 4 when none of its runs held, 3 when a drill was rejected
+ * Saves a gate's measurements as the baseline. Accepts only runs that held, were no slower than the previous baseline,
+ * and are enough to compare with.
+ * @returns 4 if none held, 3 if a drill was rejected
  */
 export async function updateCommand(
   gate: string | undefined,
@@ -98,12 +96,7 @@ async function heldRuns(runs: GateRecord["runs"], out: string): Promise<JudgedRu
   return judged.filter(({ verdict }) => verdict.exitCode === exitCodes.held);
 }
 
-/**
- * `firedrill baseline show`: how long recovery took when the baseline was made.
- *
- * @param source a file, a folder of files, or `main` for the file on that branch
- * @throws ExpectedError when there is none
- */
+/** @param source a file, a folder of files, or `main` for the file on that branch */
 export async function showCommand(source: string, { json = false }: { readonly json?: boolean }): Promise<number> {
   const { baseline } = await readBaseline(source, "firedrill.baseline.json");
   if (json) {
@@ -116,12 +109,7 @@ export async function showCommand(source: string, { json = false }: { readonly j
   return exitCodes.held;
 }
 
-/**
- * How long recovery took when a baseline was made, for the terminal. Pure, and ends in a newline; empty when it has no
- * times.
- *
- * @param columns the terminal's width; undefined without a terminal
- */
+/** Empty if the baseline has no times. */
 export function baselineText({ drills }: Baseline, columns?: number): string {
   const rows = Object.entries(drills).flatMap(([id, { times, runs, environment }]) =>
     Object.entries(times).flatMap(([slo, parts]) =>

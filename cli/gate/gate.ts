@@ -48,12 +48,8 @@ interface Prepared {
 }
 
 /**
- * `firedrill gate`: runs the drills of a suite, compares recovery times with a baseline, and says whether a change may
- * proceed.
- *
- * @param what a suite, or drills by their names or paths
- * @returns the exit code: the worst of all
- * @throws ExpectedError, ScenarioError for bad input: nothing was touched then
+ * @param what a suite, or drills by name or path
+ * @returns the worst exit code of all
  */
 export async function gateCommand(what: readonly string[], options: GateOptions): Promise<number> {
   const kinds = await loadKinds();
@@ -73,7 +69,7 @@ export async function gateCommand(what: readonly string[], options: GateOptions)
     });
   }
   const { junit } = options;
-  // Found out before anything runs.
+  // Fail before anything runs.
   if (junit !== undefined)
     await writing(`--junit ${junit}`, async () => {
       await mkdir(dirname(junit), privateFolder);
@@ -127,7 +123,7 @@ async function prepare(what: readonly string[], options: GateOptions, kinds: Kin
   };
 }
 
-/** The drills that the options select: by what changed, by tag, and then a shard of the rest. */
+/** By what changed, by tag, and then by shard. */
 async function select(
   all: readonly GateDrill[],
   { suite, file }: ChosenSuite,

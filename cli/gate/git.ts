@@ -8,11 +8,7 @@ import { shellWords } from "../terminal/arguments.ts";
 const run = promisify(execFile);
 const mostBytes = 32 * 1024 * 1024;
 
-/**
- * @param folder where git runs
- * @returns git's output
- * @throws ExpectedError with git's own last line
- */
+/** @throws ExpectedError with git's last line */
 async function git(
   folder: string,
   what: string,
@@ -33,7 +29,7 @@ async function git(
   }
 }
 
-/** The top of the repository that a folder is in; undefined when it is in none. */
+/** Undefined outside a repository. */
 export async function repositoryTop(folder: string): Promise<string | undefined> {
   try {
     return (await git(folder, "the repository", ["rev-parse", "--show-toplevel"])).trimEnd();
@@ -43,12 +39,7 @@ export async function repositoryTop(folder: string): Promise<string | undefined>
   }
 }
 
-/**
- * What has changed, from the top of the repository; both names of a renamed file.
- *
- * @param range as git takes it: `origin/main...HEAD`
- * @throws ExpectedError
- */
+/** Relative to the repository's root; includes both names of a renamed file. */
 export async function changedPaths(range: string): Promise<string[]> {
   if (!/^[^\s-]\S*$/.test(range))
     throw new ExpectedError(`--changed is "${range}"; give a git range, such as origin/main...HEAD`);
@@ -66,11 +57,7 @@ export async function changedPaths(range: string): Promise<string[]> {
   return listed.split("\0").filter((path) => path !== "");
 }
 
-/**
- * A file as it is on a branch: that of `origin`, or the local one where that wasn't fetched.
- *
- * @throws ExpectedError when it isn't there
- */
+/** From `origin`'s branch, or from the local one if that wasn't fetched. */
 export async function fileOn(branch: string, path: string): Promise<string> {
   const [folder, what] = [dirname(path), `${path} on branch ${branch}`];
   const commit =
@@ -82,10 +69,8 @@ export async function fileOn(branch: string, path: string): Promise<string> {
 }
 
 /**
- * The newest commit of a branch, as `origin` has it: a pull request may have been checked out under any name.
- * Only a repository without that remote uses its own branch.
- *
- * @throws ExpectedError when it wasn't fetched
+ * Uses `origin`'s branch, since a pull request may be checked out under any name; the local one only if there is no
+ * such remote.
  */
 export async function commitOfBranch(branch: string): Promise<string> {
   const what = `branch ${branch}`;
@@ -98,7 +83,9 @@ export async function commitOfBranch(branch: string): Promise<string> {
   );
 }
 
-/** The commit of exactly this ref. Elsewhere git prefers a tag of the same name, which anybody who may push can create. */
+/**
+ * Resolves exactly this ref. Otherwise git prefers a tag of the same name, which anybody with push access can create.
+ */
 async function commitAt(folder: string, what: string, ref: string): Promise<string | undefined> {
   const listed = await git(folder, what, ["for-each-ref", "--format=%(refname) %(objectname)", ref]);
   return listed
@@ -112,8 +99,7 @@ function fetchCommand(branch: string): string {
 }
 
 /**
- * Writes the files of a commit into a folder, and leaves the checkout and its index alone.
- *
+ * Leaves the checkout and its index alone.
  * @param index the path for a temporary index
  */
 export async function copyCommit(

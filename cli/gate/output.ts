@@ -8,7 +8,6 @@ import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
 import { tellCi } from "../terminal/output.ts";
 import { styleFor } from "../report/judged-run.ts";
 
-/** Shows a gate as it goes. */
 interface GateOutput {
   onEvent(event: GateEvent): void;
   end(result: GateResult, paths: readonly string[]): void;

@@ -7,7 +7,6 @@ import { requireEnvironment, ownLab } from "../platform/environment-file.ts";
 import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 
-/** A platform, in the form that commands take it. */
 export interface Platform {
   readonly environment: Environment;
   /** `--env <file>` or `--lab <name>`. */
@@ -26,9 +25,9 @@ interface PlatformInput {
 }
 
 /**
- * The platforms that these drills need. One that the command line names overrides the suite's.
+ * The command line overrides the suite.
  *
- * @throws ExpectedError when one can't be found, two are the same, or the command line names only some of them
+ * @throws ExpectedError if one is missing, two are the same, or the command line names only some
  */
 export async function platformsFor({ suite, file, drills, named, yes }: PlatformInput): Promise<Platforms> {
   const keys = [...new Set(drills.map(({ environment }) => environment))];
@@ -62,7 +61,6 @@ function notNamed(platforms: ReadonlyMap<string, NamedPlatform>, file: string | 
   return `${file} has drills for ${platforms.size === 1 ? "environment" : "environments"} ${names}, but the command line names only others, and firedrill won't use a platform that it doesn't name. To use the suite's, add: ${words}`;
 }
 
-/** As the command line names it. */
 function wordsFor(key: string, { env, lab }: NamedPlatform): string {
   return shellWords(env === undefined ? ["--lab", `${key}=${lab}`] : ["--env", `${key}=${env}`]);
 }
@@ -95,7 +93,6 @@ interface PlatformWords {
   readonly lab?: readonly string[];
 }
 
-/** Which platforms the command line allows. */
 interface NamedPlatforms {
   /** For the drills that name no environment; empty when the command line names no platform for them. */
   readonly own: NamedPlatform;
@@ -109,10 +106,9 @@ interface NamedPlatforms {
 const withName = /^([a-z][a-z0-9-]*)=(.*)$/s;
 
 /**
- * Only the text says which environment is meant, never which files exist: a pull request can add files.
+ * Only the text decides which environment is meant, never which files exist: a pull request can add files.
  *
- * @param known the environments of the suite
- * @throws ExpectedError when one is named that the suite doesn't have, or is named twice
+ * @param known the suite's environments
  */
 export function namedPlatforms(words: PlatformWords, known: readonly string[]): NamedPlatforms {
   let own: NamedPlatform = {};
@@ -143,7 +139,6 @@ export function namedPlatforms(words: PlatformWords, known: readonly string[]): 
   return { own, others, closed: others.size > 0 || (chosen && !ownLab()) };
 }
 
-/** The same `--env` arguments, each with its file replaced. */
 export async function withEachFile(
   words: readonly string[],
   other: (file: string) => Promise<string>,

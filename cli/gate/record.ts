@@ -21,12 +21,11 @@ const recordSchema = z.object({
 /** What a gate leaves behind for `firedrill baseline update`, and for programs. */
 export type GateRecord = z.output<typeof recordSchema>;
 
-/** A gate's name: it sorts by time among the names of runs. */
+/** Sorts by time among the names of runs. */
 export function gateId(wallMs: number): string {
   return runId("gate", wallMs);
 }
 
-/** Makes the folder of a gate. @throws ExpectedError when that can't be done */
 export function makeGateFolder(out: string, gate: string): string {
   const folder = join(out, gate);
   try {
@@ -37,7 +36,6 @@ export function makeGateFolder(out: string, gate: string): string {
   return folder;
 }
 
-/** Writes `gate.json`. */
 export function writeRecord(folder: string, result: GateResult, baselinePath: string): string {
   const { runs, notRun, ...rest } = result;
   const record = {
@@ -61,12 +59,7 @@ export function writeRecord(folder: string, result: GateResult, baselinePath: st
   return path;
 }
 
-/**
- * Reads a gate's record.
- *
- * @param gate its name; the newest in `out` by default
- * @throws ExpectedError when there is none
- */
+/** @param gate the newest in `out` by default */
 export function readRecord(out: string, gate?: string): GateRecord {
   const name = gate ?? newest(out);
   if (name === undefined)
@@ -98,10 +91,8 @@ function newest(out: string): string | undefined {
 const progressFile = "progress.json";
 const progressSchema = z.object({ suite: z.string(), all: z.number(), done: z.number(), next: z.string().nullable() });
 
-/** A gate's progress, for those who watch. */
 type GateProgress = z.output<typeof progressSchema>;
 
-/** Keeps the gate's folder up to date with its progress. */
 export function gateProgress(folder: string, suite: string, drills: readonly GateDrill[]): (event: GateEvent) => void {
   const waiting = roundsOf(drills).map(nameOfRun);
   const all = waiting.length;

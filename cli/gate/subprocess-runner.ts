@@ -14,9 +14,8 @@ import type { LoadedDrill } from "./suite.ts";
 interface SubprocessRunnerInput {
   readonly drills: readonly LoadedDrill[];
   readonly platforms: Platforms;
-  /** Where runs are kept. */
   readonly out: string;
-  /** Where the runs' output is kept, a file for each. */
+  /** Gets a log file for each run. */
   readonly folder: string;
   /** The targets of all runs are drawn from it. */
   readonly seed: number;
@@ -24,8 +23,8 @@ interface SubprocessRunnerInput {
 }
 
 /**
- * Runs the drills of a gate. Each run is its own process, the same command that a user would type: its crash can't hurt
- * other runs, its exit code is reliable, and it keeps going and undoes its faults if the gate is killed.
+ * Each run is a `firedrill run` process of its own: its crash can't hurt other runs, and it carries on and undoes its
+ * faults if the gate is killed.
  */
 export function subprocessRunner(input: SubprocessRunnerInput): GateRunner {
   const { platforms, out } = input;
@@ -55,7 +54,7 @@ async function runOnce(
     allowProtected,
   );
   const path = join(folder, `${run}.log`);
-  // A file, not a pipe: the run must keep going and undo its faults if the gate is killed.
+  // A file, not a pipe, so that the run survives the gate.
   const log = openSync(path, "wx", privateFile.mode);
   const [node, ...program] = thisProgram();
   const child = spawn(node!, [...program, "run", ...words, "--out", out, "--id", run, "--yes"], {

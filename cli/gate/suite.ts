@@ -12,20 +12,14 @@ import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
 import { repositoryTop } from "./git.ts";
 
-/** What the user has asked a gate to run. */
 export interface ChosenSuite {
   readonly suite: Suite;
   /** Its file, as messages name it; undefined for drills that were named one by one. */
   readonly file: string | undefined;
-  /** The default path of its baseline. */
   readonly baselinePath: string;
 }
 
-/**
- * A suite by its path, or drills by their names or paths.
- *
- * @throws ScenarioError, ExpectedError
- */
+/** @param what a suite's path, or drills by name or path */
 export async function chooseSuite(what: readonly string[]): Promise<ChosenSuite> {
   const suites = await Promise.all(what.map(suiteText));
   const index = suites.findIndex((text) => text !== undefined);
@@ -37,7 +31,7 @@ export async function chooseSuite(what: readonly string[]): Promise<ChosenSuite>
   return { suite, file, baselinePath: join(dirname(file), suite.baseline ?? beside) };
 }
 
-/** The text of a file that is a suite; undefined for a drill, or the name of one. */
+/** Undefined for a drill, or the name of one. */
 async function suiteText(name: string): Promise<string | undefined> {
   if (!existsSync(name)) return undefined;
   try {
@@ -50,22 +44,15 @@ async function suiteText(name: string): Promise<string | undefined> {
   }
 }
 
-/** A drill of a gate, with what it takes to run it. */
 export interface LoadedDrill {
   readonly drill: GateDrill;
   readonly scenario: Scenario;
   /** As `firedrill run` takes it. */
   readonly source: string;
-  /** `name=value` texts. */
   readonly set: readonly string[];
 }
 
-/**
- * Loads every drill of a suite, before anything is run.
- *
- * @param repeat overrides the suite's
- * @throws ScenarioError, ExpectedError
- */
+/** @param repeat overrides the suite's */
 export async function loadDrills(
   { suite, file }: ChosenSuite,
   kinds: Kinds,

@@ -13,12 +13,9 @@ import type { history } from "./command.ts";
 import { isFolder } from "../terminal/arguments.ts";
 
 /**
- * `firedrill history --compare`: runs side by side, drill by drill, with what changed and whether that is more than noise.
+ * Always returns 0: it reports, and gives no verdict.
  *
- * @param sides each is a run by its name or folder, several of them joined by commas (repeats), or a gate; the first is
- *   what the others are compared with, unless there is a baseline
- * @returns 0: it only reports, and gives no verdict
- * @throws ExpectedError when a run can't be read, or they have no drill in common
+ * @param sides each a run, repeats joined by commas, or a gate; without a baseline, the first is the reference
  */
 export async function compareCommand(
   sides: readonly string[],

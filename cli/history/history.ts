@@ -17,12 +17,6 @@ import type { Style } from "../../reports/format.ts";
 
 type Options = OptionsOf<typeof history>;
 
-/**
- * `firedrill history`: the runs of a folder, newest first, each judged from its journal, and what they say of the areas
- * of the platform.
- *
- * @throws ExpectedError for an invalid time
- */
 export async function historyCommand(options: Options): Promise<void> {
   const { out, drill, verdict, since, until, html } = options;
   const filter: Filter = {
@@ -37,7 +31,7 @@ export async function historyCommand(options: Options): Promise<void> {
   await show(listing, options, { file: "index.html", page: (data) => indexPage(data, trends), text: historyText });
 }
 
-/** Writes a page next to the index for each drill that can have a trend; returns their file names by drill. */
+/** Returns the file names by drill. */
 async function writeTrends(out: string, { runs }: Listing): Promise<Map<string, string>> {
   const pages = new Map<string, string>();
   for (const [drill, own] of Map.groupBy(
@@ -51,12 +45,6 @@ async function writeTrends(out: string, { runs }: Listing): Promise<Map<string, 
   return pages;
 }
 
-/**
- * `firedrill history --trend`: how long recovery took, over all runs of a drill in a folder.
- *
- * @param drill its name, as it is in the journal
- * @throws ExpectedError when there is no run of it
- */
 export async function trendCommand(drill: string, options: Options): Promise<void> {
   const { out } = options;
   // A run that was named by hand may be of any drill.

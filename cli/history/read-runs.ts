@@ -11,10 +11,9 @@ import { runningNow } from "../platform/locks.ts";
 import { judgedOnce, summedRun } from "./summaries.ts";
 
 /**
- * Everything in a folder of runs, each judged from its journal. Damaged or foreign folders are reported, and don't hold
- * back the rest.
+ * Judges every run in a folder. Damaged or foreign folders are reported, and don't hold back the rest.
  *
- * @param wanted by the folder's name, for those that are worth reading
+ * @param wanted filters by folder name
  */
 export async function readRuns(
   out: string,
@@ -36,7 +35,6 @@ export async function readRuns(
   return found;
 }
 
-/** The same, with a reader of the caller's, which gets the name of each run's folder. */
 export async function readEach<T>(
   out: string,
   wanted: (folder: string) => boolean,
@@ -91,7 +89,7 @@ function saysGate(out: string, gate: string): string {
   }
 }
 
-/** A date, a time, or how long ago: `2026-11-23`, `2026-11-23T10:00Z`, `7d`. A time without a zone is UTC. */
+/** `2026-11-23`, `2026-11-23T10:00Z`, or `7d` ago. A time without a zone is UTC. */
 export function momentOf(option: string, text: string): number {
   const agoMs = parseDuration(text);
   if (agoMs !== undefined) return realClock.wall() - agoMs;

@@ -3,7 +3,6 @@ import { readOnce, type ReadOnce } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { reportOf } from "../report/judged-run.ts";
 
-/** What a list shows of a run. */
 export interface SummedRun {
   readonly summary: RunSummary;
   /** What is wrong with its journal, one line each. */
@@ -11,7 +10,6 @@ export interface SummedRun {
   readonly hasEnded: boolean;
 }
 
-/** @throws ExpectedError when it can't be judged */
 export async function summedRun(folder: string): Promise<SummedRun> {
   const { run, problems } = await reportOf(folder);
   return summed(run, problems);
@@ -21,12 +19,12 @@ function summed(judged: JudgedRun, problems: readonly string[] = []): SummedRun 
   return { summary: summaryOf(judged), problems, hasEnded: judged.run.outcome !== null };
 }
 
-/** The runs in a folder of runs as {@link summedRun} has them, judged once. */
+/** {@link summedRun} for the runs in a folder, cached. */
 export function judgedOnce(out: string): Promise<ReadOnce<SummedRun>> {
   return readOnce(out, "judged");
 }
 
-/** Caches a run that has just ended, so that nobody has to judge it again. */
+/** Caches a run that has just ended. */
 export async function keepJudged(out: string, run: JudgedRun): Promise<void> {
   const judged = await judgedOnce(out);
   await judged.of(run.run.id, async () => summed(run));

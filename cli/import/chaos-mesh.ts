@@ -20,7 +20,7 @@ const refused: Readonly<Record<string, string>> = {
   AzureChaos: otherClouds,
 };
 
-/** One object of Chaos Mesh; a Schedule is treated as the experiment that it starts. */
+/** A Schedule is treated as the experiment that it starts. */
 export function fromChaosMesh(root: Part): Experiment {
   const isSchedule = root.text("kind") === "Schedule";
   const kind = (isSchedule ? root.text("spec", "type") : root.text("kind")) ?? "";
@@ -51,7 +51,7 @@ export function fromWorkflow(root: Part): Experiment {
   const faults: Step[] = [];
   const remarks = new Set<string>();
   const reached = new Set<string>();
-  /** @returns when it is over; Infinity where nothing ends it */
+  /** @returns when it ends; Infinity if nothing ends it */
   const walk = (called: string, atMs: number, untilMs: number, above: readonly string[]): number => {
     const template = templates.get(called);
     if (!template || above.includes(called)) return atMs;
@@ -118,10 +118,7 @@ function stepsOf(
   );
 }
 
-/**
- * The drill's equivalent of an object's `spec`, or of a workflow template. Faults on pods are still injected by Chaos
- * Mesh.
- */
+/** Converts an object's `spec` or a workflow template. Faults on pods are still injected by Chaos Mesh. */
 function pieceOf(kind: string, spec: Part, namespace: string, remarks: Set<string>): Carried {
   if (kind === "AWSChaos") return onAws(spec);
   if (!chaosKinds.some((known) => known === kind))
@@ -167,10 +164,7 @@ function about(root: Part, name: string): Pick<Experiment, "name" | "title" | "w
   return { name, title: `Chaos Mesh experiment ${name}`, why: "To see that it recovers.", tags: [], probes: [] };
 }
 
-/**
- * The pods that it selects, or why they can't be selected. A selection that is only partly expressed would hit other
- * pods.
- */
+/** The selection, or why it can't be expressed: a partial one would hit other pods. */
 function podsOf(spec: Part, ownNamespace: string, remarks: Set<string>): NonNullable<Piece["select"]> | string {
   const mode = spec.text("mode") ?? "all";
   const pick = mode === "one" || mode === "all" ? { one: 1, all: "all" }[mode] : pickOf(mode, spec.text("value"));

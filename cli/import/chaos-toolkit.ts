@@ -64,10 +64,7 @@ const ends: Readonly<Record<string, string>> = { start_instances: "instance-stop
 
 const commands = "drill files can't run programs or call URLs; firedrill during measures a command of yours";
 
-/**
- * An experiment: its actions one after another, with the pauses between them. A fault that no action ends lasts until
- * the rollbacks.
- */
+/** Actions run in sequence, with their pauses. A fault that no action ends lasts until the rollbacks. */
 export function fromChaosToolkit(root: Part): Experiment {
   const title = root.text("title") ?? "A Chaos Toolkit experiment";
   for (const key of ["version", "contributions"]) root.take(key);
@@ -184,12 +181,12 @@ function nodesOf(given: Part): Select | string {
   return { ...(node !== undefined && { node }), ...(labels && { labels }), ...(pick !== undefined && { pick }) };
 }
 
-/** @param pick how many it takes when it doesn't name them */
+/** @param pick the default when no instances are named */
 function instances(piece: Piece, given: Part, pick: 1 | "all"): Carried {
   if (isTrue(given, "force")) given.leave("firedrill shuts machines down gracefully", "force");
   const names = [...given.texts("instance_ids"), ...[given.text("instance_id") ?? []].flat()];
   if (names.length > 0) {
-    // They are ignored then.
+    // The toolkit ignores these in that case.
     for (const key of ["az", "filters"]) given.take(key);
     return { ...piece, select: { names } };
   }

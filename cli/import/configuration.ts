@@ -9,7 +9,6 @@ const mark = "\u0001";
 /** The keys that may be parameters: their values are strings, used as they are. */
 const texts: ReadonlySet<string> = new Set(["az", "instance_id", "instance_ids", "name", "ns", "url", "Values"]);
 
-/** The parameter that a text stands for. */
 export function parameterIn(text: string): string | undefined {
   return text.startsWith(mark) ? text.slice(mark.length) : undefined;
 }
@@ -26,10 +25,7 @@ export function unknownIn(value: unknown, key = ""): string | undefined {
   return undefined;
 }
 
-/**
- * An experiment of the Chaos Toolkit with the values of its own `configuration` in place of `${name}`; any other
- * document as it is.
- */
+/** Substitutes a Chaos Toolkit experiment's `configuration` for `${name}`; other documents are unchanged. */
 export function withConfiguration(document: Document): Document {
   const { configuration, method } = document;
   if (!isMapping(configuration) || !Array.isArray(method)) return document;

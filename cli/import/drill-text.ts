@@ -7,7 +7,6 @@ import { identifierOf, isOverAtOnce, type Experiment, type Piece, type Step } fr
 
 const recoversWithinMs = 5 * 60_000;
 
-/** The text of a drill's file. */
 export function drillText({ name, title, why, tags, faults, probes, remarks }: Experiment): string {
   const watched =
     probes.length > 0
@@ -81,7 +80,6 @@ function watching({ kind, select = {} }: Piece): { name: string; piece: Piece } 
   return { name: "instances run", piece: { kind: "instances-running" } };
 }
 
-/** Adds a number to duplicates. */
 function distinct(names: readonly string[]): string[] {
   const seen = new Map<string, number>();
   return names.map((name) => {

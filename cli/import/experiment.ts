@@ -7,7 +7,7 @@ export interface Piece {
   readonly [key: string]: unknown;
 }
 
-/** A piece, or why there is none. */
+/** A string says why it can't be converted. */
 export type Carried = Piece | string;
 
 export interface Step {
@@ -18,7 +18,6 @@ export interface Step {
   readonly lastsMs?: number | undefined;
 }
 
-/** The part of a foreign experiment that a drill can express. */
 export interface Experiment {
   readonly name: string;
   readonly title: string;
@@ -26,11 +25,11 @@ export interface Experiment {
   readonly tags: readonly string[];
   readonly faults: readonly Step[];
   readonly probes: readonly { readonly name: string; readonly piece: Piece; readonly objective?: object }[];
-  /** What was carried over with a slightly different meaning. */
+  /** What was converted with a slightly different meaning. */
   readonly remarks: readonly string[];
 }
 
-/** A duration as these tools write it, in milliseconds: seconds, `1m30s`, or `PT5M`. */
+/** Parses seconds, `1m30s` or `PT5M`. */
 export function lengthMs(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text) * 1_000;

@@ -20,7 +20,6 @@ interface Action {
   remark(text: string): void;
 }
 
-/** The drill's equivalent of each FIS action, by its id. */
 const actions: Readonly<Record<string, (action: Action) => Carried>> = {
   "aws:ec2:stop-instances"({ given, select }) {
     given.take("completeIfInstancesTerminated");
@@ -185,7 +184,7 @@ function lengthOf(action: Part | undefined): number | undefined {
   return lengthMs(action?.text("parameters", "duration") ?? action?.text("parameters", "startInstancesAfterDuration"));
 }
 
-/** When each begins, in milliseconds; actions that wait for each other begin at once. */
+/** In milliseconds; actions that wait for each other begin at once. */
 function beginnings(all: ReadonlyMap<string, Part>): (called: string) => number {
   const begins = (called: string, above: readonly string[]): number => {
     const before = all.get(called)?.texts("startAfter") ?? [];
@@ -197,7 +196,6 @@ function beginnings(all: ReadonlyMap<string, Part>): (called: string) => number 
   return (called) => begins(called, [called]);
 }
 
-/** Of instances, subnets or groups, or of pods. */
 export interface Select {
   readonly tags?: Readonly<Record<string, string>>;
   readonly names?: readonly string[];

@@ -17,12 +17,7 @@ import { fromLitmus } from "./litmus.ts";
 import { readDocuments, type Left, type Part } from "./source.ts";
 
 const mostBytes = 1_000_000;
-/**
- * `firedrill import`: writes drills from other tools' experiments, and lists line by line what was left out.
- *
- * @returns 0 when every experiment became a drill, 4 when one had nothing that could be carried over
- * @throws ExpectedError when a file can't be read or has no experiment, or a drill would be overwritten
- */
+/** @returns 0 if every experiment became a drill, 4 if one had nothing that could be converted */
 export async function importCommand(files: readonly string[], { to }: { readonly to: string }): Promise<number> {
   const vocabulary = await loadKinds();
   const used = new Set<string>();
@@ -61,7 +56,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
   return isWhole ? exitCodes.held : exitCodes.inconclusive;
 }
 
-/** A value may be one that no drill takes, such as a share of 150%. */
+/** A value may be invalid in a drill, such as a share of 150%. */
 function problemOf(load: () => void): string | undefined {
   try {
     load();
@@ -109,7 +104,7 @@ interface Converted {
   readonly left: readonly Left[];
 }
 
-/** The experiments of a file, whatever tool it is for. Pure. @throws ExpectedError when it can't be read */
+/** Converts the experiments in a file of any supported tool. */
 export function convert(text: string, file: string): Converted {
   const read = readDocuments(text, file, withConfiguration).map(({ root, left }) => ({
     experiments: experimentsIn(root).map(ended),

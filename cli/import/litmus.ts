@@ -13,7 +13,6 @@ import {
 } from "./experiment.ts";
 import type { Part } from "./source.ts";
 
-/** The settings of one experiment in an engine. */
 interface Told {
   /** An environment variable; undefined if it is empty. */
   value(name: string): string | undefined;
@@ -24,7 +23,7 @@ interface Fault {
   /** Its chart's defaults for the duration and the interval between repeats. */
   readonly seconds: number;
   readonly everySeconds?: number;
-  /** @param select the pods; unused when it targets something else */
+  /** @param select unused if it doesn't target pods */
   make(told: Told, select: NonNullable<Piece["select"]>): Carried;
   readonly onPods?: true;
 }
@@ -198,7 +197,7 @@ const refused: readonly (readonly [start: RegExp, why: string])[] = [
   [/^(gcp|azure|vmware)-/, otherClouds],
 ];
 
-/** What only Litmus itself needs, or each experiment repeats: dropping it loses nothing. */
+/** Litmus's own settings, and what each experiment repeats: safe to drop. */
 const ofLitmus = [
   "CONTAINER_RUNTIME",
   "SOCKET_PATH",
@@ -230,7 +229,6 @@ const ofEngine = [
   "spec.selectors",
 ];
 
-/** A ChaosEngine: each of its experiments in turn. */
 export function fromLitmus(root: Part): Experiment {
   for (const path of ofEngine) root.take(...path.split("."));
   const name = identifierOf(root.text("metadata", "name") ?? "", "engine");
@@ -244,7 +242,7 @@ export function fromLitmus(root: Part): Experiment {
     const fault = faults[otherNames[called] ?? called];
     const isRandom = value("RANDOMNESS") === "true";
     if (isRandom) remarks.add(`${called} happens at random intervals in the original; the drill uses the longest`);
-    // `5-10` is such an interval.
+    // It may be a range, such as `5-10`.
     const secondsOf = (variable: string, otherwise = 0): number =>
       Number((isRandom ? value(variable)?.split("-").at(-1) : value(variable)) ?? otherwise) * 1_000;
     const [rampMs, lastsMs, everyMs] = [

@@ -2,7 +2,6 @@ import { isMap, isScalar, LineCounter, parseAllDocuments, visit, type Document }
 import { ExpectedError } from "../../runner/core/index.ts";
 import { isMapping, slipAt } from "../../scenarios/yaml-tree.ts";
 
-/** A part of a file that was not carried over, and why. */
 export interface Left {
   readonly line: number;
   /** Its path: `spec.scheduler.cron` */
@@ -13,39 +12,35 @@ export interface Left {
 type Path = readonly (string | number)[];
 
 /**
- * A part of a foreign file. Whatever is read counts as carried over; whatever is never read is reported at the end, so
- * that nothing is dropped silently.
+ * A part of a foreign file. Whatever is read counts as converted; the rest is reported at the end, so that nothing is
+ * dropped silently.
  */
 export interface Part {
-  /** Undefined where there is none. */
   readonly value: unknown;
-  /** The part under these keys; a missing one is empty. */
+  /** A missing part is empty. */
   at(...keys: Path): Part;
   /** A string, or a number as a string; undefined if it is neither, or empty. */
   text(...keys: Path): string | undefined;
-  /** The strings of a list. */
   texts(...keys: Path): string[];
-  /** A number, also one in quotes. */
+  /** Also accepts a quoted number. */
   number(...keys: Path): number | undefined;
-  /** The items of a list, or the values of a mapping, with their keys. */
   items(...keys: Path): readonly { readonly key: string; readonly part: Part }[];
-  /** Marks all of it as carried over, or as implied in a drill. */
+  /** Marks all of it as converted, or as implied in a drill. */
   take(...keys: Path): void;
-  /** It is not carried over. */
   leave(why: string, ...keys: Path): void;
 }
 
 interface SourceDocument {
   readonly root: Part;
-  /** All that was not carried over, in the order of the file. */
+  /** Everything that was not converted, in file order. */
   left(): Left[];
 }
 
 const mostDocuments = 200;
 
 /**
- * @param fill substitutes the values of variables
- * @throws ExpectedError when it is neither YAML nor JSON
+ * Reads YAML or JSON.
+ * @param fill substitutes variables
  */
 export function readDocuments(
   text: string,

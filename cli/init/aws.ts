@@ -5,7 +5,6 @@ import { loginOf } from "./etcd.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
 
-/** An account and a region, from a profile of the `aws` command. */
 export async function awsPart(named: string | true, options: OptionsOf<typeof init>): Promise<Part> {
   const profile = named === true ? process.env["AWS_PROFILE"] || "default" : named;
   const region = options.region ?? (await configuredRegion(profile, process.env));

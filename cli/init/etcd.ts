@@ -8,17 +8,12 @@ import type { init } from "./command.ts";
 
 type EtcdOptions = OptionsOf<typeof init>;
 
-/** The other inspected parts that know about machines. */
 type Others = Pick<Part["says"], "aws" | "kubernetes">;
 
 type Machines = NonNullable<WrittenEnvironment["machines"]>;
 type Reach = NonNullable<WrittenEnvironment["reach"]>;
 
-/**
- * One etcd cluster, from any of its members, and those of its machines that no other part knows about.
- *
- * @param others the rest of the platform
- */
+/** Discovers an etcd cluster from any member, and those of its machines that no other part knows. */
 export async function etcdPart(
   endpoints: readonly string[],
   options: EtcdOptions,
@@ -73,7 +68,7 @@ export async function etcdPart(
   return { name: "my-etcd", saw: [saw, ...(await loginsTo(machines, reach))], says: { ...says, machines, reach } };
 }
 
-/** A line on each machine, and what to do where one can't be reached. */
+/** A line per machine, with a remedy if it can't be reached. */
 function loginsTo(machines: Machines, reach: Reach): Promise<string[]> {
   return lookAt({ reach, machines }, "machines", async (world) => {
     const client = await world.machines();
@@ -102,7 +97,6 @@ function wayTo(machines: Machines, { ssh }: EtcdOptions): Reach {
   return { local: {} };
 }
 
-/** Those of these addresses that are not this machine's. */
 function elsewhere(addresses: readonly string[]): string[] {
   const own = new Set(
     Object.values(networkInterfaces()).flatMap((addresses) => addresses!.map(({ address }) => address)),
@@ -138,7 +132,7 @@ function placeOf(
 
 const isLoopback = (host: string): boolean => /^(127\.|localhost$|::1$)/.test(host);
 
-/** As etcdctl takes them, also from its variables. */
+/** As etcdctl takes them, including its environment variables. */
 function tlsOf({ cacert, cert, key }: EtcdOptions): { ca?: string; cert?: string; key?: string } | undefined {
   const { ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process.env;
   const files = { ca: cacert ?? ETCDCTL_CACERT, cert: cert ?? ETCDCTL_CERT, key: key ?? ETCDCTL_KEY };

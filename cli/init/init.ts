@@ -19,11 +19,7 @@ import { together, type Part, type WrittenEnvironment } from "./part.ts";
 
 type InitOptions = OptionsOf<typeof init>;
 
-/**
- * `firedrill init`: looks at a platform, and writes the environment file that names it. Touches nothing else.
- *
- * @throws ExpectedError when a part can't be reached, or the file already exists
- */
+/** Inspects a platform, read-only, and writes its environment file. Never overwrites one. */
 export async function initCommand(named: string | undefined, given: InitOptions): Promise<number> {
   const { file: path = usualEnvironmentFile, ...options } = fileAmong(named, given);
   if (existsSync(path)) {
@@ -72,9 +68,7 @@ function fileAmong(file: string | undefined, options: InitOptions): InitOptions 
 
 const envWords = (path: string): string[] => (path === usualEnvironmentFile ? [] : ["--env", path]);
 
-/**
- * What to type next: how to opt targets in, and the least harmful drill that the platform can run. Ends in a newline.
- */
+/** How to opt targets in, and the least harmful drill that the platform can run. */
 function nextText(drills: readonly FittingDrill[], path: string): string {
   const env = envWords(path);
   const first = drills.find((one) => one.fits ?? one.allow);
@@ -104,7 +98,6 @@ const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
   maxFaultMinutes: null,
 };
 
-/** An environment file for people, who read it before the first drill. */
 function environmentText(environment: WrittenEnvironment): string {
   const ordered = Object.keys(reasons).map((key) => [key, environment[key as keyof WrittenEnvironment]]);
   const document = new Document(Object.fromEntries(ordered), { aliasDuplicateObjects: false, keepUndefined: false });

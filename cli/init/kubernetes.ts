@@ -9,7 +9,6 @@ import type { init } from "./command.ts";
 /** What belongs to the cluster itself. */
 const ofTheCluster = /^kube-/;
 
-/** A cluster, from a kubeconfig and one of its contexts. */
 export async function kubernetesPart(file: string | true, options: OptionsOf<typeof init>): Promise<Part> {
   const kubeconfig = file === true ? process.env["KUBECONFIG"] || join(homedir(), ".kube/config") : resolve(file);
   const context = await contextOf(kubeconfig, options.context);

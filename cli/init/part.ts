@@ -11,9 +11,7 @@ export type WrittenEnvironment = z.input<typeof environmentSchema>;
 /** The tag or label that lets drills hit something. */
 export const mark = { drills: "allowed" };
 
-/** What was discovered about one part of a platform. */
 export interface Part {
-  /** A name for the environment. */
   readonly name: string;
   /** What was found, a line each. */
   readonly saw: readonly string[];
@@ -21,7 +19,6 @@ export interface Part {
   readonly says: Omit<WrittenEnvironment, "name">;
 }
 
-/** All parts as one platform. */
 export function together(name: string, parts: readonly Part[]): WrittenEnvironment {
   const all = parts.map(({ says }) => says);
   const merged = Object.assign({}, ...all) as Part["says"];
@@ -31,10 +28,8 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
 }
 
 /**
- * Looks at a part of a platform, before there is a file that names it.
- *
- * @param what the part's name in messages
- * @throws ExpectedError when it can't be read
+ * Connects to a part of a platform before its file exists.
+ * @param what its name in messages
  */
 export async function lookAt<T>(says: Part["says"], what: string, look: (world: World) => Promise<T>): Promise<T> {
   const { data: environment, error } = environmentSchema.safeParse({ name: "init", ...says });

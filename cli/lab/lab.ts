@@ -12,12 +12,7 @@ const labs = () => import("../../lab/index.ts");
 const printTable = (rows: Table["rows"], spare: Table["spare"] = []): void =>
   tableLines({ rows, spare }, terminalColumns(process.stdout)).flat().forEach(print);
 
-/**
- * Runs a program attached to the user's terminal. Not by execve, which would be simpler: Node has made the standard
- * streams non-blocking by then, and most programs lose output on such streams.
- *
- * @returns its exit code
- */
+/** Not by execve: Node has made the standard streams non-blocking by then, and most programs lose output on those. */
 export async function runInLab(lab: string, words: string[], machine?: string): Promise<number> {
   const { program, args, env } = await (await labs()).labExec(lab, words, machine);
   const child = spawn(program, args, { env, stdio: "inherit" });
@@ -26,7 +21,6 @@ export async function runInLab(lab: string, words: string[], machine?: string): 
   return onSignals(["SIGINT", "SIGTERM"], forward, () => exitOf(child));
 }
 
-/** `firedrill lab up` */
 export async function startLab({ lab: name, foreground, ...options }: OptionsOf<typeof up>): Promise<void> {
   const { events = false, specimen = events, kubernetes = specimen, ipv6 = false, etcdAuth = false } = options;
   const { environmentFileOf, labForCaller } = await labs();
@@ -110,11 +104,7 @@ export async function listLabs(json = false): Promise<void> {
   );
 }
 
-/**
- * A lab at a glance, for people.
- *
- * @param columns the terminal's width; undefined without a terminal
- */
+/** @param columns undefined without a terminal */
 export function labStatusText(status: LabStatus, columns?: number): string {
   const healthy = status.members.filter((member) => member.healthy).length;
   const state = !status.ready ? "coming up" : status.whole ? "healthy" : "unhealthy";

@@ -16,11 +16,8 @@ import { outlookOf, recentMs, type Progress, type StreamProgress } from "./progr
 const rank = { g: 1, u: 2, b: 3 };
 
 /**
- * The view of a run that updates in place: phase and time left, a strip of each probe's last minute, what was hit, what
- * is still missing, and what comes next.
- *
- * @param nowMs on the run's clock
- * @param size of the room that it has: no line is longer, and long lists are shortened to fit
+ * The view that updates in place.
+ * @param size no line is longer, and lists are shortened to fit
  */
 export function drawBoard(
   progress: Progress,
@@ -96,7 +93,7 @@ function streamLines(
   style: ChalkInstance,
 ): string[] {
   const all = [...streams].map(([name, stream]) => ({ name: visible(name), ...stream }));
-  // If some have to be left out, the good ones are.
+  // If they don't all fit, leave out the good ones.
   if (all.length > rows) all.sort((one, other) => rank[other.value] - rank[one.value]);
   const width = Math.min(Math.floor(columns * 0.4), Math.max(0, ...all.map(({ name }) => name.length)));
   // The longest strip that leaves room for the value, and if possible for its reason.
@@ -111,7 +108,7 @@ function streamLines(
   return atMost(lines, rows);
 }
 
-/** The last minute, the newest on the right: a cell is as bad as the worst in it. Shapes differ, not just colours. */
+/** The last minute, newest on the right; a cell shows its worst value. Shapes differ, not just colours. */
 function strip(recent: StreamProgress["recent"], nowMs: number, count: number, style: ChalkInstance): string {
   const cellMs = recentMs / count;
   const cells = new Array<"g" | "b" | "u" | undefined>(count).fill(undefined);
@@ -146,7 +143,7 @@ function flowed([first = "", ...parts]: readonly string[], columns: number, gap:
   return lines;
 }
 
-/** Cuts a line to the terminal's width, so that it never wraps and the view stays in its place. Colours are kept. */
+/** Truncates a line, keeping its colours: a wrapped line would shift the view. */
 export function cut(line: string, columns: number): string {
   if (stripVTControlCharacters(line).length <= columns) return line;
   let room = Math.max(0, columns - 1);

@@ -6,7 +6,6 @@ import { drawBoard } from "./board.ts";
 import { outageTeller } from "./outages.ts";
 import { follow, newProgress, outlookOf, type Progress } from "./progress.ts";
 
-/** Shows a run as it happens. */
 export interface LiveOutput {
   onEntry(entry: Entry): void;
   /** Leaves the last state on the screen. */
@@ -23,10 +22,8 @@ export interface LiveOptions {
 const redrawEveryMs = 250;
 
 /**
- * In a terminal, the main events as lines, and below them a board that updates in place. Where nothing may be redrawn,
- * as for a screen reader, the lines alone. On a pipe, every line.
- *
- * @param out where it goes: standard output
+ * On a terminal, the main events as lines above a board that updates in place; only the lines where nothing may be
+ * redrawn, as for a screen reader. On a pipe, every line.
  */
 export async function liveOutput(
   out: NodeJS.WriteStream,
@@ -42,7 +39,7 @@ export async function liveOutput(
   return { onEntry: (entry) => linesOf(entry).forEach((line) => out.write(`${line}\n`)), end() {} };
 }
 
-/** Prints a journal's lines exactly as they are in its file: it must be given every entry, from the first on. */
+/** Prints a journal's lines exactly as in its file, so it must get every entry from the first on. */
 export function journalLines(out: NodeJS.WriteStream): LiveOutput {
   const lineOf = hashedLines();
   return { onEntry: (entry) => void out.write(lineOf(entry)), end() {} };
@@ -65,7 +62,6 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
   };
 }
 
-/** Follows a run, and returns each entry's lines for a terminal. */
 function terminalLog(
   progress: Progress,
   { verbose, isPlain }: { verbose: boolean; isPlain: boolean },
@@ -130,9 +126,7 @@ async function board(
 }
 
 /**
- * Text on standard error goes above the board, or the next redraw would erase it.
- *
- * @returns what ends this
+ * Text on standard error goes above the board, or the next redraw would erase it. Returns a function that stops this.
  */
 function beforeWrites(stream: NodeJS.WriteStream, clear: () => void): () => void {
   const write = stream.write.bind(stream) as (...args: unknown[]) => boolean;

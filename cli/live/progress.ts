@@ -14,9 +14,8 @@ export interface Progress {
   scenario: Scenario | undefined;
   phase: PhaseName | undefined;
   phaseSinceMs: number;
-  /** It breaks nothing itself, but measures a command, or the work of others. */
+  /** The run breaks nothing, but measures what others do. */
   measures: boolean;
-  /** When the first fault began; undefined before. */
   firstFaultMs: number | undefined;
   lastMs: number;
   /** Streams by name, in order of first appearance. */
@@ -36,7 +35,6 @@ export interface Progress {
   readonly injectedMs: Map<string, number>;
   /** What was hit and isn't back yet, by name, with its last seen state. */
   readonly missing: Map<string, LastSeen>;
-  /** What was hit, by name. */
   readonly hit: Map<string, Target>;
   ended: string | undefined;
 }
@@ -48,7 +46,6 @@ export interface StreamProgress {
   recent: { atMs: number; value: RawObservation[2] }[];
 }
 
-/** How far back {@link StreamProgress.recent} goes, in milliseconds. */
 export const recentMs = 60_000;
 
 export function newProgress(): Progress {
@@ -73,7 +70,6 @@ export function newProgress(): Progress {
   };
 }
 
-/** Takes an entry in. */
 export function follow(progress: Progress, entry: Entry): void {
   progress.lastMs = entry.t;
   switch (entry.type) {
@@ -119,7 +115,7 @@ export function follow(progress: Progress, entry: Entry): void {
       if (entry.verified) isRestored(progress, entry.fault, (last) => last === null);
       return;
     case "observations":
-      // Questions that the end of the run cut off say nothing about the service.
+      // Checks cut off by the end of the run say nothing about the service.
       observe(
         progress,
         entry.stream,
@@ -142,7 +138,7 @@ export function follow(progress: Progress, entry: Entry): void {
       if (entry.missing.length === 0 && entry.unknown === undefined) progress.missing.clear();
       return;
     case "run.ended":
-      // Nobody looks again at what an interrupted run has restored.
+      // What an interrupted run has restored is not checked again.
       if (entry.outcome !== "finished")
         for (const [id, { state }] of progress.faults) if (state === "undone") isRestored(progress, id);
       progress.ended = entry.reason;
@@ -236,7 +232,7 @@ function isMember({ facet, subject }: Milestone, { kind, name, etcdMember }: Tar
   return facet === "member" && kind === "process" && etcdMember !== undefined && name.split(" ").includes(subject);
 }
 
-/** A member that is up; or a door that is open again, where nothing worse than its being shut was seen. */
+/** A member that is up; or access that is restored, if nothing worse than losing it was seen. */
 function isBack({ facet, state }: Pick<Milestone, "facet" | "state">, wasSeen: LastSeen): boolean {
   return facet === "door"
     ? state === "open" && wasSeen?.facet === "door" && wasSeen.state === "closed"

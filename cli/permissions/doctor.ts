@@ -22,13 +22,9 @@ import type { doctor } from "./command.ts";
 import { withWorld } from "../platform/connect.ts";
 
 /**
- * `firedrill doctor`: whether the platform grants what drills need, and whether its environment file keeps them within
- * bounds.
- *
- * @param drills names or paths; when empty, all catalogue drills that can run on the platform
- * @returns 0 when nothing is missing, 3 when something is
- * @throws ExpectedError when no platform is named, or it can't be queried; Refused when it is protected and TLS isn't
- *   verified
+ * @param drills by default, all catalogue drills that can run on the platform
+ * @returns 3 if a permission is missing
+ * @throws Refused if the environment is protected and TLS isn't verified
  */
 export async function doctorCommand(drills: readonly string[], options: OptionsOf<typeof doctor>): Promise<number> {
   const kinds = await loadKinds();

@@ -7,9 +7,9 @@ import { shellWords } from "../terminal/arguments.ts";
 import { withWorld } from "../platform/connect.ts";
 
 /**
- * Rethrows an error; if something was denied, with the commands that grant the permissions.
+ * Rethrows an error, adding the commands that grant whatever was denied.
  *
- * @param drill as `firedrill permissions` takes it, with its environment; omitted when read access is enough
+ * @param drill as `firedrill permissions` takes it; omitted if read access is enough
  */
 export async function withHowToGrant(
   error: unknown,
@@ -22,10 +22,7 @@ export async function withHowToGrant(
   throw new ExpectedError([messageOf(error), ...lines].join("\n"), exitCode, { cause: error });
 }
 
-/**
- * The commands with which an administrator grants firedrill's identity the rights for a drill, or read access: one per
- * service that denied them.
- */
+/** One command per service that denied access, for an administrator to run. */
 export async function howToGrant(
   by: readonly Grantor[] = [],
   environment: Environment,

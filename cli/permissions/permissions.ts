@@ -28,11 +28,7 @@ const optional =
 const tighter =
   "This IAM policy is for any account and all resources, which amounts to root on any instance that it may change. With --env <file> it is restricted to the account, region and tags of an environment.";
 
-/**
- * `firedrill permissions`: the minimal Kubernetes roles and IAM policies that drills need.
- *
- * @param drills names or paths; when empty, all catalogue drills that can run on the platform
- */
+/** @param drills by default, all catalogue drills that can run on the platform */
 export async function permissionsCommand(
   drills: readonly string[],
   { set, json, only, env, format, serviceAccount, watchdog }: OptionsOf<typeof permissions>,
@@ -179,7 +175,7 @@ function policyName(environment: string | undefined): string {
     : `firedrill-${environment.replaceAll(/[^\w+=,.@-]/g, "-")}`.slice(0, 120);
 }
 
-/** A value in Terraform's language, laid out as `terraform fmt` does. */
+/** Laid out as `terraform fmt` does. */
 function hcl(value: unknown, indent = ""): string {
   if (Array.isArray(value))
     return `[${value.length < 2 ? value.map((item) => hcl(item, indent)).join() : `\n${value.map((item) => `${indent}  ${hcl(item, `${indent}  `)},\n`).join("")}${indent}`}]`;

@@ -11,11 +11,7 @@ import { version } from "../version.js";
 const always =
   "no lab is running, so probes and permissions were not checked; ids, addresses, the etcd leader and where pods run will differ in a real one";
 
-/**
- * Plans a drill for the lab that it needs, and asks the guard, without starting that lab.
- *
- * @throws ExpectedError when no lab can run the drill, or a selection matches nothing
- */
+/** Plans and checks a drill for the lab that it needs, without starting that lab. */
 export async function prepareForLab(
   scenario: Scenario,
   kinds: Kinds,
@@ -48,9 +44,8 @@ export async function prepareForLab(
 }
 
 /**
- * The drill's faults, drawing no conclusions from checks that were skipped: those are added to `untried` instead.
- *
- * @param skipped fills up while a fault is being planned
+ * Draws no conclusions from skipped checks, and adds them to `untried`.
+ * @param skipped fills up during planning
  */
 function withoutSkippedChecks(
   { faults, respond = [] }: Scenario,

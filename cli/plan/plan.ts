@@ -42,11 +42,7 @@ import type { OptionsOf } from "../options.ts";
 import type { plan as declared } from "./command.ts";
 import { withWorld } from "../platform/connect.ts";
 
-/**
- * `firedrill plan`: what a drill would hit on the platform as it is now, and why that is safe.
- *
- * @returns 3 when the guard would refuse it
- */
+/** @returns 3 if the guard would refuse the drill */
 export async function planCommand(name: string, options: OptionsOf<typeof declared>): Promise<number> {
   keepHeapSmall();
   const kinds = await loadKinds();
@@ -165,10 +161,8 @@ interface LookInput {
 }
 
 /**
- * What a drill would hit on the platform as it is now, and why it might be refused, for somebody who only wants to see
- * it.
- *
- * @param then what to do with it while the platform is still connected
+ * Plans and checks a drill without running it.
+ * @param then runs while the platform is still connected
  */
 export async function lookOnly<T>(
   { scenario, kinds, environment, seed, allowProtected }: LookInput,
@@ -197,11 +191,7 @@ export async function lookOnly<T>(
 /** Limits that say nothing about a platform without etcd. */
 const ofEtcd = new Set(["etcdMembersDown", "quorumLoss"]);
 
-/**
- * The plan for people. Ends in a newline.
- *
- * @param columns the terminal's width; undefined without a terminal
- */
+/** @param columns undefined without a terminal */
 export function planText(
   scenario: Scenario,
   environment: Environment,
@@ -258,7 +248,6 @@ export function planText(
   return `${visibleLines(lines.join("\n"))}\n`;
 }
 
-/** A label and its value, side by side. */
 function factLines(what: string, says: string, columns: number | undefined): string[] {
   return tableLines({ rows: [[what.padEnd(13), says]] }, columns).flat();
 }

@@ -1,6 +1,5 @@
 import type { Plan } from "../../runner/core/index.ts";
 
-/** What `firedrill plan --json` prints. */
 interface PrintedPlan {
   readonly hash: string;
   readonly plan: Plan;

@@ -6,9 +6,8 @@ import { version } from "../version.js";
 import { ownPlace } from "./environment-file.ts";
 
 /**
- * Connects to a platform for as long as `work` takes.
- *
- * @param run whose work it is, for the platform's audit logs
+ * Connects for as long as `work` takes.
+ * @param run for the platform's audit logs
  */
 export async function withWorld<T>(
   environment: Environment,

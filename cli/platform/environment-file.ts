@@ -5,18 +5,12 @@ import { dropStrayMarker, steppedInto } from "../inside.ts";
 import { mask, warn } from "../terminal/output.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
-/** The platform that the user means, and the file that describes it. */
 export interface ChosenEnvironment {
   readonly environment: Environment;
   readonly file: string;
 }
 
-/**
- * The platform that the user means: a file, or a lab that is up.
- *
- * @returns undefined when neither was named
- * @throws ExpectedError when both are, or there is no such lab or file
- */
+/** An environment file or a running lab; undefined if neither was named. */
 export async function chooseEnvironment(
   { env, lab }: NamedPlatform,
   purpose?: Purpose,
@@ -53,8 +47,7 @@ function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
 }
 
 /**
- * The same, for a command that can't do without one.
- *
+ * For a command that needs one.
  * @param what for the message: `to check`
  */
 export async function requireEnvironment(
@@ -77,15 +70,11 @@ async function fileOfLab(lab: string): Promise<string> {
 /** Tells the program that the lab it was given was made for it alone. */
 export const ownLabMarker = "FIREDRILL_OWN_LAB";
 
-/** Whether this process runs in a lab that was made for it. */
 export function ownLab(): boolean {
   return process.env[ownLabMarker] !== undefined;
 }
 
-/**
- * Where this process runs, if it is in a pod: from the variables that Kubernetes gives every pod, and from the downward
- * API.
- */
+/** If this process runs in a pod: from the variables that every pod gets, and from the downward API. */
 export function ownPlace(variables: NodeJS.ProcessEnv): OwnPlace | undefined {
   const { KUBERNETES_SERVICE_HOST: api, POD_NAME, POD_NAMESPACE, NODE_NAME, NODE_ZONE } = variables;
   if (!api) return undefined;

@@ -25,10 +25,7 @@ import { withWorld } from "./connect.ts";
 import { chooseEnvironment } from "./environment-file.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
-/**
- * Gives `work` the lock of the environment that the user names, or all locks of this machine when they
- * name none.
- */
+/** Gives `work` the named environment's lock, or all locks of this machine if none is named. */
 export async function withStores<T>(
   options: NamedPlatform,
   work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
@@ -52,13 +49,11 @@ export async function heldLocks(stores: readonly LockStore[]): Promise<{ store: 
   return recordsIn(stores);
 }
 
-/** The locks among these that somebody holds. */
 export async function recordsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; record: LockRecord }[]> {
   const read = await Promise.all(stores.map(async (store) => ({ store, record: await store.read() })));
   return read.flatMap(({ store, record }) => (record ? [{ store, record }] : []));
 }
 
-/** The locks among these whose environment is on hold. */
 export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; hold: Hold }[]> {
   const read = await Promise.all(stores.map(async (store) => ({ store, hold: await store.readHold() })));
   return read.flatMap(({ store, hold }) => (hold ? [{ store, hold }] : []));
@@ -67,7 +62,7 @@ export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: Lo
 /** Probe results are written every second or so: if a run is silent for this long, it or its machine is dead. */
 const silentMs = 15_000;
 
-/** Whether the holder of a lock is alive. One on another machine is only known by its renewals. */
+/** A holder on another machine is only known by its renewals. */
 export function lives(record: LockRecord): boolean {
   return isAlive(record, realClock) || (record.host !== hostname() && !isOver(record, realClock));
 }
@@ -78,10 +73,9 @@ export function isUnderWay(record: LockRecord): boolean {
 }
 
 /**
- * Tells whether a run whose journal has no end is still going on: by its lock; where that isn't on this machine, or is
- * another user's, by its journal, which grows.
- *
- * @param more locks known in addition to those of this machine
+ * Whether a run whose journal has no end is still going: by its lock or, if that is on another machine or another
+ * user's, by whether its journal grows.
+ * @param more locks besides this machine's
  */
 export async function runningNow(
   more: readonly LockRecord[] = [],
@@ -114,10 +108,8 @@ interface Held {
 }
 
 /**
- * Tells whether a run belongs to this working directory: its records are kept below it, or it is on the platform of its
- * environment file.
- *
- * @param folders further folders where runs are kept
+ * A run belongs to this working folder if its records are below it or one of `folders`, or it is on the platform of the
+ * folder's environment file.
  */
 export async function ownRuns(...folders: readonly string[]): Promise<(held: Held) => boolean> {
   const lock = await lockHere();

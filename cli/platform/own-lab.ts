@@ -6,7 +6,6 @@ import { exitOf, onSignals } from "../terminal/processes.ts";
 import { ownLabMarker } from "./environment-file.ts";
 import { warn } from "../terminal/output.ts";
 
-/** What a lab has besides etcd. */
 export interface LabParts {
   readonly kubernetes: boolean;
   /** linkerd and the services. */
@@ -15,11 +14,7 @@ export interface LabParts {
   readonly events: boolean;
 }
 
-/**
- * What a drill needs of a lab.
- *
- * @throws ExpectedError when no lab can run it
- */
+/** @throws ExpectedError if no lab can run the drill */
 export function labFor(scenario: Scenario, kinds: Kinds): LabParts {
   if (scenario.lab === "none") throw new ExpectedError(`no lab can run ${scenario.name}; name a platform with --env`);
   const specimen = scenario.lab === "specimen";
@@ -28,14 +23,7 @@ export function labFor(scenario: Scenario, kinds: Kinds): LabParts {
   return { kubernetes: specimen || needsOf(scenario, kinds).kubernetes, specimen, events };
 }
 
-/**
- * Makes a lab, runs this very command in it, and ends the lab, however the command ends. The lab ends too when this
- * process is killed.
- *
- * @param parts what the lab has
- * @returns the exit code of the command
- * @throws ExpectedError when no lab can be made here
- */
+/** Runs this same command in a temporary lab, which ends with it, even if this process is killed. */
 export async function inOwnLab({ quiet, ...parts }: LabParts & { readonly quiet: boolean }): Promise<number> {
   const say = (line: string): void => void (quiet || warn(line));
   const interrupt = new AbortController();

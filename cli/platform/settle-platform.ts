@@ -7,11 +7,9 @@ import { comeFirst } from "../terminal/processes.ts";
 import { chooseEnvironment } from "./environment-file.ts";
 
 /**
- * Before a command begins: sets `options.env` to the file that is to be read, and enters the platform if it is a lab.
- * That happens before anything else is loaded, as whatever is loaded outside is loaded again inside.
- *
- * @param use undefined for a command that has no single platform, such as a gate, which takes several files
- * @throws ExpectedError when there is no such platform, or its file may not be used without being named
+ * Sets `options.env` to the file to read, and enters the platform if it is a lab. Runs before anything else is loaded,
+ * as that would be loaded again inside.
+ * @param use undefined for a command without a single platform, such as a gate
  */
 export async function settlePlatform(
   options: { env?: string | string[]; readonly envFrom?: string; readonly lab?: string },

@@ -37,12 +37,10 @@ import { print, warn } from "../terminal/output.ts";
 type RecoverOptions = OptionsOf<typeof recover>;
 
 /**
- * `firedrill recover`: undoes what a dead run has left, from its journal; with `--sweep`, what all dead runs have left,
- * from the ownership tags on the platform.
+ * Undoes what a dead run left, from its journal; with `--sweep`, what all dead runs left, from the ownership tags.
  *
- * @param name a run's name below `--out`, or its folder; the newest run that has left something when not given
- * @returns the exit code: 0 when nothing is left, 6 when a human is needed
- * @throws ExpectedError when there is no such run or platform
+ * @param name by default, the newest run that left something
+ * @returns 0 if nothing is left, 6 if a human is needed
  */
 export async function recoverCommand(name: string | undefined, options: RecoverOptions): Promise<number> {
   if (options.sweep) {
@@ -64,10 +62,7 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   return code;
 }
 
-/**
- * What the locks reveal about dead runs whose journals aren't in `--out`, each with what to do; empty while a run in
- * `--out` needs undoing.
- */
+/** Dead runs that the locks reveal outside `--out`, each with a remedy; empty while a run in `--out` needs undoing. */
 async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
   if ((await leftRuns(options.out)).length > 0) return [];
   const isOwn = options.env === undefined && options.lab === undefined ? await ownRuns(options.out) : () => true;
@@ -89,10 +84,8 @@ function hasDied(record: LockRecord): boolean {
 }
 
 /**
- * Undoes what this run has left.
- *
- * @param options the run's own platform when they name none
- * @returns the exit code: 0 when nothing is left, 6 when a human is needed
+ * @param options default to the run's own platform
+ * @returns 0 if nothing is left, 6 if a human is needed
  */
 export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "out">): Promise<number> {
   const { started, open, leftovers } = run;
@@ -133,7 +126,7 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
     });
   stepInside(chosen.environment, chosen.file);
 
-  // Only the command line chooses where nobody is asked.
+  // Only a platform named on the command line may skip the confirmation.
   if (!isOwn && needsConfirming(chosen.environment, { yes: isNamed && options.yes === true }))
     await confirmJournal(run, chosen);
   const refused = await refusedFaults(run, chosen.environment, isOwn);
@@ -169,7 +162,7 @@ export function journalNotOurs(folder: string): string | undefined {
   );
 }
 
-/** Frees the lock that such a run may hold, among these. */
+/** For a run that never began: frees its lock, if it holds one of these. */
 export async function tellNotBegun(
   { run, message }: NotBegun,
   stores: readonly LockStore[],
@@ -200,7 +193,6 @@ async function findRun(name: string | undefined, out: string): Promise<LeftRun |
   return readRun(join(out, newest));
 }
 
-/** @throws ExpectedError when it is not the folder of a run */
 export async function readRun(folder: string): Promise<LeftRun | NotBegun> {
   try {
     return await readLeftRun(folder);

@@ -36,10 +36,9 @@ type Untagged = ReturnType<typeof untaggedBy>[number];
 const sweepId = "sweep-";
 
 /**
- * `firedrill recover --sweep`: puts back everything on a platform that carries firedrill's ownership tags.
+ * Restores everything that carries firedrill's ownership tags. Refuses while a run is alive.
  *
- * @returns the exit code: 0 when nothing is left, 6 when a human is needed
- * @throws ExpectedError when no platform was named, or a run is alive on it: nothing was touched
+ * @returns 0 if nothing is left, 6 if a human is needed
  */
 export async function sweepCommand({ json = false, ...options }: OptionsOf<typeof recover>): Promise<number> {
   const { environment, file } = await requireEnvironment(options, "to sweep", "undo");
@@ -216,10 +215,9 @@ function conclude(swept: Swept, environment: Environment, say: (text: string, li
 const mostRuns = 10;
 
 /**
- * What dead runs left behind apart from faults: their watchdogs' Secrets, which are deleted, and their probes' keys in
- * etcd.
+ * Deletes the Secrets of dead runs' watchdogs, and looks for their probes' keys in etcd.
  *
- * @param isUndone whether all faults are undone: until then a watchdog may need its Secret
+ * @param isUndone until all faults are undone, a watchdog may need its Secret
  * @returns what a human has to delete
  */
 async function clearRemains(

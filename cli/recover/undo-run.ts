@@ -29,16 +29,14 @@ interface UndoInput extends ChosenEnvironment {
   readonly onUndone: RecoverInput["onUndone"];
   /** Why further faults, which `run` leaves out, are not undone. */
   readonly refused?: readonly string[];
-  /** A line for people. */
   note(text: string): void;
 }
 
 /**
- * Undoes what a dead run has left, under the lock of its environment, and notifies the environment's receivers of the
- * result.
+ * Undoes what a dead run left, under its environment's lock, and notifies the environment's receivers.
  *
- * @returns what could not be undone, with what a human must do
- * @throws Refused when another holds the lock; ExpectedError when this is another account or cluster
+ * @returns what could not be undone, with remedies
+ * @throws Refused if the lock is held; ExpectedError for another account or cluster
  */
 export async function undoRun({
   run,
@@ -116,12 +114,11 @@ export async function freeLockOf({ started }: Pick<LeftRun, "started">, note: (t
   );
 }
 
-/** An undo record in one line: unlike the description next to it, this is what an undo follows. */
+/** Unlike the description next to it, this is what an undo actually follows. */
 export function recordText({ marks: _marks, fault: _fault, lastsMs: _lastsMs, ...record }: UndoRecord): string {
   return visible(JSON.stringify(record));
 }
 
-/** How an undo went, in one line. */
 export function undoneText(what: string, { verified, said }: Undone): string {
   return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visible(said)}`;
 }

@@ -24,8 +24,7 @@ export async function wasStartedHere({ folder, started }: LeftRun): Promise<bool
 }
 
 /**
- * Shows what a journal from elsewhere would have undone, and asks.
- *
+ * Shows what a foreign journal would undo.
  * @throws ExpectedError unless a person agrees
  */
 export async function confirmJournal(run: LeftRun, { environment, file }: ChosenEnvironment): Promise<void> {

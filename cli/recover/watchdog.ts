@@ -30,11 +30,8 @@ import type { watchdog } from "./command.ts";
 import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
 
 /**
- * `firedrill watchdog`: the dead-man's switch of a run. It listens to the harness on its standard input; when that ends
- * without a farewell the harness is gone, and what it has left is undone at once.
- *
- * @param folder the run's folder
- * @returns the exit code: 0 when nothing is left
+ * A run's dead-man's switch. If its standard input ends without a farewell, the harness is gone, and what it left is
+ * undone at once. Returns 0 if nothing is left.
  */
 export async function watchdogCommand(
   folder: string | undefined,
@@ -65,16 +62,13 @@ export async function watchdogCommand(
   return ended === "farewell" ? exitCodes.held : undoAllFaults(folder, chosen, isOver);
 }
 
-/** How often the harness gets a heartbeat, and how long a harness that lost its lock may take to undo. Milliseconds. */
+/** How often the harness gets a heartbeat, and how long one that lost its lock may take to undo. */
 const signEveryMs = 5_000;
 const undoesWithinMs = 90_000;
 
 /**
- * `firedrill watchdog --secret`: the dead-man's switch of a run elsewhere, in a pod. It follows the harness through the
- * renewals of the environment's lock, and reads its undo records from the Secret.
- *
- * @param name `<namespace>/<name>` of the Secret
- * @returns the exit code: 0 when nothing is left
+ * The dead-man's switch in a pod. It follows the harness through the lock's renewals, and reads the undo records from
+ * the Secret `<namespace>/<name>`. Returns 0 if nothing is left.
  */
 async function clusterWatchdog(name: string): Promise<number> {
   const [namespace, secretName, ...more] = name.split("/");
@@ -140,9 +134,7 @@ function sign(): string {
   return new Date(realClock.wall()).toISOString();
 }
 
-/**
- * Whether a harness that lost its lock undoes everything itself: it stops in that case, and gets some time to do so.
- */
+/** A harness that lost its lock stops and undoes everything itself, so give it some time. */
 async function isUndone(secret: SharedSecret): Promise<boolean> {
   const untilMs = realClock.now() + undoesWithinMs;
   for (;;) {
@@ -166,11 +158,9 @@ async function undoFrom(secret: SharedSecret, environment: Environment): Promise
 }
 
 /**
- * Undoes what a run has left, retrying until nothing is left.
- *
- * @param folder with the run's journal
- * @param isOver whether the platform itself is gone for good
- * @throws ExpectedError when the journal or the platform is gone
+ * Retries until nothing is left.
+ * @param isOver whether the platform is gone for good
+ * @throws ExpectedError if the journal or the platform is gone
  */
 async function undoAllFaults(
   folder: string,
@@ -207,7 +197,7 @@ async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<bool
     return notBack.length === 0;
   } catch (error) {
     if (error instanceof NotBegun) return true;
-    // Somebody else recovers it, or the platform can't be reached yet. Whatever it is, the fault is still there.
+    // Somebody else is recovering it, or the platform is still unreachable. Either way, the fault is still in place.
     say(messageOf(error));
     return false;
   }

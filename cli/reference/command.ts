@@ -1,6 +1,5 @@
 import { command, env, json, lab } from "../options.ts";
 
-/** The kinds of files that have a JSON Schema. */
 export const schemaKinds = ["drill", "environment", "gameday", "suite", "report"] as const;
 export type SchemaKind = (typeof schemaKinds)[number];
 

@@ -4,9 +4,7 @@ import { commands, declarationOf } from "../commands.ts";
 import { flagOf, type AnyCommand, type Group } from "../options.ts";
 
 /**
- * `firedrill completion`: a shell script that completes commands, options and the names of drills, faults and probes,
- * and falls back to file names.
- *
+ * The script falls back to file names.
  * @param files the kinds of files that `explain` knows
  */
 export async function completionCommand(shell: string | undefined, files: readonly string[]): Promise<void> {
@@ -33,7 +31,6 @@ complete -o default -F _firedrill firedrill
   process.stdout.write(shell === "zsh" ? `autoload -U +X bashcompinit && bashcompinit\n${script}` : script);
 }
 
-/** What may follow a command, and each of its subcommands. */
 function wordsAfter(path: string, declared: AnyCommand | Group): [path: string, words: string[]][] {
   if ("commands" in declared)
     return [

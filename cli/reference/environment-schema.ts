@@ -1,13 +1,9 @@
 import { fileJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";
 import { environmentSchema, takesReference } from "../../runner/environment/index.ts";
 
-/** The name of the definition for a reference in place of a secret. */
 const reference = "reference";
 
-/**
- * The JSON Schema (draft 2020-12) of environment files, for validation and completion in editors. It is as strict as
- * the loader about keys and values; only the loader checks how keys relate to each other.
- */
+/** For editors (draft 2020-12). As strict as the loader, except for how keys relate to each other. */
 export function environmentJsonSchema(): JsonSchema {
   const { $defs, ...schema } = fileJsonSchema(environmentSchema, "A firedrill environment");
   const definition: JsonSchema = {

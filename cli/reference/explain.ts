@@ -7,12 +7,6 @@ import type { SchemaKind } from "./command.ts";
 /** Wider lines are hard to read, however wide the terminal is. */
 const widestColumns = 100;
 
-/**
- * `firedrill explain`: all there is to know about a kind of fault, probe or file. If a fault and a probe share the name,
- * both are explained.
- *
- * @throws ExpectedError when there is no such kind
- */
 export async function explainCommand(name: string, files: readonly SchemaKind[], schema = false): Promise<ExitCode> {
   const columns = Math.min(process.stdout.columns ?? 80, widestColumns);
   const file = files.find((one) => one === name);

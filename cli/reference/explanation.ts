@@ -14,11 +14,7 @@ import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf, type Key } from "../../scenarios/keys.ts";
 import { faultSchema, probeSchema } from "../../scenarios/schema.ts";
 
-/**
- * All there is to know about the fault or the probe of this name, for a terminal of this many columns.
- *
- * @returns two pages if a fault and a probe share the name, none if neither has it
- */
+/** Two pages if a fault and a probe share the name, none if neither has it. */
 export function explanationsOf(kinds: Kinds, name: string, columns: number): string[] {
   return [
     ...(Object.hasOwn(kinds.faults, name) ? [explainFault(kinds, name, columns)] : []),
@@ -98,7 +94,7 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
   return `${sections(parts)}Example (save it as a file, then: firedrill plan <file>)\n\n${example}`;
 }
 
-/** Each title with its lines indented below it, and a blank line; those without lines are left out. */
+/** Sections without lines are left out. */
 export function sections(parts: readonly (readonly [title: string, lines: readonly string[]])[]): string {
   return parts
     .filter(([, lines]) => lines.length > 0)

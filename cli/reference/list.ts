@@ -12,7 +12,6 @@ import type { list } from "./command.ts";
 type Listable = "faults" | "probes" | "drills";
 type ListOptions = OptionsOf<typeof list>;
 
-/** `firedrill list`: the faults, probes or drills, each with a one-line summary. */
 export async function listCommand(
   what: Listable,
   { json = false, fits = false, ...platform }: ListOptions,
@@ -46,10 +45,7 @@ async function listFitting(
   return exitCodes.held;
 }
 
-/**
- * Those that fit come last, where a terminal still shows them; before them the others, with what is in the way. Ends in
- * a newline.
- */
+/** Those that fit come last, where a terminal still shows them. */
 function fittingText(all: readonly FittingDrill[], environment: string, columns: number | undefined): string {
   const rows = all.map((one) => {
     if (one.fits)
@@ -80,11 +76,7 @@ interface Listed {
   readonly summary: string;
 }
 
-/**
- * Names, and beside each what it is. Ends in a newline.
- *
- * @param columns the terminal's width; undefined without a terminal
- */
+/** @param columns undefined without a terminal */
 export function listText(found: readonly Listed[], columns: number | undefined): string {
   return tableLines({ rows: found.map(({ name, summary }) => [name, summary]) }, columns)
     .flat()
@@ -92,7 +84,7 @@ export function listText(found: readonly Listed[], columns: number | undefined):
     .join("");
 }
 
-/** Those of the catalogue, by their titles. Their kinds need not be loaded for that. */
+/** Titles only, so the kinds need not be loaded. */
 async function drills(): Promise<Listed[]> {
   const names = await catalogue();
   return Promise.all(

@@ -9,7 +9,6 @@ import { suiteSchema } from "../../scenarios/suite.ts";
 import type { SchemaKind } from "./command.ts";
 import { keyLines, sections } from "./explanation.ts";
 
-/** By the kind of file. */
 const schemas: Readonly<Record<SchemaKind, () => Promise<JsonSchema> | JsonSchema>> = {
   drill: async () => drillJsonSchema(await loadKinds()),
   gameday: () => fileJsonSchema(gamedaySchema, "A firedrill game day"),
@@ -18,12 +17,11 @@ const schemas: Readonly<Record<SchemaKind, () => Promise<JsonSchema> | JsonSchem
   report: () => fileJsonSchema(reportSchema, "The report of a firedrill run, report.json, version 1"),
 };
 
-/** The JSON Schema by which editors check and complete files of this kind. */
+/** The JSON Schema of this kind of file, for editors. */
 export async function schemaText(kind: SchemaKind): Promise<string> {
   return `${JSON.stringify(await schemas[kind](), null, 2)}\n`;
 }
 
-/** The keys of a file of this kind in words, for a terminal of this many columns. */
 export async function explainFile(kind: SchemaKind, columns: number): Promise<string> {
   // Without the keys of each kind of fault and probe, which have pages of their own.
   const schema = kind === "drill" ? fileJsonSchema(scenarioSchema, "A drill of firedrill") : await schemas[kind]();
@@ -42,7 +40,7 @@ export async function explainFile(kind: SchemaKind, columns: number): Promise<st
   ])}${more}JSON Schema: firedrill explain ${kind} --schema\n`;
 }
 
-/** A fact of a report: its code, which is its first key, the figures that come with it, and what it means. */
+/** Explains a fact of a report: its code (the first key), its figures and its meaning. */
 function codeLines({ properties = {}, description = "" }: JsonSchema, columns: number): string[] {
   const [code = "", ...figures] = Object.keys(properties);
   const name = String((properties[code] as JsonSchema).const);

@@ -15,7 +15,7 @@ export async function reportOf(
   return { run: inWords(run), problems };
 }
 
-/** A run by its folder; undefined if it left no usable journal: it was refused, or died at once. */
+/** Undefined if it left no usable journal: it was refused, or died at once. */
 export async function judgedRun(folder: string): Promise<JudgedRun | undefined> {
   try {
     return (await reportOf(folder)).run;
@@ -25,7 +25,7 @@ export async function judgedRun(folder: string): Promise<JudgedRun | undefined> 
   }
 }
 
-/** The same for a run that this firedrill has just started: its own process judged it, so its report is read. */
+/** For a run that we just started: its own process has judged it, so this reads its report. */
 export async function judgedJustNow(folder: string): Promise<JudgedRun | undefined> {
   try {
     return parseReport(await readFile(join(folder, "report.json"), "utf8"));
@@ -54,12 +54,7 @@ export interface WrittenReports {
   readonly failures: readonly string[];
 }
 
-/**
- * Writes a report of every format but time series, `report.<extension>` each. A file that can't be written doesn't stop
- * the others.
- *
- * @param folder created if it is missing
- */
+/** Writes every format but time series, creating the folder. A file that can't be written doesn't stop the others. */
 export async function writeReports(folder: string, run: JudgedRun): Promise<WrittenReports> {
   const paths: string[] = [];
   const failures: string[] = [];
@@ -78,9 +73,8 @@ export async function writeReports(folder: string, run: JudgedRun): Promise<Writ
 }
 
 /**
- * The short text that a run ends with, and where the rest is.
- *
- * @param out where it will be printed: only a terminal gets colours
+ * The closing summary, and where the reports are.
+ * @param out only a terminal gets colours
  */
 export async function closingText(run: JudgedRun, out: NodeJS.WriteStream, paths: readonly string[]): Promise<string> {
   const formats = await loadFormats();

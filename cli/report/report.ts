@@ -13,11 +13,8 @@ import type { report } from "./command.ts";
 import { suggestOne } from "../../scenarios/nearest.ts";
 
 /**
- * `firedrill report`: judges a run again from its journal and the histories beside it, and writes its reports again, or
- * one of them. A journal that is damaged, or from a newer version, gets a warning, and is judged as far as possible.
- *
- * @returns the exit code of the verdict, the same as the run's
- * @throws ExpectedError when the run can't be judged, or nothing can be written
+ * Judges a run again and rewrites its reports. A damaged or newer journal gets a warning, and is judged as far as
+ * possible. Returns the verdict's exit code.
  */
 export async function reportCommand(run: string, { format, out }: OptionsOf<typeof report>): Promise<number> {
   // The history shows runs by name.

@@ -17,21 +17,18 @@ interface Drill {
   readonly scenario: Scenario;
   readonly environment: Environment;
   readonly kinds: Kinds;
-  /** The folder of runs. */
   readonly out: string;
 }
 
 type EarlierRuns = () => Promise<readonly RunSummary[]>;
 
-/** The earlier runs of a drill, read when somebody first asks for them. */
+/** Read lazily. */
 export function earlierRunsOf({ scenario, out }: Pick<Drill, "scenario" | "out">): EarlierRuns {
   let runs: Promise<readonly RunSummary[]> | undefined;
   return () => (runs ??= earlierRuns(out, scenario.name));
 }
 
-/**
- * The expected results of a drill's SLOs: from its earlier runs on this platform, or from the plan if there are none.
- */
+/** From the drill's earlier runs on this platform, or from the plan if there are none. */
 export function expectationsFor(
   { scenario, environment, kinds, out }: Drill,
   earlier = earlierRunsOf({ scenario, out }),
@@ -49,7 +46,7 @@ export function expectationsFor(
     ).map(expectationInWords);
 }
 
-/** Earlier runs that show what its responses are worth. Nothing is read for a drill without responses. */
+/** Earlier runs to compare its responses with. Reads nothing for a drill without responses. */
 export function counterpartsFor(
   { scenario, environment }: Pick<Drill, "scenario" | "environment">,
   earlier: EarlierRuns,

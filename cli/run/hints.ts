@@ -6,23 +6,18 @@ import { canRun, fittingDrills, type FittingDrill } from "../drills/fitting-dril
 import { shellWords } from "../terminal/arguments.ts";
 import { withHowToGrant } from "../permissions/granting.ts";
 
-/** How many drills are named in place of one that doesn't fit. */
 const mostNamed = 3;
 
 interface Attempt {
   readonly scenario: Scenario;
   readonly environment: Environment;
   readonly kinds: Kinds;
-  /** As the command line names it. */
   readonly platform: readonly string[];
   /** The drill and its environment, as `firedrill permissions` takes them. */
   readonly rights: readonly string[];
 }
 
-/**
- * Rethrows the error of a plan or a run with what helps: the drills that can run on a platform that has nothing for this
- * one to hit, or the commands that grant what was denied.
- */
+/** Rethrows an error with a hint: the drills that do fit the platform, or the commands that grant what was denied. */
 export async function withHints(
   error: unknown,
   { scenario, environment, kinds, platform, rights }: Attempt,

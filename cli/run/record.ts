@@ -20,10 +20,10 @@ import { forCiLog, mask, tellCi, warn } from "../terminal/output.ts";
 import { version } from "../version.js";
 
 /**
- * Writes the reports of a run that has just ended, prints how it went, and caches the verdict.
+ * Writes a finished run's reports, prints the result, and caches the verdict.
  *
- * @param runs the folder that contains the run's folder
- * @param out where to print: standard output sometimes belongs to something else
+ * @param runs the parent of the run's folder
+ * @param out standard output sometimes belongs to something else
  */
 export async function tellRun(
   judged: JudgedRun,
@@ -39,7 +39,6 @@ export async function tellRun(
   await keepJudged(runs, judged);
 }
 
-/** This program, and the process that it runs in. */
 export function thisHost(): Host {
   return {
     version: version(),
@@ -52,12 +51,7 @@ export function thisHost(): Host {
   };
 }
 
-/**
- * The report where a CI system shows it: in the summary of a GitHub step, or folded into a GitLab job's log. If it
- * can't be written, that only costs a line on standard error.
- *
- * @param out where the log goes
- */
+/** Puts the report in a GitHub step's summary, or folded into a GitLab job's log. A failure is only a warning. */
 export async function writeSummary(
   { notify }: Environment,
   run: JudgedRun,
@@ -77,7 +71,7 @@ export async function writeSummary(
   }
 }
 
-/** A section of a job's log that is folded until somebody opens it; its times are in seconds since 1970. */
+/** Its times are in seconds since 1970. */
 function foldedForGitLab({ run, verdict }: JudgedRun, text: string): string {
   const [from, to] = [run.startedAt, run.endedAt].map((at) => Math.floor(Date.parse(at) / 1_000));
   const name = `firedrill_${run.id.replaceAll(/[^\w.-]/g, "_")}`;

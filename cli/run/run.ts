@@ -21,11 +21,6 @@ import type { run } from "./command.ts";
 
 type RunOptions = OptionsOf<typeof run>;
 
-/**
- * `firedrill run`: a whole drill, shown as it happens, with its reports.
- *
- * @throws ExpectedError for bad input and refusals: nothing was touched then
- */
 export async function runCommand(name: string, options: RunOptions): Promise<number> {
   const kinds = await loadKinds();
   const drill = await chooseDrill(name, kinds, options);

@@ -7,7 +7,7 @@ export const userMarker = "FIREDRILL_INSIDE_USER";
 
 type Platform = Pick<Environment, "enter">;
 
-/** Who runs this process, by its machine and, as a claim, by the variables of its CI system. */
+/** The CI details come from variables, and are only a claim. */
 export function whoRuns(platform: Platform, variables: NodeJS.ProcessEnv): RunBy {
   const ci = ciJob(variables);
   return { user: userName(platform), host: hostname(), ...(ci && { ci }) };
@@ -19,9 +19,9 @@ export function userAtHost(platform?: Platform): string {
 }
 
 /**
- * The name of the system user; the uid if it has none, as in many containers.
+ * The uid if the user has no name, as in many containers.
  *
- * @param platform anybody can set a variable: it is only trusted in a lab, the only thing that firedrill enters
+ * @param platform anybody can set the variable, so it is only trusted in a lab, the only thing that firedrill enters
  */
 export function userName(platform?: Platform): string {
   const outside = platform?.enter && process.env[userMarker];

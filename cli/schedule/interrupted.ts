@@ -8,12 +8,7 @@ import { readRun } from "../recover/recover.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { withWorld } from "../platform/connect.ts";
 
-/**
- * What became of a slot whose scheduler died before it had ended.
- *
- * @param out the folder of runs
- * @returns its run, if it got that far, and what a human should do about it
- */
+/** For a slot whose scheduler died: its run, if it got that far, and what a human should do. */
 export async function whatItLeft(
   { begun }: OpenSlot,
   out: string,

@@ -24,12 +24,9 @@ import type { OptionsOf } from "../options.ts";
 import type { schedule as declared } from "../gameday/command.ts";
 
 /**
- * `firedrill gameday schedule`: runs the drills of a game day's schedule, each slot once, until it is stopped.
+ * Runs each slot once, until it is stopped.
  *
- * @param file the game day's
- * @returns the exit code: 0 when it ended between two drills; that of the drill that it interrupted; with `once` the
- *   worst of what was run
- * @throws ExpectedError when the file has no schedule, no platform is named, or another scheduler is using the state
+ * @returns 0 if it ended between drills, else the interrupted drill's exit code; with `once`, the worst of all
  */
 export async function scheduleCommand(file: string, options: OptionsOf<typeof declared>): Promise<number> {
   const gameday = await readGameday(file);
@@ -123,13 +120,11 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
   }
 }
 
-/** @throws ExpectedError when it has none */
 export function scheduleOf({ schedule, name }: Gameday): readonly GamedaySlot[] {
   if (schedule) return schedule;
   throw new ExpectedError(`game day ${name} has no schedule, only a single day; run it with: firedrill gameday run`);
 }
 
-/** A slot of the file, as a recurrence. */
 export function recurringOf({ name, cron, timeZone, jitter = 0, late }: GamedaySlot, gameday: Gameday): Recurring {
   // The file is refused when neither sets it.
   return { name, cron, timeZone: timeZone ?? gameday.timeZone!, jitterMs: jitter, lateMs: late };

@@ -47,10 +47,7 @@ interface SlotRunInput {
 /** Exit codes of a run that has touched nothing. */
 const untouched: ReadonlySet<number> = new Set([exitCodes.badInput, exitCodes.refused]);
 
-/**
- * Runs the drills of a slot one after another, each as `firedrill run` of what `firedrill plan` has just shown. It is
- * skipped as a whole when the first of them may not run.
- */
+/** Runs a slot's drills in turn, each exactly as just planned. The whole slot is skipped if the first may not run. */
 export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: AbortSignal): Promise<SlotEnd> {
   const { state, clock, child, folder, note } = input;
   const exits: number[] = [];
@@ -117,9 +114,7 @@ async function whyNot(
   return tooSoon(plan.faults, await recentHits(child.out, wallMs - betweenKillsMs, platform), betweenKillsMs, wallMs);
 }
 
-/** How this program is started for a drill of a slot. */
 interface ChildOptions {
-  /** This very program: Node, its options, and the file that it runs. */
   readonly program: readonly string[];
   readonly env?: string | undefined;
   readonly lab?: string | undefined;
@@ -127,20 +122,17 @@ interface ChildOptions {
   readonly allowProtected?: string | undefined;
 }
 
-/** The result of `firedrill plan` for a drill. */
 interface Planned {
   readonly exit: number;
-  /** Undefined when there is no plan. */
   readonly hash?: string;
   readonly plan?: Plan;
   /** Why it may not run, or what went wrong. */
   readonly said: string;
 }
 
-/** How many of a failed process's last lines are quoted. */
 const mostLines = 8;
 
-/** Touches nothing. When `stop` aborts, planning is cancelled. */
+/** Read-only; `stop` cancels it. */
 async function planDrill(drill: SlotDrill, options: ChildOptions, stop: AbortSignal): Promise<Planned> {
   const end = await outputOf([...options.program, "plan", "--json", ...wordsOf(drill, options)], stop, "SIGTERM");
   const [exit, plan, said] = [exitCodeOf(end, stop), readPrintedPlan(end.stdout), end.stderr];
@@ -148,12 +140,7 @@ async function planDrill(drill: SlotDrill, options: ChildOptions, stop: AbortSig
   return { exit, hash: plan.hash, plan: plan.plan, said: lastLines(said) };
 }
 
-/**
- * Runs what was planned, and nothing else. When `stop` aborts, the drill is told to end, and waited for until it has
- * undone what it did.
- *
- * @param log the file for its output
- */
+/** Runs exactly what was planned. When `stop` aborts, waits until the drill has undone its faults. */
 async function runDrill(
   drill: SlotDrill,
   plan: string,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Refused, type Clock } from "../../runner/core/index.ts";
 import { fileStore, takeLock, type Lock, type LockStore } from "../../runner/recovery/index.ts";
 
-/** The lock of a state folder: one scheduler can use it at a time. */
+/** One scheduler at a time may use a state folder. */
 export function stateLockStore(folder: string, clock: Clock): LockStore {
   return fileStore(join(folder, "schedule.lock"), clock);
 }

@@ -10,11 +10,8 @@ import type { status } from "./command.ts";
 import { withWorld } from "../platform/connect.ts";
 
 /**
- * `firedrill status --health`: what keeps the platform from being healthy. Touches nothing.
- *
- * @returns 0 when it is healthy, 4 otherwise
- * @throws ExpectedError when no platform is named, or it can't be read; Refused when it is not the one that the file
- *   names
+ * Read-only.
+ * @returns 0 if the platform is healthy, 4 otherwise
  */
 export async function healthCommand(options: OptionsOf<typeof status>): Promise<number> {
   const { environment } = await requireEnvironment(options, "to check");

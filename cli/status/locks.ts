@@ -8,9 +8,8 @@ import type { status } from "./command.ts";
 import { print, printJson } from "../terminal/output.ts";
 
 /**
- * `firedrill status --locks`: shows who holds the lock of an environment, and breaks one.
- *
- * @throws ExpectedError when the run whose lock is to be broken holds none; Refused when it is alive
+ * Shows who holds an environment's lock, or breaks it.
+ * @throws Refused if the holder is alive
  */
 export async function locksCommand(options: OptionsOf<typeof status>): Promise<number> {
   return withStores(options, async (stores) => {

@@ -36,9 +36,8 @@ import type { status as declared } from "./command.ts";
 import { statusText } from "./text.ts";
 
 /**
- * `firedrill status`: the next slots, the last verdicts, and whether anything is broken right now. Touches nothing.
- *
- * @returns the exit code: 0 when nothing is broken, 6 when something is, 4 when that is unknown
+ * Read-only.
+ * @returns 0 if nothing is broken, 6 if something is, 4 if that is unknown
  */
 export async function statusCommand(options: OptionsOf<typeof declared>): Promise<number> {
   const chosen = await chooseEnvironment(options);
@@ -108,9 +107,8 @@ async function scheduleStatus(folder: string): Promise<NonNullable<Status["sched
 }
 
 /**
- * The newest run of each drill that has one, newest first. Only those are read: journals are long.
- *
- * @param held locks known in addition to those of this machine
+ * Reads only the newest run of each drill: journals are long.
+ * @param held locks besides this machine's
  */
 async function lastRuns(out: string, held: readonly LockRecord[]): Promise<LastRun[]> {
   const found = new Map<string, LastRun>();
@@ -132,7 +130,7 @@ async function lastRuns(out: string, held: readonly LockRecord[]): Promise<LastR
   return [...found.values()];
 }
 
-/** What a run that is under way has broken, and what of that is not back yet, by its journal. */
+/** What a live run has broken and what isn't back yet, from its journal. */
 function brokenBy({ run, folder, host }: LockRecord): Breaking[] {
   if (host !== hostname() || !existsSync(join(folder, journalFileName))) return [];
   const progress = newProgress();
@@ -144,10 +142,8 @@ function brokenBy({ run, folder, host }: LockRecord): Breaking[] {
 }
 
 /**
- * What carries firedrill's ownership tags on a platform, as `firedrill recover --sweep` would find it. Only looks.
- *
+ * What `firedrill recover --sweep` would find.
  * @param underWay live runs, whose tags are not leftovers
- * @throws Refused when this is another account or cluster
  */
 async function platformTags(
   { environment, file }: ChosenEnvironment,

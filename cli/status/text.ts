@@ -3,11 +3,7 @@ import { signs } from "../../reports/words/verdicts.ts";
 import type { Broken, Status } from "../../runner/campaigns/index.ts";
 import { holdText } from "../../runner/recovery/index.ts";
 
-/**
- * Where things stand, for people. Ends in a newline.
- *
- * @param columns the terminal's width; undefined without a terminal
- */
+/** @param columns undefined without a terminal */
 export function statusText(
   { holds, schedule, last, underWay, breaking, elsewhere, broken, unknown }: Status,
   columns?: number,

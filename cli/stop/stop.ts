@@ -26,15 +26,12 @@ import { platformWords, shellWords, type NamedPlatform } from "../terminal/argum
 import { mask, print } from "../terminal/output.ts";
 import type { stop as declared } from "./command.ts";
 
-/** How often to check whether the run has ended. */
 const lookEveryMs = 200;
 
 /**
- * `firedrill stop`: the emergency stop. Ends the run that is under way and waits until everything is undone; undoes
- * what a run that died has left.
+ * The emergency stop: ends the current run and waits until everything is undone, or undoes what a dead run left.
  *
- * @returns the exit code: 0 when nothing is broken any more, 6 when a human is needed
- * @throws ExpectedError when nothing is running, or it is unclear which run is meant
+ * @returns 0 if nothing is broken any more, 6 if a human is needed
  */
 export async function stopCommand(options: OptionsOf<typeof declared>): Promise<number> {
   return withStores(options, async (stores) => {
@@ -55,10 +52,8 @@ export async function stopCommand(options: OptionsOf<typeof declared>): Promise<
 }
 
 /**
- * The run that is meant when none is named: the only one, or the only one that belongs to this folder.
- *
- * @param isOwn from {@link ownRuns}
- * @throws ExpectedError when that is ambiguous
+ * The only run, or the only one that belongs to this folder.
+ * @throws ExpectedError if that is ambiguous
  */
 export function theOneMeant<T extends { readonly record: Pick<LockRecord, "run" | "environment" | "folder" | "host"> }>(
   held: readonly T[],
@@ -76,7 +71,6 @@ export function theOneMeant<T extends { readonly record: Pick<LockRecord, "run" 
   );
 }
 
-/** Ends the run that holds a lock, and waits for it. */
 export async function stop({ store, record }: { store: LockStore; record: LockRecord }): Promise<number> {
   // No signal: the run polls for this request, and the process id in a lock may belong to another process by now.
   await askToStop(store, userAtHost(), realClock);
@@ -133,12 +127,7 @@ async function outcome({ run, folder, host }: LockRecord, here: boolean): Promis
   return undone.every(({ verified }) => verified) ? exitCodes.held : exitCodes.notUndone;
 }
 
-/**
- * `firedrill stop --hold`: stops the current run in an environment, and blocks new ones.
- *
- * @returns the exit code, as for `firedrill stop`
- * @throws ExpectedError when it is unclear which environment is meant, or the hold can't be set
- */
+/** Stops the current run in an environment and blocks new ones. Returns the same exit codes as `firedrill stop`. */
 export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
   if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
   return withStores(options, async (stores, environment) => {
@@ -183,11 +172,7 @@ async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
   return theOneMeant(held, await ownRuns()).store;
 }
 
-/**
- * `firedrill stop --release`: lets drills start again.
- *
- * @throws ExpectedError when it is unclear which environment is meant, or the hold can't be removed
- */
+/** Lifts a hold, so that drills can start again. */
 export async function releaseCommand(options: NamedPlatform): Promise<number> {
   return withStores(options, async (stores, environment) => {
     const holds = await holdsIn(stores);

@@ -3,7 +3,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { durationRemedy, parseDuration } from "../../scenarios/duration.ts";
 import { quoted } from "../../scenarios/shell.ts";
 
-/** The words of a command as they are typed into a shell: in quotes where they need them. */
+/** Joins words into a shell command, quoting where needed. */
 export function shellWords(words: readonly string[]): string {
   return words.map(quoted).join(" ");
 }
@@ -19,13 +19,11 @@ export function optionIn(command: string, flag: string): string | undefined {
   return own.includes(flag) ? own[own.lastIndexOf(flag) + 1] : undefined;
 }
 
-/** The platform, as named on the command line. */
 export interface NamedPlatform {
   readonly env?: string | undefined;
   readonly lab?: string | undefined;
 }
 
-/** A drill as the command line takes it. */
 export interface DrillWords {
   readonly drill: string;
   /** `name=value`, one for each parameter that is set. */
@@ -38,7 +36,6 @@ export function platformWords({ env, lab }: NamedPlatform): string[] {
   return [...optionWords("--env", env), ...optionWords("--lab", lab)];
 }
 
-/** The arguments of `firedrill plan` and `firedrill run`. */
 export function drillWords(
   { drill, set, seed }: DrillWords,
   platform: readonly string[],
@@ -55,10 +52,8 @@ export function drillWords(
 }
 
 /**
- * A duration from the command line, in milliseconds.
- *
- * @param what it is for, such as the name of its option
- * @throws ExpectedError when it is not a duration
+ * In milliseconds.
+ * @param what for the error, such as the option's name
  */
 export function givenDuration(what: string, text: string): number {
   const durationMs = parseDuration(text);
@@ -66,7 +61,7 @@ export function givenDuration(what: string, text: string): number {
   return durationMs;
 }
 
-/** An option once for each of its values that is given. */
+/** Repeats an option for each defined value. */
 export function optionWords(flag: string, ...values: readonly (string | undefined)[]): string[] {
   return values.flatMap((value) => (value === undefined ? [] : [flag, value]));
 }

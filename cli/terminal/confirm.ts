@@ -11,10 +11,9 @@ export function confirmBreaking(environment: Environment, what: string, stop?: A
  * Asks a human to type the environment's name.
  *
  * @param to what typing it does: `go on`
- * @param doing the same for the error when there is no terminal: `breaking environment staging`
- * @param what shown before; ends in a newline
- * @param stop ends the question, as Ctrl-C does
- * @throws ExpectedError when there is nobody to ask, they type something else, or press Ctrl-C or Ctrl-D
+ * @param doing for the error without a terminal: `breaking environment staging`
+ * @param what shown first; ends in a newline
+ * @throws ExpectedError without a terminal, on any other answer, on Ctrl-C or Ctrl-D, or when `stop` aborts
  */
 export async function askForName(
   environment: Environment,

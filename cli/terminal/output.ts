@@ -2,7 +2,7 @@ import type { Writable } from "node:stream";
 import { visible, visibleJson } from "../../reports/words/untrusted.ts";
 import { createMask, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 
-/** The one mask of this process: all that it writes goes through it. */
+/** Everything that this process writes goes through this one mask. */
 export const mask = createMask();
 
 /** The variables in which the AWS SDK and other tools look for secrets by default. */
@@ -13,7 +13,7 @@ const wellKnown = [
   "ETCDCTL_PASSWORD",
 ];
 
-/** Masks the well-known variables that hold secrets, before anybody reads them. */
+/** Masks the well-known secret variables before anything reads them. */
 function hideVariables(variables: NodeJS.ProcessEnv): void {
   for (const name of wellKnown) {
     try {
@@ -39,14 +39,14 @@ function maskStream(stream: Stream): void {
 }
 
 /**
- * Multi-line text for a terminal or a log, in which a name or an error from the platform can't move the cursor, or
- * reverse or hide the text next to it.
+ * Makes multi-line text safe for a terminal or a log: text from the platform can't move the cursor, or reverse or hide
+ * its neighbours.
  */
 export function visibleLines(text: string): string {
   return text.split("\n").map(visible).join("\n");
 }
 
-/** Prints text and a newline on standard output. Masked first: an escaped secret would not be found. */
+/** Masks before escaping: an escaped secret would not be found. */
 export function print(text: string): void {
   process.stdout.write(`${visibleLines(mask.text(text))}\n`);
 }
@@ -56,12 +56,11 @@ export function warn(text: string): void {
   process.stderr.write(`${visibleLines(mask.text(text))}\n`);
 }
 
-/** Prints a value as indented JSON. */
 export function printJson(value: unknown): void {
   process.stdout.write(`${visibleJson(mask.text(JSON.stringify(value, null, 2)))}\n`);
 }
 
-/** Runs what writes to a path. @throws ExpectedError that names the path when it fails */
+/** Turns a failed write into an ExpectedError that names the path. */
 export async function writing(path: string, write: () => unknown, remedy = ""): Promise<void> {
   try {
     await write();
@@ -70,7 +69,7 @@ export async function writing(path: string, write: () => unknown, remedy = ""): 
   }
 }
 
-/** The terminal's width; undefined without a terminal, where lines may have any length. */
+/** Undefined without a terminal. */
 export function terminalColumns({ isTTY, columns }: NodeJS.WriteStream): number | undefined {
   return isTTY && columns > 0 ? columns : undefined;
 }
@@ -110,10 +109,8 @@ export function tellCi(stream: Stream, command: string): void {
 }
 
 /**
- * Runs a command with the guards that all commands share: secrets are masked in its output, a CI system finds no
- * commands in it, it keeps going when nobody reads its output any more, and errors are reported.
- *
- * @returns its exit code, or that of the error
+ * The guards that all commands share: masks secrets, escapes CI commands, survives lost output, and reports errors.
+ * Returns the exit code.
  */
 export async function runGuarded(command: () => Promise<number>): Promise<number> {
   hideVariables(process.env);

@@ -13,7 +13,6 @@ export function thisProgram(): string[] {
   return [process.execPath, ...process.execArgv, process.argv[1]!];
 }
 
-/** How a process ended. */
 export interface ChildEnd {
   /** Null when it was killed. */
   readonly code: number | null;
@@ -21,10 +20,9 @@ export interface ChildEnd {
 }
 
 /**
- * Waits until a process has exited and its output has been read. When `stop` aborts, it is sent `signal` once and is
- * still waited for.
- *
- * @throws the system's error when it could not be started
+ * Waits until a process has exited and its output has been read. When `stop` aborts, sends `signal` once and keeps
+ * waiting.
+ * @throws the system's error if it could not be started
  */
 export async function childEnd(child: ChildProcess, stop: AbortSignal, signal: NodeJS.Signals): Promise<ChildEnd> {
   const tell = (): void => void child.kill(signal);
@@ -78,7 +76,6 @@ export function exitNumber({ code, killedBy }: ChildEnd): number {
   return code ?? 128 + constants.signals[killedBy!];
 }
 
-/** How many of a failed process's last lines are quoted. */
 const mostSaid = 8;
 
 interface EndedProgram {
@@ -88,7 +85,7 @@ interface EndedProgram {
   readonly said: readonly string[];
 }
 
-/** Runs a program to its end, line by line. When `stop` aborts, it is signalled once and still waited for. */
+/** Reports a program's output line by line. When `stop` aborts, signals it once and keeps waiting. */
 export async function followProgram(
   [file = "", ...args]: readonly string[],
   { onOutput, onError }: { onOutput(line: string): void; onError(line: string): void },
@@ -110,17 +107,13 @@ export async function followProgram(
   }
 }
 
-/** Where a program is, also in the folders that ordinary users' paths leave out; undefined when it isn't installed. */
+/** Also searches the folders that ordinary users' paths leave out. */
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin", "/bin", "/usr/sbin", "/sbin"];
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
 }
 
-/**
- * Aborts at the first SIGINT or SIGTERM. Later ones change nothing: what was broken is being undone.
- *
- * @param meanwhile printed on each further signal
- */
+/** Aborts at the first SIGINT or SIGTERM. Later ones only print `meanwhile`: the undo must finish. */
 export function interruptSignal(meanwhile: string): AbortSignal {
   const controller = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
@@ -132,10 +125,7 @@ export function interruptSignal(meanwhile: string): AbortSignal {
   return controller.signal;
 }
 
-/**
- * Raises this process's priority where allowed: a harness that waits for a CPU sees nothing, and what it didn't see
- * can't be held. An ordinary user isn't allowed to, and then nothing changes.
- */
+/** Raises this process's priority, if allowed: a harness that waits for a CPU sees nothing, and then can't say held. */
 export function comeFirst(): void {
   const wanted = constants.priority.PRIORITY_ABOVE_NORMAL;
   if (getPriority() <= wanted) return;

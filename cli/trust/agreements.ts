@@ -28,7 +28,10 @@ const agreementsTo = (file: string, ...more: string[]): string | undefined =>
 const ownRun = (folder: string): string | undefined => placeOf("runs", hashOf(resolve(folder)));
 const ownRecord = (folder: string): string | undefined => placeOf("records", hashOf(resolve(folder)));
 
-/** Lets this environment file run these programs from now on. @returns false where that can't be kept */
+/**
+ * Lets this environment file run these programs from now on.
+ * @returns false if that can't be saved
+ */
 export function agree(file: string, programs: readonly Program[]): boolean {
   return programs.every(({ is }) => mark(agreementsTo(file, hashOf(is))));
 }
@@ -42,10 +45,7 @@ export function revoke(file: string): void {
   if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
 }
 
-/**
- * Notes that this user has begun the run or game day in this folder, so that `recover` and `--resume` may follow what
- * its record names.
- */
+/** Records that this user started the run or game day in this folder, so that `recover` and `--resume` may trust it. */
 export function noteOwnRecord(folder: string, environment: Environment): void {
   try {
     for (const path of [ownRun(folder), mayHavePrograms(environment) ? ownRecord(folder) : undefined])
@@ -65,7 +65,7 @@ export function isOwnRecord(folder: string): boolean {
   return isMarked(ownRecord(folder));
 }
 
-/** Deletes from a folder what nobody has touched for a month. */
+/** Deletes what hasn't been touched for a month. */
 export function removeOld(folder: string): void {
   for (const name of readdirSync(folder)) {
     const changedMs = statSync(join(folder, name), { throwIfNoEntry: false })?.mtimeMs;

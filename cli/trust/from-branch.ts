@@ -7,11 +7,9 @@ import { removeOld } from "./agreements.ts";
 const asItIs = "to use the file as it is in the checkout, give --env-from none";
 
 /**
- * An environment file as it is on a branch, whatever was checked out. The whole branch is copied, as the file may name
- * kubeconfigs, scripts and signers beside it; the copy stays, for the watchdog and for `recover`.
- *
- * @returns the path of the copy; the same path for a file outside of the repository
- * @throws ExpectedError when there is no such branch, or the file isn't on it
+ * Copies the whole branch, as the file may name kubeconfigs, scripts and signers next to it. The copy stays, for the
+ * watchdog and `recover`.
+ * @returns the file's path in the copy; the same path if it is outside the repository
  */
 export async function fromBranch(branch: string, file: string): Promise<string> {
   const top = await repositoryTop(".");

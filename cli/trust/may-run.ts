@@ -19,9 +19,8 @@ export interface Unnamed extends ChosenEnvironment {
 }
 
 /**
- * Decides what an environment may do if the user hasn't named it: every such environment passes here before its
- * platform is contacted. The table in docs/safety.md says the same for people.
- *
+ * Every environment that the user hasn't named passes here before its platform is contacted; see the table in
+ * docs/safety.md.
  * @throws ExpectedError saying how to allow it
  */
 export async function requireMayRun({

@@ -23,10 +23,9 @@ export interface Program {
 }
 
 /**
- * All of them. What the user's own kubeconfig and ssh configuration name is left out: `kubectl` and `ssh` run that
- * every day.
+ * Leaves out what the user's own kubeconfig and ssh configuration name: `kubectl` and `ssh` run that every day.
  *
- * @throws ExpectedError when one has a script that can't be hashed: an agreement would hold for any content
+ * @throws ExpectedError for a script that can't be hashed: an agreement would cover any content
  */
 export async function programsOf({
   commands = {},
@@ -131,7 +130,8 @@ async function linesOf(file: string): Promise<string[]> {
       .filter((line) => line !== "" && !line.startsWith("#"));
   } catch (error) {
     if (!(error instanceof FileRefused)) throw error;
-    // What the system won't let us read, ssh can't either. A file that is too large, or a pipe, it can.
+    // If the system won't let us read it, ssh can't either. But ssh can read a pipe, or a file that is too large for
+    // us.
     if (error.code !== undefined) return [];
     throw new ExpectedError(`the ssh configuration ${file} ${error.message}`, undefined, { cause: error });
   }

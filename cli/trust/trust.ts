@@ -7,10 +7,8 @@ import { programsOf } from "./programs.ts";
 import { secretsSentBy, whatIsReached } from "./secrets-sent.ts";
 
 /**
- * `firedrill trust`: shows the programs that an environment file would run and the secrets it would send, and allows
- * those without `--env`.
- *
- * @throws ExpectedError when nobody confirms it, or it can't be kept
+ * Shows the programs that an environment file would run and the secrets it would send, and allows those without
+ * `--env`.
  */
 export async function trustCommand(
   file: string,

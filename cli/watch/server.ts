@@ -36,7 +36,6 @@ interface Watcher {
   readonly stale: Set<WallEvent>;
 }
 
-/** @throws ExpectedError when the port is not available */
 export async function serveWall({ port, token, stop }: WallServerOptions): Promise<WallServer> {
   const newest = new Map<WallEvent, string>();
   const watchers = new Set<Watcher>();

@@ -9,7 +9,6 @@ import { follow, newProgress } from "../live/progress.ts";
 /** Warn after this long without an entry; probe results are written more often. Milliseconds. */
 const silentAfterMs = 10_000;
 
-/** What the live page shows of a run, kept up to date from its journal. */
 export interface Wall {
   /** @param recorded the histories that these entries say are complete */
   take(followed: Followed, recorded?: JudgeOptions["recorded"]): void;
@@ -17,11 +16,8 @@ export interface Wall {
   now(): string;
   /** Objectives and charts, as JSON; undefined before there is anything to judge. Takes longer, the longer the run. */
   picture(): string | undefined;
-  /** Sets the line about the run's gate or game day, and what comes next. */
   comes(text: string): void;
-  /** Shows viewers the result of the stop request. */
   saidOfStop(text: string): void;
-  /** The run's name; undefined before its first entry. */
   run(): string | undefined;
 }
 

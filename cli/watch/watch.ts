@@ -30,11 +30,8 @@ const pictureEveryMs = 1_000;
 const judgingPart = 0.1;
 
 /**
- * `firedrill watch`: follows a run by its journal, on the terminal until it ends, or as a page until it is interrupted.
- *
- * @param run its name or its folder; the newest when left out
- * @returns the exit code: 0, however the run ended
- * @throws ExpectedError when there is no such run, or the port is not available
+ * Follows a run's journal: on the terminal until it ends, or as a page until interrupted. Returns 0 however the run
+ * ended.
  */
 export async function watchCommand(run: string | undefined, options: WatchOptions): Promise<number> {
   // The run has priority.
@@ -70,10 +67,9 @@ async function onTerminal(
   if (ended && !json) process.stdout.write(await closingText((await reportOf(folder)).run, process.stdout, [folder]));
 }
 
-/** How often to check whether another run has begun, in milliseconds. */
 const lookEveryMs = 1_000;
 
-/** @param fixed the run that was asked for; undefined: whichever is under way, one after the other */
+/** @param fixed the requested run; undefined follows each current run in turn */
 async function onPage(
   fixed: string | undefined,
   port: number,
@@ -163,7 +159,6 @@ async function lookFor(
   }
 }
 
-/** @throws ExpectedError when there is none */
 async function folderOf(run: string | undefined, out: string): Promise<string> {
   if (run === undefined) {
     const newest = (await runNames(out)).find(isRunId);
@@ -180,12 +175,9 @@ async function folderOf(run: string | undefined, out: string): Promise<string> {
 }
 
 /**
- * The run to show: the newest in the folder of runs or, for a named environment, the one that holds its lock on this
- * machine, wherever its folder is. A finished run stays until a newer one begins.
- *
+ * The newest run in `out` or, for a named environment, the one that holds its lock on this machine. A finished run
+ * stays until a newer one begins.
  * @param now the folder of the run being shown
- * @param environment its name, when the user gave one
- * @returns undefined where there is none yet
  */
 async function currentRun(now: string | undefined, out: string, environment?: string): Promise<string | undefined> {
   const held = environment === undefined ? [] : await withStores({}, recordsIn);
@@ -197,10 +189,7 @@ async function currentRun(now: string | undefined, out: string, environment?: st
   return newest === undefined || (now !== undefined && newest <= basename(now)) ? now : resolve(out, newest);
 }
 
-/**
- * What the drills in a folder of runs are part of at the moment, and which comes next; empty when no game day and no
- * gate is under way.
- */
+/** The game day or gate in progress, and its next drill; empty if there is none. */
 async function campaignNow(out: string): Promise<string> {
   // By their names: there may be thousands of runs, and this is asked each second.
   for (const name of (await runNames(out)).filter((one) =>
