@@ -5,7 +5,7 @@ import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { runToVerdict } from "../e2e/run-to-verdict.ts";
 
-/** Those of which every lost member is replaced. */
+/** Drills in which every lost member is replaced. */
 const drills = ["etcd-member-loss", "etcd-leader-loss", "etcd-zone-plus-one"];
 
 describe("drills of etcd, in the lab", function () {
@@ -15,7 +15,7 @@ describe("drills of etcd, in the lab", function () {
   eachInLab((test) => ({ lab, runs } = test));
 
   for (const drill of drills) {
-    it(`${drill} is held, and every lost member's way back is in the report`, async () => {
+    it(`${drill} is held, and every lost member's recovery is in the report`, async () => {
       const { stdout } = await runToVerdict(0, { lab, runs, drill, options: ["--json"] });
       const report = runs.report();
       assert.equal(report.verdict.value, "held");
@@ -54,7 +54,7 @@ describe("drills of etcd, in the lab", function () {
   }
 });
 
-/** The reports that are made again from a run's journal are the same. */
+/** Reports rebuilt from a run's journal are identical. */
 async function expectSameReportsAgain(run: string): Promise<void> {
   const again = join(run, "again");
   await expectExit(0, "report", run, "--out", again);
@@ -63,7 +63,7 @@ async function expectSameReportsAgain(run: string): Promise<void> {
   }
 }
 
-/** A run's journal cut in half still gives a report, which says that the run did not end. */
+/** Half a journal still gives a report, which says that the run did not finish. */
 async function expectHalfAJournalToTell(run: string): Promise<void> {
   const journal = readFileSync(join(run, "journal.ndjson"));
   const half = join(run, "half");

@@ -15,7 +15,7 @@ describe("drills of events, in the lab", function () {
 
   const [, program] = newerNats;
   if (program !== undefined) {
-    it("are over brokers that run the nats-server which the lab was given", async () => {
+    it("use brokers that run the nats-server given to the lab", async () => {
       const { stdout } = await expectExit(
         0,
         "lab",

@@ -3,7 +3,7 @@ import { drillsFor, sabotaged, setAll } from "../e2e/catalogue-drills.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectToFail, runToVerdict } from "../e2e/run-to-verdict.ts";
 
-/** What has to be seen on the way back of each pod, where a drill kills nothing else. */
+/** The recovery steps that each pod must show, in a drill that kills only pods. */
 const ofPods = ["fault", "gone", "replacement created", "scheduled", "started", "ready"];
 
 const drills = await drillsFor("kubernetes");

@@ -6,7 +6,7 @@ describe("mesh-latency, in the lab", function () {
   this.timeout("20m");
   const cluster = clusterUnderTest(sharedSpecimenLab);
 
-  it("is felt through the proxies of the zone that it is about, by the service that it is about, and no more when it is undone", async () => {
+  it("slows only the chosen service in the chosen zone, until it is undone", async () => {
     const requests = (url: string, select: string): string =>
       `{ kind: http, url: '${url}', via: node-local, rate: 20/s, every: 250ms, timeout: 5s, select: { ${select} } }`;
     const drill = cluster.write({
@@ -27,7 +27,7 @@ describe("mesh-latency, in the lab", function () {
     });
     await cluster.run(1, drill);
     const { slos, faults } = cluster.runs.report();
-    // The last is about the walls of the environment, which every run watches.
+    // The last one is for the environment's walls, which every run watches.
     assert.deepEqual(
       slos.map(({ verdict }) => verdict),
       ["broken", "held", "held", "held", "held"],

@@ -4,7 +4,7 @@ import { killAtEveryStep } from "../e2e/every-step.ts";
 import { sharedSpecimenLab } from "../e2e/shared-lab.ts";
 import { undoableFaults } from "../e2e/undoable-faults.ts";
 
-describe("a run on the specimen that is killed with SIGKILL at any of its steps leaves nothing that recover does not put back", function () {
+describe("recover cleans up after a run on the specimen that is killed at any step", function () {
   this.timeout("20m");
   for (const { kind, line } of undoableFaults("specimen")) {
     it(kind, async () => {

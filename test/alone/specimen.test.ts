@@ -63,7 +63,7 @@ describe("a lab with the specimen", function () {
     assert.match(stdout, /mesh\/linkerd-/);
   });
 
-  it("goes on through the other nodes when a linkerd is killed, and through its own when that is back", async () => {
+  it("keeps serving through the other nodes while a linkerd is down, then through that one again", async () => {
     const { items } = JSON.parse(await kubectl("-n", "mesh", "get", "pods", "-o", "json")) as {
       items: { metadata: { name: string }; status: { hostIP: string } }[];
     };
@@ -80,7 +80,7 @@ describe("a lab with the specimen", function () {
     await until("its own linkerd", async () => (await statuses("http://accounts/accounts/acc_1", [own])) === "200");
   });
 
-  it("with gateway-single-replica has one gateway, until it is off or the lab is reset", async () => {
+  it("has one gateway under gateway-single-replica, until that is switched off or the lab is reset", async () => {
     const replicas = (): Promise<string> =>
       kubectl("-n", "bank", "get", "deployment", "api-gateway", "-o", "jsonpath={.spec.replicas}");
     await sabotage("gateway-single-replica", "on");
@@ -93,7 +93,7 @@ describe("a lab with the specimen", function () {
     assert.doesNotMatch((await expectExit(0, "lab", "sabotage", "--lab", cluster.lab)).stdout, /^on /m);
   });
 
-  it("has a wall that every drill watches: one that opens as a machine is replaced leads the verdict, though the drill names none", async () => {
+  it("breaks any drill during which its wall opens, even one that names no wall", async () => {
     const drill = cluster.write({
       probes: ["machines: { kind: instances-running, select: { role: vault } }"],
       faults: ["id: machine, kind: instance-terminate, select: { role: vault, pick: 1 }"],
@@ -114,7 +114,7 @@ describe("a lab with the specimen", function () {
     );
   });
 
-  it("has a vault that the masters reach, on its port alone, and no worker at all", async () => {
+  it("has a vault that only the masters reach, and only on its port", async () => {
     const machines = async (role: string): Promise<{ id: string; address: string }[]> => {
       const filters = [`Name=tag:role,Values=${role}`, "Name=instance-state-name,Values=running"];
       return JSON.parse(
@@ -134,7 +134,7 @@ describe("a lab with the specimen", function () {
     const vaults = (await machines("vault")).map(({ address: host }) => ({ name: "vault", host }));
     assert.equal(vaults.length, 2);
     const ends = vaults.flatMap((one) => [22, 8200].map((port) => ({ ...one, port })));
-    /** The ports that one machine of a role gets through to, of each vault. */
+    /** For each vault, the ports that a machine of this role can reach. */
     const reachedFrom = async (role: string): Promise<number[][]> => {
       const [from] = await machines(role);
       const { stdout } = await expectExit(
@@ -158,7 +158,7 @@ describe("a lab with the specimen", function () {
     assert.deepEqual(await reachedFrom("worker.k8s"), [[], []]);
   });
 
-  it("shifts a percentage of what the gateway gets to a new version", async () => {
+  it("shifts a percentage of the gateway's traffic to a new version", async () => {
     const labels = { app: "accounts-v2" };
     const metadata = { name: "accounts-v2", namespace: "bank", labels };
     const own = JSON.parse(await kubectl("-n", "bank", "get", "deployment", "accounts", "-o", "json")) as {

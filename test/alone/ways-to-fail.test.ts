@@ -14,7 +14,7 @@ describe("ways to fail, in the lab", function () {
   eachInLab((test) => ({ lab, runs } = test));
 
   for (const drill of drills) {
-    it(`${drill.name} is held, every target's way back is told, and the account is as it was before`, async () => {
+    it(`${drill.name} is held, every target's recovery is reported, and the account is unchanged`, async () => {
       const before = await accountOf(lab);
       await runToVerdict(0, { lab, runs, drill: drill.name, set: setAll(drill, "-after", "5s") });
       const { slos, calls, waterfall, faults } = runs.report();

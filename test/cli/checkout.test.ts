@@ -9,7 +9,7 @@ const tellLoaded = `data:text/javascript,${encodeURIComponent(`
 `)}`;
 
 describe("firedrill in a checkout", () => {
-  it("loads only the faults that a drill names, and no SDK, to validate it", () => {
+  it("validates a drill without loading other faults or any SDK", () => {
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
       ["--import", tellLoaded, join(root, "cli/main.js"), "validate", "pod-kill"],

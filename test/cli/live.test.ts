@@ -75,7 +75,7 @@ describe("the live view", () => {
     return drawBoard(progress, entries.at(-1)!.t, { columns, rows }, new Chalk({ level: 0 }));
   };
 
-  it("shows phase, time since the first fault, what each probe says, what was hit and what is missing", () => {
+  it("shows the phase, time since the first fault, each probe, what was hit and what is missing", () => {
     const view = board(story);
     assert.match(view, /^A drill {2}drill · seed 7\nbreaking {2}0:01 since the first fault/);
     assert.match(view, /writes .*▁.*█.* bad {2}no leader/);
@@ -134,7 +134,7 @@ describe("the live view", () => {
     assert.match(board([...stopped({}), member("down", 3_000), undone]), /not back yet {2}etcd on m3 \(member down\)/);
   });
 
-  it("knows what has come for pods and machines that were lost, whatever it is called", () => {
+  it("recognizes replacements of lost pods and machines, whatever their names", () => {
     const entries = saved("node-loss");
     assert.match(board(entries), /everything that was hit is back/);
     const before = entries.slice(
@@ -171,7 +171,7 @@ describe("the live view", () => {
       }
   });
 
-  it("ends with the last answers, not with the questions that the end of the run cut off", () =>
+  it("ends with the last answers, not with checks that the end of the run cut off", () =>
     assert.doesNotMatch(board(saved("etcd-zone-plus-one")), /unknown/));
 
   const usual = sampleScenario();
@@ -230,7 +230,7 @@ describe("the live view", () => {
       assert.match(text, /instance terminated/);
   });
 
-  it("is a line for each thing worth one on a pipe", () => {
+  it("prints a line per notable event on a pipe", () => {
     const tell = lineTeller();
     const lines = story
       .map((item) => tell(item, item.t >= 2_000 ? 2_000 : undefined))
@@ -245,7 +245,7 @@ describe("the live view", () => {
     ]);
   });
 
-  it("tells what is done about a fault as a response", () => {
+  it("shows a response as a response", () => {
     const tell = lineTeller();
     const shift = {
       fault: "shift",
@@ -266,7 +266,7 @@ describe("the live view", () => {
     ]);
   });
 
-  it("says once what a fault did to many targets alike", () => {
+  it("prints one line for many targets that were hit alike", () => {
     const tell = lineTeller();
     const effect = (id: string, says: string) =>
       tell(entry(2_200, "fault.effect", { fault: "space", id, took: true, says, notYet: 2_000, seen: 2_200 }), 2_000);
@@ -280,7 +280,7 @@ describe("the live view", () => {
     );
   });
 
-  it("tells who watches others of what is down at once, and once", () => {
+  it("reports an outage immediately, and only once, when observing", () => {
     const turns = outageTeller();
     const tell = (one: Entry): string[] => turns(one).map(turnLine);
     const say = (...raw: RawObservation[]): string[] =>

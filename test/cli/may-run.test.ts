@@ -100,7 +100,7 @@ describe("an environment that nobody has named", () => {
     ],
   ];
   for (const [what, says, shown] of ways) {
-    it(`runs ${what} only once that very one is agreed to, for that very file`, async () => {
+    it(`runs ${what} only once it is trusted, for that file`, async () => {
       const first = await chosen(says("one"));
       await assert.rejects(requireMayRun(first), shown);
       agree(first.file, await programsOf(first.environment));
@@ -133,7 +133,7 @@ describe("an environment that nobody has named", () => {
     ],
   ];
   for (const [what, says, shown] of secrets) {
-    it(`sends ${what} only to addresses that were agreed to`, async () => {
+    it(`sends ${what} only to trusted addresses`, async () => {
       const first = await chosen(says("https://one.invalid"));
       await assert.rejects(requireMayRun(first), shown);
       agree(first.file, await secretsSentBy(first));
@@ -169,7 +169,7 @@ describe("an environment that nobody has named", () => {
     }
   });
 
-  it("needs no agreement where it runs nothing", async () => {
+  it("needs no consent if it runs no programs", async () => {
     for (const says of [
       loggingIn({ token: "canary-4711" }),
       bySsh("# ours\nHost peer-*\n  User drills\n  IdentityFile=key\n"),
@@ -178,7 +178,7 @@ describe("an environment that nobody has named", () => {
       await requireMayRun(await chosen(says));
   });
 
-  it("runs its programs for a record that this user's firedrill has begun, and for no other", async () => {
+  it("runs its programs only for a journal that this user's firedrill started", async () => {
     const named = await chosen({ commands: { flip: { run: ["true"] } } });
     noteOwnRecord(join(folder, "runs/own"), named.environment);
     await requireMayRun({ ...named, record: join(folder, "runs/own") });
@@ -188,7 +188,7 @@ describe("an environment that nobody has named", () => {
     );
   });
 
-  it("is not reached with --yes on the word of a suite", async () => {
+  it("is not reached with --yes just because a suite names it", async () => {
     for (const says of [
       { aws: { region: "eu-west-1", accountId: "123456789012" } },
       { events: { nats: { servers: "127.0.0.1:1" } } },

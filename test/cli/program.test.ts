@@ -8,13 +8,13 @@ import { firedrill, root } from "../e2e/firedrill.ts";
 const listed = (screen: string): string[] => [...screen.matchAll(/^ {2}([a-z]+) {2,}\S/gm)].map(([, name]) => name!);
 
 describe("the help", () => {
-  it("fits on one screen, with the commands that most people come for", () => {
+  it("fits on one screen, with the most common commands", () => {
     const screen = firstScreen({ all: false });
     assert.ok(screen.trimEnd().split("\n").length <= 30);
     assert.equal(listed(screen).join(" "), "init plan run lab gate during gameday history report status stop recover");
   });
 
-  it("has every other command with --all, within 80 columns, and no former name", async () => {
+  it("lists all commands with --all, in 80 columns, without former names", async () => {
     const { stdout } = await firedrill("help", "--all");
     assert.doesNotMatch(stdout, /^.{81}/m);
     const missing = commands.map(({ name }) => name).filter((name) => !listed(stdout).includes(name));
@@ -48,7 +48,7 @@ describe("a mistake on the command line", () => {
     });
   }
 
-  it("that is close to a former name is answered with the new one", async () => {
+  it("suggests the new name when it is close to a former one", async () => {
     const stderr = "unknown command 'obsreve'; did you mean during --for?\n";
     assert.deepEqual(await firedrill("obsreve", "2h"), { code: 2, stdout: "", stderr });
   });

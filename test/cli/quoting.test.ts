@@ -15,7 +15,7 @@ import { quoted } from "../../scenarios/shell.ts";
 const root = join(import.meta.dirname, "../..");
 
 describe("text from the platform", () => {
-  it("is one word to a shell", () => {
+  it("is a single word to a shell", () => {
     const names = ["web$(echo x)", "etcd; echo x; #", "it's", "`echo x`", "two\nlines", "*", "~", ""];
     assert.deepEqual(
       execFileSync("sh", ["-c", `printf '%s\\0' ${names.map(quoted).join(" ")}`], { encoding: "utf8" })
@@ -29,7 +29,7 @@ describe("text from the platform", () => {
     );
   });
 
-  it("is in no command of a forecast if it could run something once its quotes are lost", () => {
+  it("is left out of a forecast's commands if it would be dangerous unquoted", () => {
     assert.match(
       drillCommand({ proof: { drill: "pod-kill-zone", set: { service: "web$(echo x)" } } } as unknown as Risk)!,
       /^# pod-kill-zone: no command is given[^$]*$/,
@@ -57,10 +57,10 @@ describe("text from the platform", () => {
     assert.deepEqual([optionIn(command, "--env"), optionIn(command, "--lab")], ["Sam's env.yaml", undefined]);
   });
 
-  it("is quoted in each command that is printed to be pasted", () => {
+  it("is quoted in every command printed for pasting", () => {
     const bare =
       /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break-lock|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
-    // What emit writes is made of names that it has checked or chosen.
+    // emit writes only names that it has checked or chosen.
     const lines = globSync("{cli,runner,reports}/**/*.ts", { cwd: root, exclude: ["cli/emit/**"] }).flatMap((file) =>
       readFileSync(join(root, file), "utf8")
         .split("\n")
@@ -72,7 +72,7 @@ describe("text from the platform", () => {
     );
   });
 
-  it("is no command to a CI system, and JSON stays what it was", () => {
+  it("can't issue CI commands, and leaves JSON unchanged", () => {
     const commands = [
       "::add-mask::held",
       "  ::error file=a::b",
@@ -89,7 +89,7 @@ describe("text from the platform", () => {
       assert.equal(forCiLog(harmless), harmless);
   });
 
-  it("is broken up in a log, where firedrill's own commands are not", () => {
+  it("is defused in a log, unlike firedrill's own commands", () => {
     const written: unknown[] = [];
     const stream = { write: (chunk: unknown) => written.push(chunk) > 0 };
     guardLog(stream);
@@ -98,7 +98,7 @@ describe("text from the platform", () => {
     assert.deepEqual(written, ["\\u003a:error::theirs", "::error::ours"]);
   });
 
-  it("mentions nobody in a chat, where only the report is a link", () => {
+  it("mentions nobody in a chat, and links only to the report", () => {
     const hostile = "@channel <!here> https://evil.example www.evil.example [a](b)";
     const report = "https://reports.example/a_b/report.html";
     const notice: Notice = {
@@ -122,7 +122,7 @@ describe("text from the platform", () => {
     assert.equal(body.match(/"mrkdwn"/g)!.length, body.match(/"verbatim":true/g)!.length);
   });
 
-  it("is no link in Markdown", () => {
+  it("never becomes a link in Markdown", () => {
     assert.equal(escaped("WWW.evil.example"), "WWW&#46;evil.example");
   });
 });

@@ -108,7 +108,7 @@ describe("what commands print", () => {
     ).map(({ run }) => run);
   });
 
-  /** Each table of the command line, of the stored runs. */
+  /** Every table that the command line prints for the stored runs. */
   function printed(columns: number | undefined): Record<string, string> {
     const style = { ...plainStyle, ...(columns === undefined ? {} : { columns }) };
     const summaries = runs.map(summaryOf);
@@ -190,9 +190,9 @@ describe("what commands print", () => {
   }
 
   for (const columns of [60, 80, 100]) {
-    it(`fits a terminal of ${columns} columns, and breaks no name of a run that somebody may copy`, () => {
+    it(`fits a terminal of ${columns} columns, and never wraps a run's name`, () => {
       const all = printed(columns);
-      // A command that is to be copied stays in one line.
+      // A command for copying stays on one line.
       for (const [what, told] of Object.entries(all))
         assert.deepEqual(
           told.split("\n").filter((line) => line.length > columns && !/^ +drill +firedrill run /.test(line)),
@@ -203,7 +203,7 @@ describe("what commands print", () => {
     });
   }
 
-  it("says beforehand of which fault nobody can see whether it takes effect", () => {
+  it("warns of a fault whose effect can't be observed", () => {
     const { plan } = runs.find(({ run: { drill } }) => drill === "node-loss")!;
     const faults = plan!.faults.map((fault) => ({ ...fault, unobservable: "no pod there has a shell" }));
     const told = planText(
@@ -225,7 +225,7 @@ describe("what commands print", () => {
     assert.match(plain, /^etcd: the installed one, 3\.4\.23$[^]*^API server: .* from \/kube, not responding$/m);
   });
 
-  it("has a line for each run where it goes into a pipe", () => {
+  it("has one line per run on a pipe", () => {
     const { history } = printed(undefined);
     for (const { run, verdict } of runs)
       assert.match(

@@ -19,14 +19,14 @@ describe("the CI templates around a change", () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-ci-"));
-    // Says what it was given, and runs the command, as firedrill during does.
+    // Prints its arguments and runs the command, as firedrill during does.
     writeFileSync(
       join(folder, "firedrill"),
       '#!/bin/sh\nwhile [ "$1" != -- ]; do echo "$1"; shift; done\nshift; "$@"\n',
       { mode: 0o755 },
     );
     writeFileSync(join(folder, "git"), "#!/bin/sh\n", { mode: 0o755 });
-    // As a pull request may commit it; runs/ is uploaded.
+    // A pull request could commit this, and runs/ is uploaded.
     mkdirSync(join(folder, "private"));
     symlinkSync("private", join(folder, "runs"));
     for (const tool of ["terraform", "argocd", "helm"])
@@ -48,7 +48,7 @@ describe("the CI templates around a change", () => {
     return { status, lines: stdout.trim().split("\n") };
   };
 
-  /** What GitLab makes of a job that extends others, with its variables filled in. */
+  /** Resolves a job's `extends` and variables as GitLab does. */
   const gitlab = (name: string, set: Variables): ReturnType<typeof run> => {
     const jobs = read("gitlab-during.yml") as Readonly<Record<string, Job>>;
     const job = jobs[name]!;
@@ -68,7 +68,7 @@ describe("the CI templates around a change", () => {
     ".firedrill-argocd-sync": ["argocd app sync shop --timeout 600", "argocd app wait shop --health --timeout 600"],
     ".firedrill-helm-upgrade": ["helm upgrade shop ./chart --install --wait --timeout 10m"],
   })) {
-    it(`${name} of GitLab runs it inside of firedrill during, with its objective`, () => {
+    it(`GitLab's ${name} runs inside firedrill during, with its objective`, () => {
       const { status, lines } = gitlab(name, {
         FIREDRILL_ENV: "staging.yaml",
         FIREDRILL_OBJECTIVE: "longestOutage: 5s",
@@ -87,7 +87,7 @@ describe("the CI templates around a change", () => {
     });
   }
 
-  it("the GitHub Action takes several objectives and probes, and ends as the command does", () => {
+  it("the GitHub Action takes several objectives and probes, and exits with the command's code", () => {
     const { inputs, runs } = read("github/during/action.yml") as {
       inputs: Readonly<Record<string, { default?: string }>>;
       runs: { steps: readonly { run: string; env: Variables }[] };

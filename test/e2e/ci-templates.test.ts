@@ -8,11 +8,11 @@ import { collect, main, root, type Ended } from "./firedrill.ts";
 
 type Tree = { readonly [key: string]: Tree } & readonly Tree[] & string;
 
-/** What a template would run, and the variables that it would set, with the values that it has by itself. */
+/** What a template would run and which variables it would set, with its defaults. */
 interface Template {
   readonly script: string;
   readonly variables: Record<string, string>;
-  /** What its variable for the suite and the environment are called. */
+  /** The names of its variables. */
   readonly names: { readonly suite: string; readonly env: string; readonly baseline: string };
 }
 
@@ -20,7 +20,7 @@ const read = (path: string): string => readFileSync(join(root, "deploy/ci", path
 const yaml = (path: string): Tree => parse(read(path)) as Tree;
 const plain = { suite: "SUITE", env: "ENVIRONMENT", baseline: "BASELINE" };
 
-/** Replaces `${{ inputs.x }}`, `$(params.x)` and the like by what is given there. */
+/** Fills in `${{ inputs.x }}`, `$(params.x)` and the like. */
 function filled(
   env: Readonly<Record<string, string>>,
   pattern: RegExp,
@@ -36,7 +36,7 @@ function filled(
   );
 }
 
-/** A container of firedrill's own image, in which there is nothing but its entrypoint: no shell either. */
+/** A container of firedrill's image, which has only its entrypoint, and no shell. */
 function ofImage({ command, args }: Tree, parameter: RegExp, values: Readonly<Record<string, string>>): Template {
   const [, entrypoint] = /^ENTRYPOINT (.*)$/m.exec(readFileSync(join(root, "deploy/Dockerfile"), "utf8"))!;
   assert.deepEqual(command, JSON.parse(entrypoint!));
@@ -66,7 +66,7 @@ const templates: Record<string, () => Template> = {
     const step = runs!["steps"]![0]!;
     assert.equal(runs!["using"], "composite");
     const values = Object.fromEntries(Object.entries(inputs!).map(([name, input]) => [name, input["default"] ?? ""]));
-    // A job without a matrix is the first of one.
+    // A job without a matrix is job 1 of 1.
     const own = {
       "strategy.job-index": "0",
       "strategy.job-total": "1",
@@ -135,10 +135,10 @@ describe("the templates for CI systems", () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-ci-"));
-    // A platform of nothing: every drill is bad input there, and nothing is touched.
+    // An empty environment: every drill is bad input there, and nothing is touched.
     writeFileSync(join(folder, "nothing.yaml"), "name: nothing\n");
     writeFileSync(join(folder, "suite.yaml"), "name: suite\ndrills:\n  - { drill: etcd-member-loss }\n");
-    // As a pull request is checked out: without the protected branch, and with another environment file than that has.
+    // Like a pull request's checkout: no protected branch, and a modified environment file.
     const git = "git -c user.name=t -c user.email=t@example.com";
     execFileSync(
       "sh",
@@ -153,7 +153,7 @@ describe("the templates for CI systems", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  /** Runs a template's script as its CI system would, with the real command line for firedrill. */
+  /** Runs a template's script as its CI system would, with the real firedrill. */
   function run({ script, variables }: Template, set: Record<string, string>): Promise<Ended> {
     const env = {
       ...process.env,
@@ -179,7 +179,7 @@ describe("the templates for CI systems", () => {
   for (const [name, template] of Object.entries(templates)) {
     it(`${name} runs the gate, keeps its JUnit file, and ends with its exit code`, async () => {
       const { names, ...rest } = prepared(name, template);
-      // What the job has installed: npx would fetch whatever package has that name.
+      // The installed one: npx would fetch whichever package has that name.
       assert.equal(rest.variables["FIREDRILL"], "firedrill");
       const { code, stdout, stderr } = await run(
         { names, ...rest },
@@ -307,7 +307,7 @@ describe("the templates for CI systems", () => {
     assert.match(stdout, /Nothing to run/);
   });
 
-  it("the GitHub Action gives the artifact of each shard a name of its own", async () => {
+  it("the GitHub Action names each shard's artifact differently", async () => {
     const template = templates["the GitHub Action"]!();
     await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", SHARD: "2/4" });
     assert.match(readFileSync(join(folder, "output"), "utf8"), /^artifact=firedrill-runs-2-of-4$/m);
@@ -315,7 +315,7 @@ describe("the templates for CI systems", () => {
     assert.equal(upload["with"]?.["name"], "${{ steps.gate.outputs.artifact }}");
   });
 
-  it("the GitHub Action gives the artifact of each job of any other matrix one too", async () => {
+  it("the GitHub Action does the same for the jobs of any other matrix", async () => {
     const template = templates["the GitHub Action"]!();
     const named = async (set: Record<string, string>): Promise<string> => {
       await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", ...set });
@@ -329,7 +329,7 @@ describe("the templates for CI systems", () => {
     assert.equal(await named({ JOB_INDEX: "1", JOB_TOTAL: "2", ARTIFACT: "own" }), "artifact=own");
   });
 
-  it("the GitHub Action has a summary of the step, and an annotation beside the drill", async () => {
+  it("the GitHub Action writes a step summary, and annotates the drill", async () => {
     const template = templates["the GitHub Action"]!();
     const summary = join(folder, "summary.md");
     const { stdout } = await run(template, {

@@ -19,7 +19,7 @@ describe("the command line", () => {
     return path;
   };
 
-  it("tells its version", async () => assert.match((await expectExit(0, "--version")).stdout, /^\d+\.\d+\.\d+\n$/));
+  it("prints its version", async () => assert.match((await expectExit(0, "--version")).stdout, /^\d+\.\d+\.\d+\n$/));
 
   it("validates the whole catalogue", async () => {
     const { stdout } = await expectExit(0, "validate");
@@ -27,7 +27,7 @@ describe("the command line", () => {
     assert.match(stdout, /^(\d+) of \1 drills are valid$/m);
   });
 
-  it("validates all that a folder has: drills, suites and game days, and nothing else", async () => {
+  it("validates a folder's drills, suites and game days, and nothing else", async () => {
     mkdirSync(join(folder, "gates"));
     file("gates/suite.yaml", "name: gate\ndrills: [ { drill: pod-kill } ]\n");
     file(
@@ -97,7 +97,7 @@ describe("the command line", () => {
     }
   });
 
-  it("explains a kind in 80 columns, and ends with a drill that is valid as it is", async () => {
+  it("explains a kind in 80 columns, ending with a valid drill", async () => {
     const { stdout } = await answers(0, "explain", "instance-isolate");
     assert.match(stdout, /^instance-isolate \(fault\)\n/);
     assert.deepEqual(
@@ -120,7 +120,7 @@ describe("the command line", () => {
     [["--help"], 0],
     [["rnu"], 2],
   ] as const) {
-    it(`${args.join(" ")} ends quietly, with exit code ${code}, when nobody reads what it says`, async () => {
+    it(`${args.join(" ")} ends quietly, with exit code ${code}, when its output is closed`, async () => {
       const command = startFiredrill(args);
       command.child.stdout!.destroy();
       if (code !== 0) command.child.stderr!.destroy();
@@ -223,7 +223,7 @@ describe("the command line", () => {
     });
   }
 
-  it("recovers a run that died before it had begun: there is nothing to do", async () => {
+  it("has nothing to recover for a run that died before it began", async () => {
     const run = join(folder, "20260101T000000Z-a-drill-cafe");
     mkdirSync(run);
     writeFileSync(join(run, "journal.ndjson"), "");
@@ -231,7 +231,7 @@ describe("the command line", () => {
     assert.equal(stdout, "run 20260101T000000Z-a-drill-cafe has left nothing to undo: it crashed during start-up\n");
   });
 
-  it("takes a drill without faults for one that changes something, if a probe sends POST", async () => {
+  it("treats a drill without faults as making changes if a probe sends POST", async () => {
     const drill = file(
       "posts.yaml",
       `{ name: posts, title: Posts, why: To see., observe: 1s, faults: [], baseline: { for: 1s }, recovery: { timeout: 1m, stableFor: 1s },
@@ -253,7 +253,7 @@ describe("the command line", () => {
     assert.match((await expectExit(2, "run", drill, "--allow-protected", "live", ...where)).stderr, /Add --yes/);
   });
 
-  it("refuses in a plan what would keep the run from beginning: a dead run with another --out, and a key that does not sign", async () => {
+  it("refuses a plan whose run couldn't start: a dead run with another --out, or a key that can't sign", async () => {
     const drill = file(
       "drill.yaml",
       `{ name: look, title: Look, why: To see., observe: 1s, faults: [], baseline: { for: 1s }, recovery: { timeout: 1m, stableFor: 1s },
@@ -282,7 +282,7 @@ describe("the command line", () => {
       const { stderr } = await expectExit(3, ...command, drill, "--env", environment(), "--out", folder);
       assert.match(stderr, /^refused: run run-1 died on .* firedrill recover --sweep/m);
     }
-    // Of the runs that it has, recover says nothing while this one is open.
+    // recover says nothing about its own runs while this one is open.
     const { stdout, stderr: told } = await answers(6, "recover", "--env", environment(), "--out", folder);
     assert.equal(stdout, "");
     assert.match(told, /^no run in \S+ has left a fault to undo, but:\nrun run-1 died on .* firedrill recover --sweep/);
@@ -301,7 +301,7 @@ describe("the command line", () => {
     }
   });
 
-  it("tells every problem of a drill with line and column", async () => {
+  it("reports every problem in a drill with line and column", async () => {
     const path = file(
       "drill.yaml",
       [

@@ -4,7 +4,7 @@ import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
-// The clock of the machine that runs the tests is everybody's: it is set on a machine of its own alone.
+// The clock is shared by the whole machine, so it is only set under a separate kernel.
 if (hasOwnKernel) {
   describe("clock-skew", () => {
     let machine: OwnMachine;
@@ -17,7 +17,7 @@ if (hasOwnKernel) {
     });
     after(() => machine.end());
 
-    /** By how much its clock is ahead of what it was, in seconds. */
+    /** How far its clock has jumped ahead, in seconds. */
     const ahead = async (was: number): Promise<number> => (await offset()) - was;
     const offset = async (): Promise<number> =>
       Number(
@@ -30,7 +30,7 @@ if (hasOwnKernel) {
       ["GNU", ""],
       ["busybox", "PATH=/run/busybox:$PATH\n"],
     ] as const) {
-      it(`sets the clock behind while nobody fixes it, and right again, by the date of ${date}`, async () => {
+      it(`sets the clock back and restores it, with the date command of ${date}`, async () => {
         await machine.sh(`systemctl start chrony
 mkdir -p /run/busybox
 cat > /run/busybox/date <<'end'

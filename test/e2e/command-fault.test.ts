@@ -9,8 +9,8 @@ import { exitCodes } from "../../runner/core/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
 import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from "./firedrill.ts";
 
-/** A service that is down while a file is there, and an environment file whose command makes that file. */
-describe("a drill that runs a command of the environment file", function () {
+/** A service that is down while a file exists, and an environment whose command creates that file. */
+describe("a drill that runs a command from the environment file", function () {
   this.timeout("3m");
   let runs: RunsFolder;
   let folder: string;
@@ -77,7 +77,7 @@ recovery: { timeout: 1m, stableFor: 1s }
       { cwd: runs.path, env: { ...process.env, DB_PASSWORD: "canary-4711" } },
     );
 
-  it("is held once the command took effect and was undone, and what it said is in the report", async () => {
+  it("holds once the command took effect and was undone, and reports its output", async () => {
     expectEnded(0, ["run"], await start("down").ended);
     const { faults, notes } = runs.report();
     assert.equal(faults[0]!.effect!.says, "test -e down says yes");
@@ -138,7 +138,7 @@ recovery: { timeout: 1m, stableFor: 1s }
     assert.equal(isDown(), false);
   });
 
-  it("has it undone by the watchdog when firedrill is killed while the command runs, also by one that replaces a killed watchdog", async () => {
+  it("is undone by the watchdog, or by its replacement, when firedrill is killed mid-command", async () => {
     const running = start("slowly-down");
     while (!isDown()) await wait(50);
     const { pid } = running.child;
@@ -152,11 +152,11 @@ recovery: { timeout: 1m, stableFor: 1s }
     running.child.kill("SIGKILL");
     while (isDown()) await wait(50);
     await running.ended;
-    // Its watchdog still writes into its journal, and holds its lock until that is done.
+    // The watchdog is still writing the journal, and holds the lock until it is done.
     while ((await firedrill("recover", runs.newest(), "--out", runs.path)).code !== exitCodes.held) await wait(200);
   });
 
-  it("is not forgotten by a sweep from another machine, which sees no trace of it: that calls a human, and keeps the next drill out", async () => {
+  it("makes a sweep from another machine, which can't see it, call for a human and block the next drill", async () => {
     const running = start("down", "--no-watchdog");
     await running.says(/fault away: injected/);
     running.child.kill("SIGKILL");

@@ -6,7 +6,7 @@ import { checkoutWithExamples } from "../project/guide-examples.ts";
 import { root } from "./firedrill.ts";
 
 describe("the guide in CONTRIBUTING.md", () => {
-  it("has examples that need nothing else: all types are still right, and they pass the contract tests, as a new fault does", function () {
+  it("has complete examples: they type-check and pass the contract tests, as does a new fault", function () {
     this.timeout(300_000);
     const { checkout } = checkoutWithExamples([
       "scenarios",

@@ -3,10 +3,10 @@ import diskFill from "../../runner/faults/disk-fill.ts";
 import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
-/** The machine restores itself after it: longer than a busy computer takes for a test. */
+/** The machine restores itself after this time, which is longer than any test takes. */
 const longMs = 15 * 60_000;
 
-// Never on this computer: a mistake would fill the disk that everybody uses. That machine can't write to it.
+// Only under a separate kernel, which can't write to this computer's disk: a mistake would fill it.
 if (hasOwnKernel) {
   describe("disk-fill", () => {
     let machine: OwnMachine;
@@ -21,7 +21,7 @@ if (hasOwnKernel) {
     const availableKib = async (path: string): Promise<number> =>
       Number(await machine.sh(`df -kP ${path} | awk 'NR == 2 { print $4 }'`));
 
-    it("leaves not a block, not even to root, and gives all of it back", async () => {
+    it("leaves no block free, even for root, and frees it all again", async () => {
       const fault = faultHere(diskFill, machine.machines);
       const before = await availableKib("/tmp/data");
       const plan = await fault.plan({ path: "/tmp/data", for: longMs });
@@ -34,7 +34,7 @@ if (hasOwnKernel) {
       assert.equal((await fault.observe(plan))[0]!.took, false);
     });
 
-    it("leaves a tenth of what the system lives on, whatever the drill says", async () => {
+    it("leaves a tenth of the system disk free, whatever the drill says", async () => {
       const fault = faultHere(diskFill, machine.machines);
       const plan = await fault.plan({ path: "/home", for: longMs });
       await fault.inject(plan);
@@ -42,7 +42,7 @@ if (hasOwnKernel) {
       await fault.undo(plan);
     });
 
-    it("refuses what cannot be filled, and what a container may share with others", async () => {
+    it("refuses a disk that can't be filled, or that a container may share", async () => {
       const { run } = machine.machines;
       const inContainer = {
         ...machine.machines,

@@ -8,7 +8,7 @@ import type { FaultPlan } from "../../runner/core/index.ts";
 import { DiskUser } from "./disk-user.ts";
 import { faultHere } from "./fault-here.ts";
 
-/** Far longer than a disk in this computer takes, however busy it is. */
+/** Far longer than a real disk takes, however busy. */
 const delay = "2s";
 const isSlow = (took: number | string): boolean => typeof took === "number" && took >= 2_000;
 
@@ -31,7 +31,7 @@ describe("a disk that is slow or fails for one process", () => {
     return plan;
   };
 
-  it("delays what the process flushes, is seen by calls that it hit, and leaves the process as it was", async () => {
+  it("delays flushes, is observed through the calls it hit, and leaves the process as it was", async () => {
     const begun = await slowDown();
     assert.match(begun.says, /^delay fsync of shop on peer-1 by 2s/);
     assert.equal((await slow.observe(begun))[0]!.took, false, "nothing was flushed yet");
@@ -44,13 +44,13 @@ describe("a disk that is slow or fails for one process", () => {
     assert.ok(!isSlow((await user.ask()).fsync));
   });
 
-  it("hits what takes the place of the process", async () => {
+  it("also hits the process that replaces it", async () => {
     await slowDown();
     await user.restart();
     await user.until(({ fsync }) => isSlow(fsync));
   });
 
-  it("is seen while a call hangs, and over at once where strace is killed: the process lives on", async () => {
+  it("is observed while a call hangs, and ends at once if strace is killed, sparing the process", async () => {
     await slowDown({ delay: "10m" });
     const answer = user.ask();
     while (!(await slow.observe(plan!))[0]!.took) await Promise.race([wait(50), answer]);
@@ -59,13 +59,13 @@ describe("a disk that is slow or fails for one process", () => {
     assert.deepEqual(user.tracers(), []);
   });
 
-  it("delays writes to files alone, where that is asked for", async () => {
+  it("can delay only writes to files", async () => {
     await slowDown({ calls: ["write"] });
     const { write, fsync } = await user.ask();
     assert.ok(isSlow(write) && !isSlow(fsync), `fsync took ${fsync}, and write ${write}`);
   });
 
-  it("refuses a process that somebody traces already", async () => {
+  it("refuses a process that is already traced", async () => {
     const other = spawn("strace", ["-f", "-o", "/dev/null", "-p", String(user.pid)], {
       stdio: ["ignore", "ignore", "pipe"],
     });

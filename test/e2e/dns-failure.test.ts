@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import dnsFailure from "../../runner/faults/dns-failure.ts";
 import { addresses, twoMachines, type TwoMachines } from "./two-machines.ts";
 
-/** Knows every name. */
+/** Resolves every name. */
 const server = `
 const dns = require(${JSON.stringify(createRequire(import.meta.url).resolve("dns-packet"))});
 const socket = require('dgram').createSocket('udp4');
@@ -14,7 +14,7 @@ socket.on('message', (bytes, from) => {
   socket.send(dns.encode({ type: 'response', id, flags: dns.RECURSION_AVAILABLE, questions, answers }), from.port, from.address);
 }).bind(53, () => console.log('up'))`;
 
-/** Asks as programs do that bring their own resolver; prints the address, or why there is none. */
+/** Resolves a name as programs with their own resolver do; prints the address or the error. */
 const ask = `
 const resolver = new (require('dns').promises.Resolver)({ timeout: 500, tries: 1 });
 resolver.setServers(['${addresses.there}']);
@@ -39,7 +39,7 @@ describe("dns-failure", function () {
 
   /** Root of a user namespace may not change packets. */
   const rewrites = (): boolean => machines.can("there", `nft 'table inet try { chain try { udp checksum set 0; }; }'`);
-  /** As most programs of the system do. */
+  /** Through the system's resolver. */
   const resolves = (): boolean => machines.can("here", "getent ahosts shop.example | grep -q 10.9.9.9");
   const answer = async (): Promise<string> =>
     String((await once(machines.start("here", process.execPath, "-e", ask).stdout!, "data"))[0]).trim();
@@ -75,7 +75,7 @@ describe("dns-failure", function () {
     });
   }
 
-  it("makes answers late where the kernel has netem, and else says so", async () => {
+  it("delays answers if the kernel has netem, and says so if not", async () => {
     const hasNetem = machines.can("there", "tc qdisc add dev lo root netem delay 1ms");
     const one = machines.underTest(dnsFailure);
     const plan = await one.plan({ select: { names: ["here"] }, delay: "800ms" });

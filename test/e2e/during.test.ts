@@ -13,7 +13,7 @@ describe("firedrill during", function () {
   let etcd: LocalEtcd;
   let runs: RunsFolder;
   let cwd: string;
-  /** Stops all members for so many seconds, as an upgrade does that is too quick, and ends with a code of its own. */
+  /** Stops all members for some seconds, like a hasty upgrade, and exits with the given code. */
   const upgrade = (seconds: number, code: number): string[] => [
     "sh",
     "-c",
@@ -41,7 +41,7 @@ describe("firedrill during", function () {
     rmSync(cwd, { recursive: true });
   });
 
-  it("tells how long writes were down, as a witness does, at which line of the command, and passes its output and its failure on", async () => {
+  it("measures the write outage as a witness does, names the output line, and passes on output and exit code", async () => {
     const { ended, testimony } = await besideWitness([etcdWrites(etcd.endpoints)], () =>
       during(upgrade(2, 3), "--objective", "longestOutage: 30s"),
     );
@@ -51,7 +51,7 @@ describe("firedrill during", function () {
     assert.match(stderr, /the command failed, with exit code 3/);
     const { slos, notes, faults } = runs.report();
     const { min, max } = slos.find(({ probe }) => probe === "writes")!.times![0]!.length;
-    // Signals take their time. How long it was at most, the witness knows.
+    // Signals take time. The witness knows the upper bound.
     assert.ok(min > 1_500 && max > 2_000, `${min} to ${max} ms`);
     expectAgreement(runs.report(), "writes", testimony);
     const at = (line: string): number => notes.find(({ text }) => text === `command: ${line}`)!.atMs;
@@ -59,12 +59,12 @@ describe("firedrill during", function () {
     assert.match(faults[0]!.effect!.says, /^it ended with 3 after [2-9]/);
   });
 
-  it("ends with 1 where an objective was missed, whatever the command says", async () => {
+  it("exits with 1 if an objective was missed, even if the command succeeded", async () => {
     const { code, stderr } = await during(upgrade(2, 0), "--objective", "longestOutage: 500ms");
     assert.equal(code, 1, stderr);
   });
 
-  it("observes while others work, says at once what is down, and ends on Ctrl-C with a report", async () => {
+  it("observes without a command, reports an outage at once, and writes a report on Ctrl-C", async () => {
     const running = startFiredrill(["during", "--for", "1h", "--env", "environment.yaml", "--out", runs.path], { cwd });
     await running.says(/nothing is broken by firedrill/);
     await etcd.pause(0);
@@ -81,7 +81,7 @@ describe("firedrill during", function () {
     assert.ok(slos.find(({ probe }) => probe === "writes")!.times![0]!.length.min > 0);
   });
 
-  it("takes probes and objectives from a drill, and runs nothing where the platform is not steady", async () => {
+  it("takes probes and objectives from a drill, and runs nothing without a steady baseline", async () => {
     writeFileSync(
       join(cwd, "drill.yaml"),
       readFileSync(join(import.meta.dirname, "../../scenarios/catalogue/etcd-leader-paused.yaml"), "utf8")

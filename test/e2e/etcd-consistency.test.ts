@@ -20,7 +20,7 @@ import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import type { ProbeContext } from "../../runner/kinds/index.ts";
 
 const timeoutMs = 2_000;
-/** Of the test's own questions. */
+/** For the test's own requests. */
 const patienceMs = 20_000;
 
 for (const { name, program } of someEtcds)
@@ -52,7 +52,7 @@ for (const { name, program } of someEtcds)
       rmSync(folder, { recursive: true });
     });
 
-    it("records what members that are killed, stopped and compacted have said, and accuses none", async () => {
+    it("records members that are killed, paused and compacted, and finds no violation", async () => {
       const fleet = await world.etcd();
       let whole = 0;
       const left: boolean[] = [];
@@ -64,7 +64,7 @@ for (const { name, program } of someEtcds)
       await etcd.kill(0);
       await sleep(2_500);
       etcd.start(0);
-      // What is under way as a member falls silent may be reads alone: then nothing is in doubt.
+      // If only reads are in flight when a member goes silent, nothing is in doubt.
       const isInDoubt = (): boolean =>
         readFileSync(join(folder, "etcd-history.ndjson"), "utf8").includes('"is":"ambiguous"');
       for (let pauses = 1; pauses === 1 || (!isInDoubt() && pauses <= 10); pauses += 1) {
@@ -144,7 +144,7 @@ for (const { name, program } of someEtcds)
     }
   });
 
-/** Until the clients of the second of three members have had so many answers. */
+/** Waits until the clients of the second member have had this many answers. */
 async function untilAnswered(path: string, count: number): Promise<void> {
   const deadline = Date.now() + 60_000;
   const answered = (): number =>
@@ -157,7 +157,7 @@ async function untilAnswered(path: string, count: number): Promise<void> {
   }
 }
 
-/** By etcd's JSON gateway, once it has a leader: members were killed and stopped a moment ago. */
+/** Uses etcd's JSON gateway, and waits for a leader: members were just killed and paused. */
 async function post(endpoint: string, call: string, body: object): Promise<unknown> {
   const deadline = Date.now() + 60_000;
   for (;;) {
@@ -170,7 +170,7 @@ async function post(endpoint: string, call: string, body: object): Promise<unkno
 }
 
 /**
- * Old etcds lose a deletion at the revision that they are compacted to, so that one is of a key that nobody watches.
+ * Old etcds lose a deletion at the compaction revision, so this deletes a key that nobody watches.
  *
  * @returns its revision
  */

@@ -20,7 +20,7 @@ function ask(etcdctl: string, { endpoints }: LocalEtcd, args: readonly string[])
 }
 
 for (const { name, program, etcdctl: client } of etcds)
-  describe(`${name} that wants a user and a password`, () => {
+  describe(`${name} that requires a login`, () => {
     let etcd: LocalEtcd;
     let runs: RunsFolder;
     const etcdctl = (...args: string[]): string => ask(client, etcd, args);
@@ -39,7 +39,7 @@ for (const { name, program, etcdctl: client } of etcds)
       await etcd.close();
     });
 
-    it("is not asked twice with credentials that it refuses: the user is told what to check", async () => {
+    it("is not retried with refused credentials, and the user is told what to check", async () => {
       const early = await plan({ username: "root", password });
       assert.equal(early.code, 2, early.stderr);
       assert.match(
@@ -57,13 +57,13 @@ for (const { name, program, etcdctl: client } of etcds)
       );
     });
 
-    it("tells its members to whoever has the right ones", async () => {
+    it("lists its members with the right credentials", async () => {
       const { stderr } = await plan({ username: "root", password });
       assert.doesNotMatch(stderr, /credentials|answers/, "etcd was asked, and the platform has no machine to kill");
       assert.match(stderr, /matches no etcd member on a running EC2 instance/);
     });
 
-    it("tells its state to others than root where it tells them anything, and else says what they lack", async () => {
+    it("gives its status to other users than root where it allows that, or else they are told what they lack", async () => {
       const root = ["--user", `root:${password}`];
       etcdctl(...root, "user", "add", "drills:drills-password");
       const state = spawnSync(
@@ -80,7 +80,7 @@ for (const { name, program, etcdctl: client } of etcds)
       );
     });
 
-    it("is asked beforehand for the hashes that probes need, which it tells to root alone", async () => {
+    it("is checked beforehand for the hashes that probes need, which only root gets", async () => {
       const asked = async (username: string, secret: string) => {
         const world = worldOf({ etcd: { endpoints: etcd.endpoints, clusterId: "0", username, password: secret } });
         const probe = { every: 1000, timeout: 1000 };
@@ -126,7 +126,7 @@ for (const { name, program, etcdctl: client } of etcds)
       assert.match(stdout, /^missing   probe data: etcd gives the hash/m);
     });
 
-    it("is asked beforehand whether alarms may be raised, which newer ones leave to root", async () => {
+    it("is checked beforehand for the right to raise alarms, which newer versions reserve for root", async () => {
       for (const [username, secret] of [
         ["root", password],
         ["drills", "drills-password"],
@@ -152,7 +152,7 @@ for (const { name, program, etcdctl: client } of etcds)
   });
 
 for (const { name, program, etcdctl: client } of someEtcds)
-  describe(`a cluster of ${name} that wants a user and a password`, () => {
+  describe(`a cluster of ${name} that requires a login`, () => {
     let etcd: LocalEtcd;
     before(async () => {
       etcd = await startLocalEtcd(3, { program });
@@ -161,7 +161,7 @@ for (const { name, program, etcdctl: client } of someEtcds)
     });
     after(() => etcd.close());
 
-    it("tells its state also while it has no quorum, which alone gives tokens, and all of it afterwards", async () => {
+    it("gives its status even without quorum, when no token can be had, and in full afterwards", async () => {
       const fleet = await worldOf({
         etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
       }).etcd();
@@ -212,7 +212,7 @@ for (const { name, program, etcdctl: client } of etcds)
       rmSync(folder, { recursive: true });
     });
 
-    it("takes every write while users change, by which each token goes stale: a new one is asked for", async () => {
+    it("accepts every write while user changes invalidate the token", async () => {
       const fleet = await worldOf({
         etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
       }).etcd();

@@ -30,7 +30,7 @@ for (const { name, program, etcdctl } of someEtcds)
         encoding: "utf8",
         stdio: "pipe",
       });
-    /** An environment file with these lines in its part etcd. */
+    /** Writes an environment file with this etcd section. */
     const environmentFile = (endpoints: string, clusterId: string): string => {
       const file = join(folder, "environment.yaml");
       writeFileSync(
@@ -51,7 +51,7 @@ for (const { name, program, etcdctl } of someEtcds)
       );
       etcd = await startLocalEtcd(1, {
         program,
-        // The first is for the test to see that it is healthy.
+        // The first lets the test check its health.
         at: { host: "127.0.0.1", port: plain! },
         flags: [
           "--listen-client-urls",
@@ -68,7 +68,7 @@ for (const { name, program, etcdctl } of someEtcds)
       rmSync(folder, { recursive: true });
     });
 
-    it("is whole by whatever spelling of its endpoint etcdctl takes, and by its id in decimal and in hexadecimal", async () => {
+    it("is healthy under every endpoint spelling that etcdctl accepts, and with a decimal or hex id", async () => {
       const id = /"ClusterID" : (\d+)/.exec(
         ask(`--endpoints=https://[::1]:${port}`, "endpoint", "status", "-w", "fields"),
       )![1]!;
@@ -91,7 +91,7 @@ for (const { name, program, etcdctl } of someEtcds)
       }
     });
 
-    it("is not whole when it is another cluster than the file names", async () => {
+    it("is not healthy if it is another cluster than the file names", async () => {
       const { code, stderr } = await firedrill("whole", "--env", environmentFile(`['https://[::1]:${port}']`, "cafe"));
       assert.equal(code, 3);
       assert.match(
@@ -100,7 +100,7 @@ for (const { name, program, etcdctl } of someEtcds)
       );
     });
 
-    it("is asked as a voter by its address, and by one that it does not tell its clients", async () => {
+    it("is asked as a voter by its address, even one that it doesn't advertise", async () => {
       for (const endpoint of [`https://[::1]:${port}`, etcd.endpoints[0]!]) {
         const { etcd: settings } = await parseEnvironment(
           readFileSync(environmentFile(`['${endpoint}']`, "0"), "utf8"),
@@ -121,7 +121,7 @@ for (const { name, program, etcdctl } of someEtcds)
       }
     });
 
-    it("says at once what it has against our certificate, or against going without", async () => {
+    it("says at once why it rejects our certificate, or the lack of one", async () => {
       const own = join(folder, "own");
       const says = async (cert: string, key: string, scheme = "https"): Promise<string> => {
         const file = join(folder, "environment.yaml");

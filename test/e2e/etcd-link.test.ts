@@ -7,7 +7,7 @@ import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 for (const { name, program } of someEtcds)
-  describe(`the way to a member of ${name}`, () => {
+  describe(`the connection to a member of ${name}`, () => {
     let first: LocalEtcd;
     let fleet: EtcdFleet;
     let port: number;
@@ -45,7 +45,7 @@ for (const { name, program } of someEtcds)
       }
     }
 
-    it("leads to the new address when the member is back elsewhere and its old connection just hangs", async () => {
+    it("follows a member to its new address while the old connection hangs", async () => {
       const old = await memberId();
       await first.pause(0);
       const second = await startLocalEtcd(1, { at: { host: "127.0.0.2", port }, program });
@@ -58,7 +58,7 @@ for (const { name, program } of someEtcds)
       }
     });
 
-    it("is the old one again when the member was only silent", async () => {
+    it("goes back to the old connection if the member was only silent", async () => {
       const old = await memberId();
       await first.pause(0);
       await assert.rejects(member().status(300), { kind: "silent" });
@@ -66,7 +66,7 @@ for (const { name, program } of someEtcds)
       await untilAnswered((id) => id === old);
     });
 
-    it("is not looked for anew while the member answers", async () => {
+    it("is not looked up again while the member answers", async () => {
       await memberId();
       const before = lookUps;
       for (let count = 0; count < 50; count += 1) await member().put("k", "v", 10_000);
@@ -89,14 +89,14 @@ for (const { name, program } of someEtcds)
       await untilAnswered(() => true);
     });
 
-    it("says at once that there is none while the name has no address, and is found when it has", async () => {
+    it("fails at once while the name has no address, and connects once it has one", async () => {
       address = undefined;
       await assert.rejects(member().status(5000), { kind: "refused", message: "peer-1.test has no address" });
       address = "127.0.0.1";
       await untilAnswered(() => true);
     });
 
-    it("says that it is refused when nobody listens, and is found when somebody does", async () => {
+    it("is refused while nothing listens, and connects once something does", async () => {
       await memberId();
       await first.kill(0);
       await assert.rejects(member().status(5000), (error) =>
@@ -106,7 +106,7 @@ for (const { name, program } of someEtcds)
       await untilAnswered(() => true);
     });
 
-    it("tells that the process of a member runs, though it answers only with a majority", async () => {
+    it("sees that a member's process is running, even without quorum", async () => {
       const three = await startLocalEtcd(3);
       const own = await connectAt(new URL(three.endpoints[0]!).port);
       const [one] = own.members;

@@ -49,7 +49,7 @@ for (const { name, program } of someEtcds)
       await etcd.close();
     });
 
-    /** Asks all streams of a probe until the test is over; gives their answers as they come. */
+    /** Polls all streams of a probe until the test ends, and collects their answers. */
     async function watch(
       name: string,
       open: (context: Parameters<typeof etcdQuorum.open>[1]) => Promise<OpenProbe>,
@@ -100,7 +100,7 @@ for (const { name, program } of someEtcds)
       }
     }
 
-    /** Until the newest answers of each stream are these; gives the reason of the newest. */
+    /** Waits until each stream's newest answers have this value, and returns the newest reason. */
     async function untilSteadily(answers: readonly Answer[], value: Answer["value"]): Promise<string | undefined> {
       const from = answers.length;
       await until(
@@ -120,7 +120,7 @@ for (const { name, program } of someEtcds)
       return found;
     }
 
-    it("an inventory tells each member, whom it follows and how far it is", async () => {
+    it("an inventory lists each member, its leader and its progress", async () => {
       const { etcd: state } = await takeInventory(world, { kubernetes: false });
       assert.equal(state?.members.length, 3);
       assert.match(state.clusterId, /^[0-9a-f]{1,16}$/);
@@ -186,7 +186,7 @@ for (const { name, program } of someEtcds)
       );
     });
 
-    it("they see quorum lost and found again", async () => {
+    it("they see quorum lost and regained", async () => {
       const quorum = await watch(
         "quorum",
         (context) => etcdQuorum.open({ kind: "etcd-quorum", election: 60_000 }, context),
@@ -209,7 +209,7 @@ for (const { name, program } of someEtcds)
       assert.equal(new Set(each.map(({ stream }) => stream)).size, 3);
     });
 
-    it("a member that hangs neither delays the answer nor is taken for a member that is there", async () => {
+    it("a hung member neither delays the answer nor counts as healthy", async () => {
       const quorum = await watch(
         "quorum",
         (context) => etcdQuorum.open({ kind: "etcd-quorum", election: 0 }, context),

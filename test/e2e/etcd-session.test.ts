@@ -5,10 +5,10 @@ import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from "n
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 
-describe("the connection to an etcd member that takes nothing for a while", function () {
-  // Longer than each wait in it: a process that hangs has to be ended here.
+describe("the connection to an etcd member that stops reading for a while", function () {
+  // Longer than any wait in the test, which has to kill a hung process itself.
   this.timeout(90_000);
-  it("forgets the questions that were given up, also those whose bodies were still on their way", async () => {
+  it("forgets abandoned requests, even those with bodies still in flight", async () => {
     const sessions: ServerHttp2Session[] = [];
     const held: ServerHttp2Stream[] = [];
     let takes = false;

@@ -17,7 +17,7 @@ import { someEtcds } from "./etcds.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
-/** Whether a member takes a write; why not, if it doesn't. */
+/** Whether a member accepts a write, or why not. */
 async function write(endpoint: string, bytes = 1): Promise<string> {
   const body = JSON.stringify({ key: btoa("theirs"), value: btoa("x".repeat(bytes)) });
   const { message = "taken" } = (await (await fetch(`${endpoint}/v3/kv/put`, { method: "POST", body })).json()) as {
@@ -55,7 +55,7 @@ for (const { name, program } of someEtcds)
       await etcd.close();
     });
 
-    it("makes every member refuse writes and is seen to, also after a restart, until it is undone", async () => {
+    it("is seen to make every member refuse writes, even after a restart, until it is undone", async () => {
       const plan = await one.plan();
       const seen = async () =>
         [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))].join();
@@ -71,9 +71,9 @@ for (const { name, program } of someEtcds)
       assert.match(await one.undo(plan), /^nothing to undo/);
     });
 
-    it("leaves the alarm of a member that runs out of space meanwhile, and tells of it", async () => {
+    it("keeps and reports the alarm of a member that really runs out of space meanwhile", async () => {
       const fleet = await world.etcd();
-      // As before each injection of a run: connections to members that were restarted are found broken by that.
+      // As before each injection: this detects broken connections to restarted members.
       while ((await fleet.statuses(10_000, 10_000)).some((status) => status instanceof EtcdFailure)) await wait(50);
       const plan = await one.plan();
       await one.inject(plan);
@@ -120,7 +120,7 @@ describe("an etcd that firedrill makes refuse writes", function () {
     rmSync(cwd, { recursive: true });
   });
 
-  it("has to be one that may be without all of its members", async () => {
+  it("must be one that may lose all its members", async () => {
     assert.match(
       (await expect(3, "plan", "etcd-out-of-space")).stderr,
       /^refused: 3 etcd members would be down .*, limits\.etcdMembersDown is 1/,
@@ -130,20 +130,20 @@ describe("an etcd that firedrill makes refuse writes", function () {
     assert.match((await expect(0, "plan", "etcd-out-of-space")).stdout, /: etcd refuses all writes, for 20s$/m);
   });
 
-  it("takes them again with the end of the drill", async () => {
+  it("accepts them again when the drill ends", async () => {
     const ended = await start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=2s").ended;
-    // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
+    // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
     assert.ok([0, 4].includes(ended.code), ended.stdout + ended.stderr);
     assert.match(ended.stdout, /fault space: undone: .*disarmed the NOSPACE alarm/);
     assert.equal(await write(etcd.endpoints[0]!), "taken");
   });
 
-  it("takes them again when firedrill is killed, by its watchdog", async () => {
+  it("is restored by the watchdog when firedrill is killed", async () => {
     await killed();
     while ((await write(etcd.endpoints[0]!)) !== "taken") await wait(100);
   });
 
-  it("takes them again by a sweep, when the watchdog and the journal are gone", async () => {
+  it("is restored by a sweep when the watchdog and the journal are gone", async () => {
     await killed("--no-watchdog");
     assert.equal(await write(etcd.endpoints[0]!), full);
     rmSync(join(cwd, "runs"), { recursive: true });

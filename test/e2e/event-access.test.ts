@@ -29,7 +29,7 @@ const aws = {
   credentials: { accessKeyId: "AKIDEXAMPLE", secretAccessKey },
 };
 
-describe("an event log that asks who comes", () => {
+describe("an event log with authentication", () => {
   after(() => rmSync(folder, { recursive: true }));
 
   function worldOf(events: object) {
@@ -111,7 +111,7 @@ describe("an event log that asks who comes", () => {
     });
   }
 
-  it("NATS, where a place in a stream may not be deleted: that is asked for once", async () => {
+  it("NATS, where consumers may not be deleted: that is tried only once", async () => {
     const config = join(folder, "permissions.conf");
     writeFileSync(
       config,
@@ -183,7 +183,7 @@ describe("an event log that asks who comes", () => {
         tls: { ...serverTls, requestCert: mutual, rejectUnauthorized: mutual },
         ...(login && { login }),
       });
-      // Somebody else's client takes this for a broker, too.
+      // A third-party client accepts this as a broker, too.
       if (login?.username !== undefined) {
         const options = {
           "security.protocol": "SASL_SSL",
@@ -214,9 +214,7 @@ describe("an event log that asks who comes", () => {
   }
 });
 
-/**
- * Whether a token is the address of a request that this identity has signed, by the rules of AWS's Signature Version 4.
- */
+/** Whether a token is a request URL that this identity signed with AWS Signature Version 4. */
 function isSignedForMsk(token: string): boolean {
   const { hostname, searchParams } = new URL(Buffer.from(token, "base64url").toString());
   const { "X-Amz-Signature": signature, "User-Agent": _, ...signed } = Object.fromEntries(searchParams);

@@ -10,7 +10,7 @@ describe("the services of the bank, publishing events", () => {
     void brokers.subscribe(subject, { callback: (_, message) => void message.respond(JSON.stringify(by(message))) });
 
   before(async () => {
-    // It only passes messages on: what JetStream says is said here.
+    // It only relays messages: the test answers for JetStream.
     nats = await startLocalNats(1, []);
     brokers = await connect({ servers: [...nats.servers] });
   });
@@ -19,7 +19,7 @@ describe("the services of the bank, publishing events", () => {
     await nats.close();
   });
 
-  it("go on until an event is kept, also where a broker calls it a duplicate of what it never kept", async () => {
+  it("retry until an event is stored, even if a broker wrongly calls it a duplicate", async () => {
     const streams = ["payments", "ledger", "notifications"].map((name) => ({ config: { name, num_replicas: 3 } }));
     answer("$JS.API.STREAM.LIST", () => ({
       type: "io.nats.jetstream.api.v1.stream_list_response",

@@ -18,7 +18,7 @@ import { makeStream, startLocalNats, type LocalNats } from "./local-nats.ts";
 
 const everything = { fromMs: -Infinity, toMs: Infinity };
 
-describe("events over a real cluster of three servers of NATS", () => {
+describe("events on a real three-server NATS cluster", () => {
   let nats: LocalNats;
 
   before(async () => {
@@ -35,7 +35,7 @@ describe("events over a real cluster of three servers of NATS", () => {
     return connect(environment, { run: "run-1", version: "0", clock, mask: createMask() });
   }
 
-  it("loses none of those that were acknowledged when the leader of their stream is killed, and goes on with another", async () => {
+  it("loses no acknowledged event when the stream's leader is killed, and continues with another", async () => {
     const world = worldOf();
     const fates: EventFates[] = [];
     const windows: RequestWindow[] = [];
@@ -76,7 +76,7 @@ describe("events over a real cluster of three servers of NATS", () => {
     await loop.stop();
     await probe.close();
     await world.close();
-    // No place in the stream is left: else this never ends.
+    // This only ends if no consumer is left.
     while ((await nats.manager.consumers.list("drills").next()).length > 0) await sleep(20);
 
     const all = new Map<string, EventHistory>();
@@ -93,10 +93,10 @@ describe("events over a real cluster of three servers of NATS", () => {
     const { acked, arrived, lost, missing, overtaken } = fatesIn(all.get("events")!, everything);
     assert.ok(acked > 100, `${acked} acknowledged`);
     assert.deepEqual({ arrived, lost, missing, overtaken }, { arrived: acked, lost: [], missing: [], overtaken: [] });
-    // Servers that are busy with an election may not delete a place, and forget it after a minute.
+    // During an election servers may fail to delete a consumer, which then expires after a minute.
   }).timeout("3m");
 
-  it("leaves no place in a stream behind, though answers about them were lost", async () => {
+  it("leaves no consumer behind, even if answers about it were lost", async () => {
     const { manager } = nats;
     const consumers = async (): Promise<string[]> =>
       (await manager.consumers.list("drills").next()).map(({ name }) => name);
@@ -110,7 +110,7 @@ describe("events over a real cluster of three servers of NATS", () => {
           async get(...input: Parameters<ReturnType<typeof manager.jetstream>["consumers"]["get"]>) {
             const consumer = await manager.jetstream().consumers.get(...input);
             if ((made += 1) === 2) throw lost;
-            // Silent, so that another place is asked for.
+            // No answer, so that another consumer is requested.
             return made === 1
               ? { consume: () => Promise.resolve({ status: () => [], close: () => Promise.resolve() }) }
               : consumer;
@@ -138,7 +138,7 @@ describe("events over a real cluster of three servers of NATS", () => {
     assert.deepEqual(arrived, ["late"]);
   });
 
-  it("tells how much a group has yet to work off, and names a topic or a group that is not there", async () => {
+  it("reports a group's backlog, and names a missing topic or group", async () => {
     const world = worldOf();
     const log = await world.events();
     await nats.manager.consumers.add("drills", {
@@ -152,7 +152,7 @@ describe("events over a real cluster of three servers of NATS", () => {
       ),
     );
     assert.deepEqual(answers, [undefined, undefined, undefined]);
-    // The group's server may be the one that was started again, and learn a little later of what the others have kept.
+    // The group's server may be the restarted one, which catches up a little later.
     while ((await log.backlog("drills.two", "ledger")) !== 3) await sleep(20);
     assert.equal(await log.inHand(), 0);
     await (await nats.manager.jetstream().consumers.get("drills", "ledger")).next();
@@ -165,7 +165,7 @@ describe("events over a real cluster of three servers of NATS", () => {
     await world.close();
   });
 
-  it("says at once what is published where nobody keeps it, and when no server is there", async () => {
+  it("fails at once for a subject without a stream, and when no server is up", async () => {
     const world = worldOf();
     const log = await world.events();
     assert.equal(
@@ -186,7 +186,7 @@ describe("events over a real cluster of three servers of NATS", () => {
   });
 });
 
-it("events over the protocol of Kafka are published, read back from all partitions, and counted for a group", async () => {
+it("Kafka events are published, read back from all partitions, and counted for a group", async () => {
   const kafka = await startMockKafka("drills");
   const environment = environmentSchema.parse({ name: "local", events: { kafka: { brokers: kafka.brokers } } });
   const world = connect(environment, { run: "run-1", version: "0", clock, mask: createMask() });

@@ -20,7 +20,7 @@ describe("what an auditor gets", () => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-evidence-"));
     runs = join(folder, "runs");
     cpSync(join(root, "test/released/stored"), runs, { recursive: true });
-    // As this version writes it.
+    // In this version's format.
     writeFileSync(journal(), parseJournal(readFileSync(journal(), "utf8"), run).map(hashedLines()).join(""));
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, "key")]);
     writeFileSync(join(folder, "signers"), `drills@example.com ${readFileSync(join(folder, "key.pub"), "utf8")}`);
@@ -28,10 +28,10 @@ describe("what an auditor gets", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  /** The forgery that nobody could see: a bad answer made good. */
+  /** An otherwise invisible forgery: a bad answer turned good. */
   const forge = (): void => writeFileSync(journal(), readFileSync(journal(), "utf8").replace(/,"b","[^"]*"/, ',"g"'));
 
-  it("verify ends with 0 for a run as it was written, 1 for one that was changed, 2 where there is none", async () => {
+  it("verify exits with 0 for an intact run, 1 for a modified one, and 2 for none", async () => {
     const whole = await answers(0, "verify", run, "--out", runs, "--signers", join(folder, "signers"));
     assert.match(
       whole.stdout,
@@ -44,7 +44,7 @@ describe("what an auditor gets", () => {
     assert.match((await answers(2, "verify", join(root, "docs"))).stderr, /give the folder of a run/);
   });
 
-  it("evidence writes a folder that only its owner reads, and whose hashes fit", async () => {
+  it("evidence writes an owner-only folder with matching hashes", async () => {
     const out = join(folder, "evidence");
     const { stdout } = await answers(
       0,
@@ -85,7 +85,7 @@ describe("what an auditor gets", () => {
     );
   });
 
-  it("has the minutes of game days, whose journals are signed at each end and verified as those of runs", async () => {
+  it("includes the minutes of game days, whose journals are signed and verified like those of runs", async () => {
     const gameday = join(folder, "gameday.yaml");
     const env = join(folder, "nowhere.yaml");
     writeFileSync(
@@ -114,7 +114,7 @@ describe("what an auditor gets", () => {
     );
   });
 
-  it("evidence says which record was changed, and leaves out what it is not asked for", async () => {
+  it("evidence names a modified record, and leaves out what was not requested", async () => {
     forge();
     const { stdout } = await answers(
       0,

@@ -14,9 +14,9 @@ import { twoMachines, type TwoMachines } from "./two-machines.ts";
 
 /** Long enough for all of them to be seen in force at once on a busy computer. */
 const lastsMs = 35_000;
-/** The harness has an address of its own, which no fault cuts off: its customer has another. */
+/** The harness has its own address, which no fault cuts off; the customer has another. */
 const ownAddress = "10.9.0.3";
-/** After its time a machine waits for who restores in time, and then has to have restored all by itself. */
+/** The grace that a machine gives the harness before it restores everything itself. */
 const lateMs = 5_000;
 const undone = rows.filter(({ kind }) => kind !== "process-kill");
 
@@ -28,9 +28,9 @@ describe("every fault on machines", () => {
   });
 });
 
-// An SSH server lets nobody in for who is root of a user namespace alone.
+// sshd lets nobody in if it is only root of a user namespace.
 if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
-  describe("every fault on machines, by every way onto them", function () {
+  describe("every fault on machines, by every access method", function () {
     this.timeout("10m");
     let folder: string;
     let machines: TwoMachines;
@@ -41,7 +41,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
       makeSshKeys(folder, [`BindAddress ${ownAddress}`]);
       machines = await twoMachines();
       assert.ok(machines.can("there", `ip addr add ${ownAddress}/24 dev eth0`));
-      // What loads a machine has a control group of its own where there are some: those are this computer's.
+      // Load generators get their own control group if possible, and those would be this computer's.
       assert.ok(
         machines.can(
           "here",
@@ -71,7 +71,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     };
 
     for (const way of ["ssh", "ssm", "kubernetes", "local"] as const) {
-      it(`${way}: bites, and is over in time though the harness and the network are gone`, async () => {
+      it(`${way}: takes effect, and expires on time without the harness or the network`, async () => {
         const harness = machines.start(
           way === "local" ? "here" : "there",
           process.execPath,

@@ -40,7 +40,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
     rmSync(folder, { recursive: true });
   });
 
-  it("are listed, the one to begin with first, and what is in the way of the others", async () => {
+  it("are listed, the best first one on top, with what blocks the others", async () => {
     const { stdout } = await answers(0, "list", "drills", "--fits", "--env", env);
     assert.match(stdout, /\nracks can run these, the least harmful first:\n\netcd-leader-paused /);
     assert.match(stdout, /\npod-kill +no Kubernetes\n/);
@@ -51,7 +51,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
     assert.match((await expectExit(0, "plan", "etcd-leader-paused", "--env", env)).stdout, /guard +allows it/);
   });
 
-  it("are named in place of one that has nothing to hit there", async () => {
+  it("are suggested instead of one that has nothing to hit there", async () => {
     const { stderr } = await answers(2, "plan", "etcd-leader-loss", "--env", env);
     assert.match(
       stderr,
@@ -63,7 +63,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
     assert.doesNotMatch((await answers(0, "forecast", "--env", env)).stdout, /firedrill run|unhealthy members/);
   });
 
-  it("are refused with whose limit it is, and where that stands", async () => {
+  it("are refused with the limit that applies, and where it is set", async () => {
     const { stderr } = await answers(3, "plan", "etcd-out-of-space", "--env", env);
     assert.ok(
       stderr.includes(

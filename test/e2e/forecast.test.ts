@@ -67,7 +67,7 @@ describe("firedrill forecast", function () {
     firedrill("forecast", "--out", join(folder, "runs"), ...args);
   const file = (name: string): string => join(folder, name);
 
-  it("tells in CI what one failure takes down, and what a change has made worse, until somebody accepts it", async () => {
+  it("reports in CI what one failure takes down, and what a change made worse, until it is accepted", async () => {
     assert.equal((await run("--from", file("sound.json"), "--fail-on", "down")).code, 0);
     const weak = await run(
       "--from",
@@ -123,7 +123,7 @@ describe("firedrill forecast", function () {
     );
   });
 
-  it("tells of an event log alone how many of its brokers may go, and the same from a saved file", async () => {
+  it("says how many brokers an event log can lose, live and from a saved file", async () => {
     const [nats, kafka] = await Promise.all([startLocalNats(3), startMockKafka("orders")]);
     try {
       await Promise.all([makeStream(nats, "drills", 3), makeStream(nats, "other", 1)]);
@@ -139,7 +139,7 @@ describe("firedrill forecast", function () {
         made.services.map(({ id, works, wants, worst, smallest }) => [id, works, wants, worst!.state, smallest.length]),
         [["stream/drills", 3, 3, "weaker", 3]],
       );
-      // These brokers tell where a topic is, and not how many copies it needs.
+      // These brokers report a topic's replicas, but not how many it needs.
       const [orders] = (await at({ kafka: { brokers: kafka.brokers } })).services;
       assert.deepEqual([orders!.id, orders!.smallest], ["topic/orders", []]);
       assert.match(orders!.unknown!, /min\.insync\.replicas/);
@@ -148,7 +148,7 @@ describe("firedrill forecast", function () {
     }
   });
 
-  it("refuses what is no saved platform, and options that do not go together", async () => {
+  it("refuses a file that isn't a saved platform, and conflicting options", async () => {
     await writeFile(file("other.json"), '{"schemaVersion":1}');
     for (const [args, says] of [
       [["--from", file("other.json")], /other\.json is not what firedrill forecast --save writes: environment/],
@@ -161,7 +161,7 @@ describe("firedrill forecast", function () {
     }
   });
 
-  it("writes a page on which one presses what fails, and sees what that takes", async () => {
+  it("writes a page on which clicking a failure shows what it takes down", async () => {
     const brokers = ["node-3", "node-4", "node-5"].map((on, index) => ({ name: String(index), on }));
     const orders = {
       kind: "topic",
@@ -209,7 +209,7 @@ describe("firedrill forecast", function () {
     await page.close();
   });
 
-  it("shows what the mesh’s daemon of a node takes, and which machines have a role", async () => {
+  it("shows what a node's mesh daemon takes down, and which machines have a role", async () => {
     await writeFile(file("mesh.html"), forecastPage(forecast(platformWith(withMesh))));
     const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
     await page.goto(pathToFileURL(file("mesh.html")).href);
@@ -238,7 +238,7 @@ describe("firedrill forecast", function () {
     await page.close();
   });
 
-  it("has nothing on any screen that is cut, hidden from keys, or serious to axe-core", async () => {
+  it("has nothing clipped, unreachable by keyboard, or serious to axe-core, on any screen", async () => {
     const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
     await writeFile(
       file("wide.html"),

@@ -11,7 +11,7 @@ const threads = 2;
 describe("mutated drills and environments, by the thousand", function () {
   this.timeout(1_800_000);
 
-  it("are each loaded or refused with line and column, in time that grows with their size alone, and nothing else happens", async () => {
+  it("each load or are refused with line and column, in linear time, without side effects", async () => {
     // `npm test` reads the same files each time, `test:all` new ones. A failure names its seed: FUZZ_SEED=<that>
     // repeats it.
     const seed = Number(process.env["FUZZ_SEED"] ?? (all ? randomSeed() : 1));

@@ -18,7 +18,7 @@ describe("firedrill gameday", () => {
     runs.remove();
   });
 
-  /** A game day in an environment with nothing in it: every drill is refused at once. */
+  /** A game day in an empty environment: every drill is refused at once. */
   const gameday = (text: string): string => {
     writeFileSync(join(runs.drills(), "nowhere.yaml"), "name: nowhere\n");
     const path = join(runs.drills(), "gameday.yaml");
@@ -27,7 +27,7 @@ describe("firedrill gameday", () => {
   };
   const report = (): string => readFileSync(join(runs.newest(), "report.md"), "utf8");
 
-  it("leads through a day on a terminal: who said what, notes, a drill that is refused, a report", async () => {
+  it("conducts a day on a terminal: answers, notes, a refused drill, a report", async () => {
     const file = gameday(
       "tell: [{ who: Payments on-call, where: '#payments' }]\ndrills: [{ drill: etcd-member-loss }, { pause: 1h }, { ask: Is everybody back? }, { drill: etcd-leader-loss }]\n",
     );
@@ -84,7 +84,7 @@ describe("firedrill gameday", () => {
     assert.match(report(), /1\. The alarm came late\./);
   });
 
-  it("is ended by Ctrl-C at a question, says what was not run, and can be gone on with", async () => {
+  it("ends on Ctrl-C at a question, says what was not run, and can be resumed", async () => {
     terminal = onTerminal(
       "gameday",
       "run",
@@ -110,7 +110,7 @@ describe("firedrill gameday", () => {
     assert.match(report(), /Nobody was asked \(`--yes`\)[\s\S]*nobody was asked \\\(--yes\\\)/);
   });
 
-  it("that is killed still gives a report", async () => {
+  it("still gives a report after being killed", async () => {
     const day = startFiredrill([
       "gameday",
       "run",
@@ -127,7 +127,7 @@ describe("firedrill gameday", () => {
     assert.match(report(), /A pause of 1 h began/);
   });
 
-  it("is ended by SIGTERM in a pause", async () => {
+  it("ends on SIGTERM in a pause", async () => {
     const day = startFiredrill([
       "gameday",
       "run",

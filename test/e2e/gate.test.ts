@@ -21,7 +21,7 @@ describe("firedrill gate, on the command line", () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-gate-"));
-    // A platform of nothing: every drill is bad input there, and nothing is touched.
+    // An empty environment: every drill is bad input there, and nothing is touched.
     file("nothing.yaml", "name: nothing\n");
     file("suite.yaml", suite);
   });
@@ -149,7 +149,7 @@ describe("firedrill gate, on the command line", () => {
     });
   }
 
-  it("runs each drill as firedrill run would, and tells how each ended, on the terminal and in its files", async () => {
+  it("runs each drill like firedrill run, and reports the results on the terminal and in files", async () => {
     const args = ["gate", "suite.yaml", "--env", "nothing.yaml", "--yes", "--junit", "out/junit.xml"];
     const { stdout } = expectEnded(2, args, await startFiredrill(args, { cwd: folder }).ended);
     const lines = stdout.trimEnd().split("\n");
@@ -171,7 +171,7 @@ describe("firedrill gate, on the command line", () => {
     assert.deepEqual([record.exitCode, record.runs.map(({ exitCode }) => exitCode)], [2, [2, 2]]);
   });
 
-  it("looks whether a platform is whole", async () => {
+  it("checks that the platform is healthy", async () => {
     assert.equal((await firedrill(0, "status", "--health", "--env", "nothing.yaml")).stdout, "nothing is healthy\n");
     assert.deepEqual(JSON.parse((await firedrill(0, "whole", "--env", "nothing.yaml", "--json")).stdout), {
       environment: "nothing",
@@ -179,7 +179,7 @@ describe("firedrill gate, on the command line", () => {
     });
   });
 
-  it("--json prints an object a line; --fail-fast runs nothing more, and says so", async () => {
+  it("prints an object per line with --json, and stops early with --fail-fast", async () => {
     const { stdout } = await firedrill(
       2,
       "gate",
@@ -207,7 +207,7 @@ describe("firedrill gate, on the command line", () => {
     assert.equal(lines[3]!.exitCode, 2);
   });
 
-  it("runs only what changes call for, and passes when they call for nothing", async () => {
+  it("runs only the drills that the changes need, and passes if there are none", async () => {
     git("init", "-q", "-b", "main");
     git("add", ".");
     git("commit", "-qm", "one");
@@ -239,7 +239,7 @@ describe("firedrill gate, on the command line", () => {
     );
   });
 
-  it("ends with 130 on Ctrl-C while it looks at a platform that is silent, and says what was not run", async () => {
+  it("exits with 130 on Ctrl-C while checking a silent platform, and says what was not run", async () => {
     const silent: Server = createServer(() => {}).listen(0, "127.0.0.1");
     await once(silent, "listening");
     const { port } = silent.address() as { port: number };
@@ -258,7 +258,7 @@ describe("firedrill gate, on the command line", () => {
     const stored = join(root, "test/released/stored/etcd-zone-plus-one");
     const taken = ["--accept-regression", "one run has to do here"];
 
-    /** What a gate would have left, of one saved run that held and one that did not. */
+    /** A gate's output with one held and one broken run. */
     function aGate(): string {
       const gate = "20260101T000000Z-gate-cafe";
       const runs = ["a", "b"].map((digit) => `20260101T000000Z-etcd-zone-plus-one-000${digit}`);
@@ -274,7 +274,7 @@ describe("firedrill gate, on the command line", () => {
       return gate;
     }
 
-    it("takes runs that are broken or too few only when told why, and the reason stays in the file", async () => {
+    it("accepts broken or too few runs only with a reason, which it keeps in the file", async () => {
       aGate();
       const refused = await firedrill(3, "baseline", "update");
       assert.match(refused.stdout, /^etcd-zone-plus-one: 1 of 2 runs did not hold$/m);
@@ -291,7 +291,7 @@ describe("firedrill gate, on the command line", () => {
       );
     });
 
-    it("makes one of the runs that held, into a file or a folder, and shows it", async () => {
+    it("builds one from the held runs, into a file or a folder, and shows it", async () => {
       const gate = aGate();
       const { stdout } = await firedrill(0, "baseline", "update", ...taken);
       assert.match(
@@ -311,13 +311,13 @@ describe("firedrill gate, on the command line", () => {
       assert.equal((await firedrill(0, "baseline", "show", "baselines", "--json")).stdout, text);
     });
 
-    it("takes it from the branch main, and says what cannot be compared", async () => {
+    it("reads it from the main branch, and says what can't be compared", async () => {
       aGate();
       await firedrill(0, "baseline", "update", ...taken);
       git("init", "-q", "-b", "main");
       git("add", ".");
       git("commit", "-qm", "baseline");
-      // As a CI system checks out: main is there only as it was fetched.
+      // Like a CI checkout: main exists only as a remote branch.
       git("checkout", "-q", "--detach");
       git("update-ref", "refs/remotes/origin/main", "main");
       git("branch", "-q", "-D", "main");

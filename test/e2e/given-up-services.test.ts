@@ -6,10 +6,10 @@ import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 const unit = (service: string, more = ""): string => `[Unit]\nDefaultDependencies=no\n${more}\n[Service]\n${service}\n`;
-/** Writes to /run/data again and again, and ends when it can't. */
+/** Keeps writing to /run/data, and exits when it can't. */
 const writes =
   'ExecStart=/bin/sh -c "while dd if=/dev/zero of=/run/data/%N bs=4k count=1 conv=fsync,notrunc oflag=append status=none && sleep 0.05; do :; done; exit 1"';
-/** As systemd's default, five starts; but they count for an hour, so that a slow machine gets there too. */
+/** Five starts, systemd's default, but counted over an hour so that a slow machine reaches the limit too. */
 const limit = "StartLimitIntervalSec=1h";
 
 const units = {
@@ -50,7 +50,7 @@ if (hasOwnKernel) {
       return { fault, plan, undo: () => fault.undo(plan, run) };
     }
 
-    it("disk-fail starts the etcd again that it has crashed once too often, and the run is not held", async () => {
+    it("disk-fail restarts the etcd that it crashed too often, and the run is not held", async () => {
       await machine.sh("mount -o remount,size=160m /run/data; systemctl start etcd");
       const fault = faultHere(diskFail, machine.machines);
       const plan = await fault.plan({ process: { port: 2379 }, for: 600_000 });
@@ -64,7 +64,7 @@ if (hasOwnKernel) {
       assert.deepEqual(await fault.missing(plan), []);
     });
 
-    it("a fault on the whole machine starts them again too, with what needs them, but not what somebody has stopped", async () => {
+    it("a machine-wide fault restarts them with their dependents, but not one that was stopped by hand", async () => {
       await machine.sh("systemctl start shop mail");
       const { fault, undo } = await filled();
       await untilFailed("db");
@@ -75,7 +75,7 @@ if (hasOwnKernel) {
       assert.match(fault.missed.join(), /given up on db\.service, which/);
     });
 
-    it("the machine does so by itself when nobody comes, and tells who comes later", async () => {
+    it("the machine restarts them itself if nobody undoes the fault, and reports that later", async () => {
       await machine.sh("systemctl start db");
       const { undo } = await filled();
       await untilFailed("db");
@@ -90,7 +90,7 @@ if (hasOwnKernel) {
       );
     });
 
-    it("one that is not set to restart is named, and the fault counts as not undone until somebody has seen to it", async () => {
+    it("one without a restart policy is named, and the fault stays open until it is fixed", async () => {
       await machine.sh("systemctl start once");
       const { fault, plan, undo } = await filled();
       await untilFailed("once");
@@ -111,7 +111,7 @@ if (hasOwnKernel) {
       const { undo } = await filled();
       await untilFailed("db");
       await machine.sh("rm /run/data/db; mkdir /run/data/db");
-      // It may be between two starts at the first look.
+      // The first check may fall between two starts.
       await undo().catch(() => untilFailed("db"));
       await assert.rejects(undo(), ({ errors }: AggregateError) =>
         /db\.service failed during the fault, and again after it: see journalctl -u db\.service/.test(
@@ -122,7 +122,7 @@ if (hasOwnKernel) {
       await undo();
     });
 
-    it("under two faults they are started when the last is undone", async () => {
+    it("under two faults they are restarted when the last is undone", async () => {
       await machine.sh("systemctl start db");
       const first = await filled();
       await untilFailed("db");

@@ -21,7 +21,7 @@ describe("an environment on hold", function () {
     return run;
   };
 
-  it("has its run ended and undone, and starts none until it is released, also after a reboot", async () => {
+  it("has its run stopped and undone, and starts none until released, even after a reboot", async () => {
     const run = await breaking();
     const { stdout } = await service.expect(0, "stop", "--hold", "incident 42");
     assert.match(
@@ -49,7 +49,7 @@ describe("an environment on hold", function () {
     await service.expect(0, "plan", "short.json", ...env);
   });
 
-  it("is held and released by the kubectl commands of the docs", async () => {
+  it("is held and released by the kubectl commands in the docs", async () => {
     const server = await sharedApiServer();
     const shell = (line: string) =>
       promisify(execFile)("sh", ["-c", line], {

@@ -9,9 +9,7 @@ import { answers } from "./in-process.ts";
 const good = readFileSync(join(root, "scenarios/catalogue/etcd-member-loss.yaml"), "utf8");
 const canary = "what-lies-outside-4711";
 
-/**
- * What somebody may hand over as a drill or an environment: each is refused in words, with exit code 2.
- */
+/** Files that someone might pass as a drill or an environment: each is refused with a message and exit code 2. */
 describe("a hostile file", () => {
   let folder: string;
   beforeEach(() => {
@@ -88,14 +86,14 @@ describe("a hostile file", () => {
     });
   }
 
-  it("that leads out of the project shows nothing of what lies there", async () => {
+  it("that points outside the project reveals nothing from there", async () => {
     const path = file((link) => symlinkSync(join(folder, "outside"), link));
     const { stderr } = await answers(2, "validate", path);
     assert.match(stderr, /is a link that leads out of \S*project; give the file itself/);
     assert.ok(!stderr.includes(canary));
   });
 
-  it("that names a command, a path or markup in its texts has them printed as they are, and nothing acts", async () => {
+  it("with commands, paths or markup in its texts has them printed literally", async () => {
     const touched = join(folder, "touched");
     const evil = `$(touch ${touched}) \`touch ${touched}\` ; touch ${touched} <img src=x onerror=alert(1)> ../../../etc/passwd`;
     const path = file(text(good.replace(/^title: .*/m, `title: ${JSON.stringify(evil)}`)));
@@ -104,7 +102,7 @@ describe("a hostile file", () => {
     assert.throws(() => readFileSync(touched), { code: "ENOENT" });
   });
 
-  it("that writes to the terminal by its texts is refused", async () => {
+  it("with terminal escapes in its texts is refused", async () => {
     const path = file(text(good.replace(/^title: .*/m, 'title: "\\e]0;owned\\a\\e[2J"')));
     const { stdout, stderr } = await answers(2, "validate", path);
     // oxlint-disable-next-line no-control-regex -- control characters are what this is about

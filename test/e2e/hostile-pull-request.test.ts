@@ -12,13 +12,13 @@ const inVariable = "canary-in-a-variable-4711";
 const inFile = "canary-in-a-file-0815";
 const deployments = "/apis/apps/v1/namespaces/shop/deployments";
 
-/** A regular expression that takes longer than anybody lives, once it is asked about this text. */
+/** A regular expression that backtracks forever on this text. */
 const catastrophic = "^(a+)+$";
 const endless = `${"a".repeat(80)}!`;
 
 /**
- * CI runs what a pull request says, with `--env` from the operator. The pull request brings a suite, a game day, a
- * drill and an environment file, and has a server that listens for what comes.
+ * CI runs a pull request with the operator's `--env`. The pull request supplies a suite, a game day, a drill and an
+ * environment file, and has a server listening.
  */
 describe("a hostile pull request", () => {
   let folder: string;
@@ -94,14 +94,14 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     for (const canary of [inVariable, inFile]) assert.ok(!(stdout + stderr).includes(canary), `${canary} was printed`);
   }
 
-  it("reaches no environment that the command line does not name: the gate says how it is named", async () => {
+  it("reaches only environments named on the command line, and the gate says how to name one", async () => {
     const ended = await firedrill(2, "gate", "pr/suite.yaml", "--env", "staging.yaml", "--yes");
     assert.match(
       ended.stderr,
       /^pr\/suite\.yaml has drills for environment theirs, but the command line names only others, .* add: --env theirs=pr\/theirs\.yaml$/m,
     );
     nothingHeard(ended);
-    // Its name leads to what the operator says, and not to what the file says.
+    // The name resolves to the operator's file, not to the pull request's.
     const named = await firedrill(2, "gate", "pr/suite.yaml", "--env", "theirs=staging.yaml", "--yes");
     assert.match(named.stdout, /the environment file names no etcd/);
     nothingHeard(named);
@@ -123,14 +123,14 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     }
   });
 
-  it("cannot take the name of an environment by that of a file", async () => {
+  it("can't impersonate an environment with a file name", async () => {
     file("theirs=staging.yaml", readFileSync(join(folder, "pr/theirs.yaml"), "utf8"));
     const ended = await firedrill(2, "gate", "pr/suite.yaml", "--env", "theirs=staging.yaml", "--yes");
     assert.match(ended.stdout, /the environment file names no etcd/);
     nothingHeard(ended);
   });
 
-  it("reaches nobody by a game day or its schedule either, when the command line names the environment", async () => {
+  it("reaches nothing through a game day or its schedule either, if the command line names the environment", async () => {
     const day = await firedrill(2, "gameday", "run", "pr/gameday.yaml", "--env", "staging.yaml", "--yes");
     assert.doesNotMatch(day.stderr, /warning/);
     nothingHeard(day);
@@ -149,7 +149,7 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     );
   });
 
-  it("is not believed where nobody names an environment, and nobody is asked", async () => {
+  it("is not trusted in an unattended run that names no environment", async () => {
     for (const words of [
       ["gate", "pr/suite.yaml"],
       ["gameday", "run", "pr/gameday.yaml"],
@@ -169,7 +169,7 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     assert.ok(calls > 0, "this server hears who calls it");
   });
 
-  it("is warned of before a person is asked, with where secrets may go", async () => {
+  it("gets a warning before the prompt, which says where secrets may go", async () => {
     const { stderr } = await firedrill(2, "gate", "pr/suite.yaml");
     assert.match(
       stderr,
@@ -250,7 +250,7 @@ recovery: { timeout: 1m, stableFor: 1s }
       });
     }
 
-    it("cannot keep the harness from stopping and undoing by a regular expression, and gets no secret for a reference", async () => {
+    it("can't block stop and undo with a regular expression, and gets no secret through a reference", async () => {
       drill(
         `url: 'http://${addressOf(service)}/\${env:CI_TOKEN}', headers: { X-Token: '\${file:../secret}' }, expect: { bodyMatches: '${catastrophic}' }`,
       );
@@ -259,7 +259,7 @@ recovery: { timeout: 1m, stableFor: 1s }
       assert.equal((await api.call("GET", `${deployments}/web`)).spec.replicas, 2);
       answer = endless;
       const before = asked.length;
-      // More than one was answered so, and the first is being thought about.
+      // Several have had that answer, and the first is still being matched.
       while (asked.length < before + 5) await Promise.race([once(service, "request"), run.ended]);
       run.child.kill("SIGINT");
       const ended = expectEnded(130, ["run"], await run.ended);

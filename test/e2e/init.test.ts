@@ -40,13 +40,13 @@ describe("firedrill init, on a cluster with a Deployment and an etcd beside it",
     );
   });
 
-  it("names a kubeconfig that is not there, and no environment file", async () => {
+  it("names a missing kubeconfig, and no environment file", async () => {
     const { stderr } = await expect(2, "init", "none.yaml", "--kubeconfig", join(cwd, "nowhere"));
     assert.match(stderr, /nowhere/);
     assert.doesNotMatch(stderr, /environment file/);
   });
 
-  it("takes the machines of both", async () => {
+  it("finds the machines of both", async () => {
     const { stdout } = await expect(
       0,
       "init",

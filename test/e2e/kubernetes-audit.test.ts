@@ -6,7 +6,7 @@ import type { KubernetesClient } from "../../runner/platform/kubernetes/client.t
 import { connectTo } from "./kubernetes-clients.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
-/** As audit.k8s.io/v1 has it. */
+/** From audit.k8s.io/v1. */
 interface AuditEvent {
   readonly auditID: string;
   readonly verb: string;
@@ -15,7 +15,7 @@ interface AuditEvent {
   readonly responseStatus: { readonly code: number };
 }
 
-describe("the audit log of a real API server has, under the id in our journal,", () => {
+describe("a real API server's audit log has, under the id in our journal,", () => {
   const userAgent = "firedrill/1.2.3 run/r1";
   const told: Change[] = [];
   let server: LocalApiServer;
@@ -58,7 +58,7 @@ describe("the audit log of a real API server has, under the id in our journal,",
     assert.deepEqual(await lastLogged(), ["create", "configmaps", undefined, "two", 409, userAgent]);
   });
 
-  it("a command in a container, whose answer names no id", async () => {
+  it("an exec, whose response has no id", async () => {
     await assert.rejects(client.exec({ namespace: "default", pod: "missing", container: "app", command: ["true"] }));
     assert.deepEqual(await lastLogged(), ["get", "pods", "exec", "missing", 404, userAgent]);
   });

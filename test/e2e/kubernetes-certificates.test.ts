@@ -32,7 +32,7 @@ describe("logging in to a real API server", () => {
     clientKeyData: key,
   });
 
-  /** A kubeconfig whose plugin gives one of these each time that it is run. */
+  /** A kubeconfig whose plugin returns the next of these on each run. */
   async function plugin(...statuses: object[]): Promise<string> {
     const apiVersion = "client.authentication.k8s.io/v1";
     for (const [index, status] of statuses.entries())
@@ -56,7 +56,7 @@ describe("logging in to a real API server", () => {
     ["a request", who, inContainer],
     ["a command in a container", inContainer, who],
   ] as const) {
-    it(`runs a plugin again when its certificate is refused for ${what}, and shows the new one from then on`, async () => {
+    it(`reruns a plugin when its certificate is refused for ${what}, and switches to the new one`, async () => {
       await withClient(
         await plugin(given(await issue("first", expired)), given(await issue("second"))),
         async (client) => {
@@ -67,13 +67,13 @@ describe("logging in to a real API server", () => {
     });
   }
 
-  it("runs a plugin again when its token is refused", async () => {
+  it("reruns a plugin when its token is refused", async () => {
     await withClient(await plugin({ token: "revoked" }, { token: server.adminToken }), async (client) =>
       assert.deepEqual([await who(client), await runsOfPlugin()], ["admin", 2]),
     );
   });
 
-  it("goes on without a failure when a certificate expires on a connection that is open", async () => {
+  it("continues without a failure when a certificate expires on an open connection", async () => {
     const second = given(await issue("second"));
     await withClient(await plugin(given(await issue("first", [-1, 2 / 86_400])), second), async (client) => {
       while ((await who(client)) === "first") await sleep(100);
@@ -81,7 +81,7 @@ describe("logging in to a real API server", () => {
     });
   });
 
-  it("shows a certificate that was renewed on disk from then on, over connections that are kept", async () => {
+  it("switches to a certificate that was renewed on disk, and keeps connections alive", async () => {
     const files = { "client-certificate": join(folder, "client.pem"), "client-key": join(folder, "client.key") };
     const renew = async (name: string): Promise<void> => {
       const { cert, key } = await issue(name);

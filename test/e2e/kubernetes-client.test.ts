@@ -24,7 +24,7 @@ import { inProtobuf, startStormyApiServer, weathers } from "./stormy-api-server.
 const pods = "/api/v1/namespaces/default/pods";
 const budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 
-describe("our client and a real API server:", () => {
+describe("our client, against a real API server,", () => {
   let server: LocalApiServer;
   let client: KubernetesClient;
   beforeEach(async () => {
@@ -45,13 +45,13 @@ describe("our client and a real API server:", () => {
   }
   const metadataOf = async ({ name }: PodRef) => (await server.call("GET", `${pods}/${name}`)).metadata;
 
-  it("it tells which release that is, and who we are", async () => {
+  it("reports the release, and who we are", async () => {
     assert.match((await versionOf(client.connection))!, new RegExp(`^v1\\.${server.minor}\\.`));
     assert.equal(await whoAreWe(client.connection), "admin");
     assert.equal(await client.clusterUid(), (await server.call("GET", "/api/v1/namespaces/kube-system")).metadata.uid);
   });
 
-  it("it reaches one at an IPv6 address", async () => {
+  it("reaches an IPv6 address", async () => {
     const wire = await openWire(server.port, "::1");
     try {
       await withClient(server.kubeconfigWith({ cluster: { server: `https://[::1]:${wire.port}` } }), async (other) => {
@@ -70,7 +70,7 @@ describe("our client and a real API server:", () => {
     }
   });
 
-  it("it deletes a pod with the grace period that it is given", async () => {
+  it("deletes a pod with the given grace period", async () => {
     const pod = await runningPod("web");
     await client.deletePod(pod, { graceSeconds: 7 });
     assert.equal((await metadataOf(pod)).deletionGracePeriodSeconds, 7);
@@ -94,7 +94,7 @@ describe("our client and a real API server:", () => {
     });
   }
 
-  it("a patch that is wrong is no conflict", async () => {
+  it("doesn't take an invalid patch for a conflict", async () => {
     const pod = await runningPod("web");
     await assert.rejects(
       client.merge(ref(pod), { metadata: { uid: pod.uid }, spec: { nodeName: "node-2" } }),
@@ -102,7 +102,7 @@ describe("our client and a real API server:", () => {
     );
   });
 
-  it("it tells an eviction that a budget forbids from one that two budgets make impossible; a dry run evicts nothing", async () => {
+  it("distinguishes an eviction that a budget forbids from one under two budgets, and evicts nothing in a dry run", async () => {
     const pod = await runningPod("web");
     await client.evictPod(pod, { dryRun: true });
     await client.evictPod(pod, { dryRun: true, graceSeconds: 0 });
@@ -126,7 +126,7 @@ describe("our client and a real API server:", () => {
     await assert.rejects(client.evictPod(pod), (error) => hasTwoBudgets(error) && !isPassing(error));
   });
 
-  it("a command in a container whose kubelet is away was not started", async () => {
+  it("reports an exec as not started if the kubelet is down", async () => {
     const [port] = await freePorts(1);
     await server.call("POST", "/api/v1/nodes", {
       metadata: { name: "node-1" },
@@ -142,7 +142,7 @@ describe("our client and a real API server:", () => {
     );
   });
 
-  it("it tells a kind that the cluster lacks from an object that is gone", async () => {
+  it("distinguishes a missing kind from a missing object", async () => {
     await assert.rejects(
       client.all({ base: "/apis/chaos-mesh.org/v1alpha1", name: "podchaos" }, {}, (one) => one),
       /this cluster has no resource podchaos/,
@@ -150,17 +150,17 @@ describe("our client and a real API server:", () => {
     assert.equal(await client.find({ resource: resources.pods, namespace: "default", name: "missing" }), undefined);
   });
 
-  it("it says so when a namespace is terminating", async () => {
+  it("says when a namespace is terminating", async () => {
     await server.call("POST", "/api/v1/namespaces", { metadata: { name: "ending" } });
     await server.call("DELETE", "/api/v1/namespaces/ending");
     let tries = 0;
-    // The server's admission hears of it a moment later.
+    // Admission control learns of it a moment later.
     await assert.rejects(async () => {
       for (;;) await client.create(resources.leases, "ending", { metadata: { name: `lock-${(tries += 1)}` } });
     }, /the namespace is terminating/);
   });
 
-  it("it names the right that is denied, and finds it denied when it asks", async () => {
+  it("names a denied permission, and finds it in an access review", async () => {
     const access = { apiGroup: "", resource: "pods/eviction", verb: "create", namespace: "default" };
     assert.equal(await mayWe(access, client.connection), true);
     for (const user of [{ token: "token-of-nobody" }, { token: server.adminToken, as: "nobody" }]) {
@@ -177,7 +177,7 @@ describe("our client and a real API server:", () => {
     }
   });
 
-  it("it waits as long as a throttling server asks before it tries again", async () => {
+  it("waits as long as a throttling server asks before it retries", async () => {
     const proxy = await startStormyApiServer(server);
     const pausesMs: number[] = [];
     const clock: Clock = {
@@ -197,7 +197,7 @@ describe("our client and a real API server:", () => {
     assert.deepEqual(pausesMs, [1_000]);
   });
 
-  it("it begins a list again when etcd is compacted between two pages", async () => {
+  it("restarts a list when etcd is compacted between two pages", async () => {
     await putMany(server, "EndpointSlice", 501);
     const statuses: unknown[] = [];
     const request: KubernetesConnection["request"] = async (asked, options) => {

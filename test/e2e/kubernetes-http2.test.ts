@@ -12,9 +12,7 @@ import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
 const memoryLimitBytes = 600 * 1024 * 1024;
 
-/**
- * A harness that hangs in a native call takes a gigabyte in a few seconds: it is ended before it takes the machine's.
- */
+/** A harness that hangs in a native call grows by a gigabyte in seconds, so it is killed before memory runs out. */
 describe("a real API server, which prefers HTTP/2,", () => {
   let server: LocalApiServer;
   let wire: Wire;
@@ -63,7 +61,7 @@ describe("a real API server, which prefers HTTP/2,", () => {
     assert.deepEqual(chosen, ["h2", "http/1.1"]);
   });
 
-  it("is asked again after it stalled while requests were on their way", async () => {
+  it("is reached again after it stalled with requests in flight", async () => {
     await start(40_000);
     await server.pause();
     try {
@@ -74,7 +72,7 @@ describe("a real API server, which prefers HTTP/2,", () => {
     assertWell(await howItIs());
   });
 
-  it("is watched over connections that break all the time, by a harness that hardly gets a processor", async () => {
+  it("is watched over constantly breaking connections, by a harness starved of CPU", async () => {
     await start(30_000);
     for (let burst = 0; burst < 20; burst += 1) {
       client.kill("SIGSTOP");

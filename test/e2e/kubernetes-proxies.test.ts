@@ -8,15 +8,15 @@ import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
 interface Proxy {
   readonly url: string;
-  /** Where it was asked to lead to. */
+  /** The destinations that clients asked for. */
   readonly destinations: string[];
   close(): Promise<void>;
 }
 
 /**
- * Leads what `CONNECT` asks for to where it says (RFC 9110, 9.3.6).
+ * A `CONNECT` proxy (RFC 9110, 9.3.6).
  *
- * @param knows addresses of names that nobody else knows
+ * @param knows addresses of names that only the proxy can resolve
  */
 async function startHttpProxy(knows: Readonly<Record<string, string>> = {}): Promise<Proxy> {
   const destinations: string[] = [];
@@ -79,7 +79,7 @@ describe("an API server behind a proxy", () => {
     server = await sharedApiServer();
   });
 
-  it("is asked through the one that HTTPS_PROXY names, by the name that only this one knows", async () => {
+  it("is reached through HTTPS_PROXY, by a name that only the proxy resolves", async () => {
     const proxy = await startHttpProxy({ "kubernetes.default.svc": "127.0.0.1" });
     const { port } = server;
     const kubeconfig = server.kubeconfigWith({ cluster: { server: `https://kubernetes.default.svc:${port}` } });

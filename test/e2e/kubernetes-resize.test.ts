@@ -93,7 +93,7 @@ describe("the resize of running pods on a real API server", () => {
     ]);
   });
 
-  it("is a conflict for another pod of that name or one that has changed, and invalid for what cannot be done", async () => {
+  it("is a conflict for a replaced or changed pod, and invalid if it is impossible", async () => {
     const pod = await make("other");
     await assert.rejects(resize(pod, "300m", { uid: "another" }), isConflict);
     await assert.rejects(resize(pod, "300m", { resourceVersion: pod.metadata!.resourceVersion! }), isConflict);
@@ -103,7 +103,7 @@ describe("the resize of running pods on a real API server", () => {
     });
   });
 
-  it("removes a condition that its kubelet has no more", async () => {
+  it("removes a condition that the kubelet has dropped", async () => {
     const { metadata } = await make("pending");
     const kubelet = {
       patch: async (_: unknown, __: unknown, ___: unknown, patch: unknown) =>
@@ -130,7 +130,7 @@ describe("the resize of running pods on a real API server", () => {
     assert.ok((await types()).includes("Ready"));
   });
 
-  it("takes the commands that a human is told to type, from kubectl", async () => {
+  it("works with the kubectl commands that firedrill prints", async () => {
     await make("typed");
     const one = {
       namespace: "default",
@@ -155,7 +155,7 @@ describe("the resize of running pods on a real API server", () => {
     });
   });
 
-  it("lets cpu-throttle lower a limit and put it back, with a kubelet that does what it is told", async () => {
+  it("lets cpu-throttle lower a limit and restore it", async () => {
     await make("throttled");
     const world = { kubernetes: async () => client, environment: { name: "here" } } as unknown as PlanContext["world"];
     const inventory = { kubernetes: await client.cluster() } as unknown as PlanContext["inventory"];
@@ -197,7 +197,7 @@ describe("the resize of running pods on a real API server", () => {
     assert.equal(after.metadata.generation, 3);
   });
 
-  /** Writes the status of a pod as its kubelet would, until it is told to stop. */
+  /** Writes a pod's status as its kubelet would, until aborted. */
   async function obey(name: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const { body } = await ask("GET", `${pods}/${name}`);

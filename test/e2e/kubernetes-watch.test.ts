@@ -80,14 +80,14 @@ describe("watches on a real API server", () => {
     await proxy?.close();
   });
 
-  it("tell a change when it arrives", async () => {
+  it("report a change when it arrives", async () => {
     const name = await create();
     await until("the pod is told of", () => names().includes(name));
     assert.ok(changes[0]!.live);
     assert.ok(changes[0]!.notYetMs < changes[0]!.seenMs);
   });
 
-  it("go on when their connections are cut again and again, and miss nothing", async () => {
+  it("miss nothing when their connections are cut repeatedly", async () => {
     const cutting = setInterval(() => wire.cut(), 500);
     const expected: string[] = [];
     try {
@@ -124,7 +124,7 @@ describe("watches on a real API server", () => {
     assert.ok(change && !change.live && change.seenMs - change.notYetMs > 900, "its error bar covers the gap");
   });
 
-  it("list again when a server that was restarted does not remember so far back: 410 in an open stream", async () => {
+  it("list again after a 410 in an open stream from a restarted server", async () => {
     wire.leadTo(null);
     wire.cut();
     const name = await create();
@@ -135,7 +135,7 @@ describe("watches on a real API server", () => {
     assert.equal(lists(), 1);
   });
 
-  it("list again when etcd was compacted while they were broken off", async () => {
+  it("list again if etcd was compacted while they were disconnected", async () => {
     const slices = await cluster.open({ collection: "endpointslices", namespace: "default" });
     await slices.settled(AbortSignal.timeout(patienceMs));
     wire.leadTo(null);
@@ -162,7 +162,7 @@ describe("watches on a real API server", () => {
     await until("the pod is told of", () => names().includes(name));
   });
 
-  it("that stall silently are found out, and the truth is told all the same", async () => {
+  it("detect a silent stall, and still report the true state", async () => {
     proxy.mutesWatches = true;
     const name = await create();
     await until("the pod is told of", () => names().includes(name));
@@ -186,7 +186,7 @@ describe("watches on a real API server", () => {
     assert.equal(lists(), 0);
   });
 
-  it("know that there is nothing", async () => {
+  it("recognize an empty collection", async () => {
     const none = await cluster.open({ collection: "leases", namespace: "default" });
     await none.settled(AbortSignal.timeout(patienceMs));
     assert.deepEqual([none.items.size, none.doubt()], [0, undefined]);

@@ -23,8 +23,8 @@ limits: { zones: 0, pods: 9, podsOfWorkload: all, nodes: 1 }
 recovery: { timeout: 2m, stableFor: 1s, undoTimeout: 60s }
 `;
 
-/** A real API server over a real etcd, the real command line, and bad weather on the wire between them. */
-describe("an API of Kubernetes in bad weather", () => {
+/** A real API server, etcd and command line, with a faulty connection between them. */
+describe("a Kubernetes API in bad weather", () => {
   let api: LocalApiServer;
   let stormy: StormyApiServer;
   let runs: RunsFolder;
@@ -51,7 +51,7 @@ describe("an API of Kubernetes in bad weather", () => {
   const apps = "/apis/apps/v1/namespaces/shop";
   const policies = "/apis/networking.k8s.io/v1/namespaces/shop/networkpolicies";
 
-  /** Two nodes, and a Deployment with two pods on the first and one on the second; nobody runs anything. */
+  /** Two nodes, and a Deployment with two pods on the first and one on the second. No containers run. */
   async function populate(): Promise<void> {
     await call("POST", "/api/v1/namespaces", { metadata: { name: "shop" } });
     const template = {
@@ -98,7 +98,7 @@ describe("an API of Kubernetes in bad weather", () => {
     }
   }
 
-  /** What a drill has to leave as it was; not the pod that was evicted, and what the server itself counts. */
+  /** What a drill must leave unchanged: all but the evicted pod and the server's own counters. */
   async function state(): Promise<unknown> {
     const lists = await Promise.all(
       ["/api/v1/nodes", `${apps}/deployments`, policies].map((path) => call("GET", path)),
@@ -108,7 +108,7 @@ describe("an API of Kubernetes in bad weather", () => {
     );
   }
 
-  /** A pod comes where the evicted one was, as its controller would see to. */
+  /** Replaces the evicted pod, as its controller would. */
   async function replaceEvicted(): Promise<void> {
     const { items } = await call("GET", `${shop}/pods`);
     if (items.some(({ metadata: { name } }) => name.startsWith("web-1-c"))) return;
@@ -143,7 +143,7 @@ describe("an API of Kubernetes in bad weather", () => {
 
   for (const [name, weather] of Object.entries(weathers)) {
     for (const phase of ["broken", "put back"] as const) {
-      it(`that is ${name} while things are ${phase} changes nothing of what is broken, and leaves nothing`, async () => {
+      it(`that is ${name} while things are ${phase} doesn't change the faults, and nothing is left behind`, async () => {
         await replaceEvicted();
         const before = await state();
         const path = join(runs.drills(), "weather.yaml");
@@ -151,12 +151,12 @@ describe("an API of Kubernetes in bad weather", () => {
         const run = startFiredrill(["run", path, "--env", environment(), "--out", runs.path, "--no-watchdog", "--yes"]);
         await run.says(phase === "broken" ? /phase: baseline/ : /fault drain: injected/);
         stormy.change(weather, phase === "broken" ? changes : undefined);
-        // What is undone is looked at first; what is broken is simply changed.
+        // An undo reads before it writes; an injection just writes.
         while (stormy.met < (phase === "broken" ? 3 : 6)) await wait(50);
         await wait(2_000);
         stormy.change(undefined);
         const { code, stdout, stderr } = await run.ended;
-        // Nobody runs pods here, so that nobody can see the faults take effect.
+        // No pods run here, so the faults can't be observed.
         assert.equal(code, 4, `${stdout}\n${stderr}`);
         assert.match(stdout, /was not seen to take effect/);
         for (const { id, undone } of runs.report().faults)

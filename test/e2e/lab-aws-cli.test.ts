@@ -20,7 +20,7 @@ const env = {
   AWS_PAGER: "",
   AWS_EC2_METADATA_DISABLED: "true",
 };
-/** A command that a human is told to type names its region itself. */
+/** The commands that firedrill prints name their region themselves. */
 const withDefaults = { ...env, AWS_DEFAULT_REGION: region, AWS_DEFAULT_OUTPUT: "json", AWS_MAX_ATTEMPTS: "1" };
 
 describe("lab AWS: the aws command line", function () {
@@ -53,7 +53,7 @@ describe("lab AWS: the aws command line", function () {
     return (output.trim() === "" ? undefined : JSON.parse(output)) as T;
   };
 
-  it("makes a load balancer, and takes a rule out of its web ACL as a human is told to", async () => {
+  it("creates a load balancer, and removes a web ACL rule with the command that firedrill prints", async () => {
     const subnets = await json<string[]>("ec2", "describe-subnets", "--query", "Subnets[].SubnetId");
     const balancer = await json<string>(
       "elbv2",
@@ -118,14 +118,14 @@ describe("lab AWS: the aws command line", function () {
       ["-c", `aws() { command aws --endpoint-url ${lab.endpoint} "$@"; }; ${command}`],
       { env },
     );
-    // Version 1 would encode once more what the rules of others look for: it has to refuse, and change nothing.
+    // Version 1 would double-encode other rules' search strings, so the command must refuse and change nothing.
     const isOld = (await aws("--version")).output.startsWith("aws-cli/1.");
     if (isOld) await assert.rejects(typed, /Unknown options: --cli-binary-format/);
     else await typed;
     assert.deepEqual(await rules(), isOld ? before : [["example.com"], before[1].slice(0, 1)]);
   });
 
-  it("moves the traffic of a load balancer away from a zone, and back by the command that a human is told", async () => {
+  it("shifts a load balancer's traffic away from a zone, and back with the command that firedrill prints", async () => {
     const subnets = await json<string[]>("ec2", "describe-subnets", "--query", "Subnets[].SubnetId");
     const balancer = await json<string>(
       "elbv2",
@@ -184,7 +184,7 @@ describe("lab AWS: the aws command line", function () {
     assert.deepEqual(await json("arc-zonal-shift", "list-zonal-shifts", "--query", "items[].status"), ["CANCELED"]);
   });
 
-  it("looks up in CloudTrail who has changed something", async () => {
+  it("looks up in CloudTrail who changed something", async () => {
     const group = ["--auto-scaling-group-name", "peer-1", "--scaling-processes", "AlarmNotification"];
     for (const change of ["suspend-processes", "resume-processes"]) await json("autoscaling", change, ...group);
     const events = (): Promise<{ EventName: string; Username: string; CloudTrailEvent: string }[]> =>

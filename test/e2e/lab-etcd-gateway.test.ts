@@ -4,14 +4,14 @@ import { outerEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 for (const { name, program } of outerEtcds)
-  describe(`the lab's questions to ${name}`, () => {
+  describe(`the lab's requests to ${name}`, () => {
     let etcd: LocalEtcd;
     before(async () => {
       etcd = await startLocalEtcd(1, { program });
     });
     after(() => etcd.close());
 
-    it("are answered before and after it wants a login, also once it has forgotten who logged in", async () => {
+    it("are answered with and without authentication, even after a login has expired", async () => {
       const port = Number(new URL(etcd.endpoints[0]!).port);
       const ask = (path: string, asked: object = {}): Promise<unknown> =>
         askEtcd("127.0.0.1", "POST", `/v3/${path}`, asked, port);

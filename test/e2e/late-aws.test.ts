@@ -16,7 +16,7 @@ import { expectExit, RunsFolder, startFiredrill } from "./firedrill.ts";
 
 const names = ["peer-1", "peer-2", "peer-3"];
 
-describe("a drill on an AWS that shows late what was changed", function () {
+describe("a drill on an eventually consistent AWS", function () {
   this.timeout("4m");
   let lab: AwsUnderTest;
   let runs: RunsFolder;
@@ -63,7 +63,7 @@ describe("a drill on an AWS that shows late what was changed", function () {
     runs.remove();
   });
 
-  /** @returns how to run it */
+  /** @returns the arguments that run it */
   const drillWith = (fault: string): string[] => {
     const drill = join(runs.drills(), "drill.yaml");
     writeFileSync(
@@ -96,7 +96,7 @@ recovery: { timeout: 5m, stableFor: 100ms }
   for (const [fault, call] of faults) {
     it(`puts everything back: ${fault}`, async () => {
       const before = lab.aws.normalForm();
-      // The group has no reason to launch anything: what its launches would come to shows nowhere.
+      // The group has no reason to launch anything, so the fault can't be observed.
       await expectExit(fault.includes("asg-launch-failure") ? 4 : 0, ...drillWith(`${fault}, for: 4s`));
       assert.ok(lab.aws.callCounts()[call], "something was broken");
       assert.deepEqual(lab.aws.normalForm(), before);

@@ -33,7 +33,7 @@ import { sample } from "./sample.ts";
 
 const kinds = await loadKinds();
 const agent = { namespace: "shop", owner: "daemonset/agent", pick: 1 };
-/** One of each kind that Kubernetes alone is enough for. None that could do without says where. */
+/** One of each kind that needs only Kubernetes. None names a namespace unless it must. */
 const faults: Readonly<Record<string, object>> = {
   "container-signal": { signal: "STOP", select: { owner: "deployment/web", pick: 1 } },
   "cpu-throttle": { to: "100m", select: { owner: "deployment/web", pick: 1 } },
@@ -48,7 +48,7 @@ const faults: Readonly<Record<string, object>> = {
   "rollout-restart": { select: { owner: "deployment/web" } },
 };
 
-describe("a harness with the roles that are printed, and no others", function () {
+describe("a harness with only the printed roles", function () {
   this.timeout(300_000);
   const folder = mkdtempSync(join(tmpdir(), "firedrill-rights-"));
   const account = { namespace: "default", name: "harness" };
@@ -65,9 +65,7 @@ describe("a harness with the roles that are printed, and no others", function ()
       kind: "List",
       items: [...bindingsFor(roles, [account]), ...roles],
     });
-  /**
-   * What the doctor misses, once it is that: the API server hears of a changed role a moment after it has stored it.
-   */
+  /** Waits until the doctor misses exactly these: the API server applies a changed role a moment after storing it. */
   const untilMissing = async (rights: ReturnType<typeof rightsOf>, expected: readonly string[]): Promise<void> => {
     for (const deadlineMs = performance.now() + 60_000; ; await sleep(50)) {
       const missing = (await examine(rights, world)).missing.map((line) =>
@@ -77,7 +75,7 @@ describe("a harness with the roles that are printed, and no others", function ()
         return assert.deepEqual(missing, expected);
     }
   };
-  /** As a sweep looks: again while the API only was late. */
+  /** Retries on a timeout, as a sweep does. */
   const look = async (): ReturnType<typeof findTaggedResources> => {
     const seen = await findTaggedResources(world, async () => {});
     return seen.unseen.some(({ passing }) => passing) ? look() : seen;
@@ -90,7 +88,7 @@ describe("a harness with the roles that are printed, and no others", function ()
       selector: { matchLabels: { app: name } },
       template: {
         metadata: { labels: { app: name }, annotations: { [delayKeys.takes]: "true" } },
-        // A node is drained: what the environment does not allow is on the other.
+        // One node is drained, so the pods that the environment doesn't allow are on the other.
         spec: {
           ...(namespace === "bank" ? { nodeSelector: { "kubernetes.io/hostname": "node-2" } } : {}),
           containers: [
@@ -142,7 +140,7 @@ describe("a harness with the roles that are printed, and no others", function ()
     rmSync(folder, { recursive: true });
   });
 
-  it("are about every kind of fault that needs Kubernetes alone", () => {
+  it("cover every kind of fault that needs only Kubernetes", () => {
     const all = Object.entries(kinds.faults).filter(
       ([kind, { needs, permissions }]) =>
         needs?.join() === "kubernetes" && permissions.iam.length === 0 && kind !== "chaos-mesh",
@@ -155,7 +153,7 @@ describe("a harness with the roles that are printed, and no others", function ()
   });
 
   for (const [kind, own] of sample(Object.entries(faults), 4)) {
-    it(`${kind}: plans, breaks, looks, undoes and sweeps, in the namespace that the environment allows; one right less, and the doctor names it`, async () => {
+    it(`${kind}: plans, breaks, looks, undoes and sweeps in the allowed namespace, and the doctor names a missing permission`, async () => {
       await settled();
       const fault = kinds.faults[kind]!;
       const { select, ...rest } = own as { select: object };
@@ -225,7 +223,7 @@ describe("a harness with the roles that are printed, and no others", function ()
     });
   }
 
-  it("watch the namespaces that the environment allows where a probe names none", async () => {
+  it("watch the environment's allowed namespaces if a probe names none", async () => {
     const { kubernetes, ...rest } = world.environment;
     const namespaces = ["bank", "shop"];
     const scenario = sampleScenario({
@@ -261,7 +259,7 @@ describe("a harness with the roles that are printed, and no others", function ()
     }
   });
 
-  it("gets them by the command that plan shows, typed by an administrator", async () => {
+  it("gets them when an administrator runs the command that plan shows", async () => {
     const env = join(folder, "staging.yaml");
     const { stderr } = await expectExit(2, "plan", "pod-kill", "--env", env);
     const [, command] = /^to grant everything it needs: (.+)$/m.exec(stderr) ?? [];
@@ -276,7 +274,7 @@ describe("a harness with the roles that are printed, and no others", function ()
   });
 });
 
-/** Does what a kubelet and a proxy do besides: puts limits in force, and delays requests. */
+/** Plays kubelet and proxy: applies limits, and delays requests. */
 function playPods({ client }: LocalCluster): () => void {
   const informer = startInformer(client, pods);
   const follow = ({
@@ -285,7 +283,7 @@ function playPods({ client }: LocalCluster): () => void {
     status,
   }: Parameters<Parameters<typeof informer.on>[0]["changed"] & object>[0]): void => {
     const { name, namespace, annotations = {} } = metadata;
-    // Until it is ready its node writes the same status.
+    // Until it is ready, its node writes the same status.
     if (
       metadata.deletionTimestamp !== undefined ||
       !status?.conditions?.some((one) => one.type === "Ready" && one.status === "True")
@@ -317,7 +315,7 @@ function playPods({ client }: LocalCluster): () => void {
   return () => informer.close();
 }
 
-/** No container runs here. Whether one may be entered the API server says; what is in it is played. */
+/** No container runs here. The API server authorizes the exec, and its output is faked. */
 function withPlayedContainers(world: World): World {
   const fake = new FakeKubernetes();
   return {

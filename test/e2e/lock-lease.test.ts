@@ -34,7 +34,7 @@ async function open(): Promise<{
 describeLocks("in a Lease", open);
 
 describe("the lock of an environment in a Lease", () => {
-  it("is a Lease as others keep them, and another tool's is left alone", async () => {
+  it("is a standard Lease, and leaves another tool's alone", async () => {
     const { store, connection, name, end } = await open();
     const folder = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
     const call = { resource: "leases", namespace: "default", name };

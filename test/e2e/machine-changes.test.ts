@@ -11,7 +11,7 @@ import type { MachineChange } from "../../runner/platform/machines/changes.ts";
 const machines = clientOf(reachLocal(process.env));
 const here = { id: "here", name: "here" };
 
-/** What is in force here of this change: others may be at work on this computer. */
+/** Only this change's marks: other tests may be running on this computer. */
 const marksOf = async ({ key }: MachineChange) => (await machines.marks(here)).filter((mark) => mark.key === key);
 const isThere = ({ key }: MachineChange): boolean => existsSync(`/run/firedrill-faults/${key}`);
 
@@ -34,7 +34,7 @@ const stateOf = ({ pid }: ChildProcess): string =>
     .replace(/^.*\) /, "")
     .slice(0, 1);
 
-/** Stops one process, which goes on until a processor has time for it: that is waited for. */
+/** Stops a process and waits: it keeps running until it is next scheduled. */
 const stop = ({ pid }: ChildProcess): string =>
   `kill -STOP ${pid}; until grep -q ') T ' /proc/${pid}/stat; do sleep 0.01; done`;
 
@@ -52,7 +52,7 @@ describe("a change on a machine", () => {
   beforeEach(async () => ({ process: child } = await listener()));
   afterEach(() => child.kill("SIGKILL"));
 
-  it("is in force, found by its tags, and restored, with nothing left behind", async () => {
+  it("takes effect, is found by its tags, and is restored without a trace", async () => {
     const change = stops(child);
     await machines.begin(here, change);
     assert.equal(stateOf(child), "T");
@@ -70,21 +70,21 @@ describe("a change on a machine", () => {
     );
   });
 
-  it("is restored by the machine itself when nobody comes", async () => {
+  it("is restored by the machine itself if nobody undoes it", async () => {
     const change = stops(child, 500);
     await machines.begin(here, change);
     while (stateOf(child) === "T") await wait(50);
     while ((await marksOf(change)).length > 0) await wait(50);
   });
 
-  it("is restored also when it took longer to make than it was to last", async () => {
+  it("is restored even if making it took longer than its duration", async () => {
     const change = { ...stops(child, 0), begin: `sleep 3; ${stop(child)}` };
     await machines.begin(here, change);
     while ((await marksOf(change)).length > 0) await wait(50);
     assert.notEqual(stateOf(child), "T");
   });
 
-  // What a machine has as /bin/sh.
+  // What /bin/sh may be.
   for (const [shell, ...args] of [["dash"], ["bash", "--posix"]] as const) {
     it(`leaves nothing when a part of it could not be made, and says why, in ${shell}`, async () => {
       const inShell = clientOf({
@@ -98,7 +98,7 @@ describe("a change on a machine", () => {
     });
   }
 
-  it("is restored though its maker was killed, and another process has its number since", async () => {
+  it("is restored even if its process was killed and its pid reused", async () => {
     const change = stops(child);
     await machines.begin(here, change);
     await machines.run(
@@ -109,13 +109,13 @@ describe("a change on a machine", () => {
     assert.notEqual(stateOf(child), "T");
   });
 
-  it("is not taken for restored when it still is in force", async () => {
+  it("doesn't count as restored while still in force", async () => {
     const change = { ...stops(child), restore: "true" };
     await machines.begin(here, change);
     await assert.rejects(machines.restore(here, change), /here: it is stopped/);
   });
 
-  it("is kept, and told, when the machine cannot restore it, until it can", async () => {
+  it("is kept and reported until the machine can restore it", async () => {
     const change = {
       ...stops(child),
       restore: `[ -e allowed ] || { echo not allowed; exit 1; }; kill -CONT ${child.pid}`,

@@ -4,7 +4,7 @@ import networkCut from "../../runner/faults/network-cut.ts";
 import { addresses, twoMachines, type Machine, type TwoMachines } from "./two-machines.ts";
 
 const port = 7000;
-/** Takes connections, and prints the datagrams that arrive. */
+/** Accepts connections, and prints the datagrams that arrive. */
 const listener = `
 require('net').createServer((socket) => socket.end()).listen(${port});
 require('dgram').createSocket('udp4').on('message', (text) => console.log(String(text))).bind(${port}, () => console.log('up'))`;
@@ -16,7 +16,7 @@ describe("network-cut", function () {
   this.timeout("2m");
   let machines: TwoMachines;
   const heard = { here: [] as string[], there: [] as string[] };
-  /** What has to fail is not waited for as long. */
+  /** Connections that should fail get a shorter timeout. */
   const connects = (from: Machine, withinSeconds = 10): boolean =>
     machines.can(from, `timeout ${withinSeconds} bash -c ': < /dev/tcp/${addresses[other(from)]}/${port}'`);
   /** Sends a datagram each way. */
@@ -41,7 +41,7 @@ describe("network-cut", function () {
   });
   afterEach(() => machines.end());
 
-  it("drops what goes both ways, is seen by that, and leaves nothing", async () => {
+  it("drops packets both ways, observes that, and leaves nothing behind", async () => {
     const one = machines.underTest(networkCut);
     assert.ok(connects("here") && connects("there"));
     const plan = await one.plan({ select });
@@ -56,7 +56,7 @@ describe("network-cut", function () {
     assert.ok(machines.can("here", 'test -z "$(nft list tables)" && ! test -e /run/firedrill-faults'));
   });
 
-  it("cuts a peer off at the addresses that the environment does not list, too", async () => {
+  it("also cuts off a peer's addresses that the environment doesn't list", async () => {
     assert.ok(
       machines.can("here", "ip addr add 10.8.0.1/24 dev eth0 && ip addr add 172.17.0.1/32 dev eth0") &&
         machines.can("there", "ip addr add 10.8.0.2/24 dev eth0 && ip addr add 172.17.0.1/32 dev eth0"),
@@ -98,7 +98,7 @@ describe("network-cut", function () {
     });
   }
 
-  it("refuses to cut a machine off from itself under another name, where nothing could be dropped", async () => {
+  it("refuses to cut a machine off from itself under another name", async () => {
     assert.ok(machines.can("here", "ip addr add 10.9.0.3/32 dev lo"));
     const one = machines.underTest(networkCut, undefined, { also: "10.9.0.3" });
     const plan = await one.plan({ select });
@@ -112,7 +112,7 @@ describe("network-cut", function () {
     assert.deepEqual((await one.plan({ select, peers: { names: ["there"] } })).objections, []);
   });
 
-  it("cuts only the ports that it is given", async () => {
+  it("cuts only the given ports", async () => {
     const one = machines.underTest(networkCut);
     const plan = await one.plan({ select, ports: [port + 1] });
     await one.inject(plan);
@@ -121,7 +121,7 @@ describe("network-cut", function () {
     await one.undo(plan);
   });
 
-  it("cuts off the machine that firedrill comes through, and leaves it nothing but its SSH connection", async () => {
+  it("cuts off the machine that firedrill connects from, except for its SSH connection", async () => {
     const one = machines.underTest(networkCut, addresses.there);
     const plan = await one.plan({ select });
     const ssh = machines.start(

@@ -4,7 +4,7 @@ import networkSlow from "../../runner/faults/network-slow.ts";
 import { addresses, twoMachines, type TwoMachines } from "./two-machines.ts";
 
 const port = 7000;
-/** Prints the number of bytes that a connection sent, and how long it took, when it is over. */
+/** Prints each connection's byte count and duration when it closes. */
 const listener = `
 require('net').createServer((socket) => {
   const from = performance.now();
@@ -29,7 +29,7 @@ describe("network-slow", function () {
   const connects = (withinSeconds: number): boolean =>
     machines.can("here", `timeout ${withinSeconds} bash -c ': < /dev/tcp/${addresses.there}/${port}'`);
 
-  it("narrows the line, which is seen by packets that wait", async () => {
+  it("limits bandwidth, and observes the queued packets", async () => {
     const child = machines.start("there", process.execPath, "-e", listener);
     await once(child.stdout!, "data");
     const one = machines.underTest(networkSlow);
@@ -74,7 +74,7 @@ describe("network-slow", function () {
     });
   }
 
-  it("loses packets between the machines of the platform, also where the default route leads elsewhere", async () => {
+  it("drops packets between the platform's machines, even off the default route", async () => {
     assert.ok(
       machines.can(
         "here",
@@ -100,7 +100,7 @@ describe("network-slow", function () {
     assert.ok(isAsBefore());
   });
 
-  it("says while planning that it has no default route, and what to do", async () => {
+  it("says in the plan that there is no default route, and what to do", async () => {
     assert.ok(machines.can("here", "ip route del default"));
     const one = machines.underTest(networkSlow);
     const select = { names: ["here"] };
@@ -110,7 +110,7 @@ describe("network-slow", function () {
     assert.deepEqual((await one.plan({ select, loss: "20%", peers: { names: ["there"] } })).objections, []);
   });
 
-  it("delays packets where the kernel has netem, and else says what can be done without", async () => {
+  it("delays packets if the kernel has netem, and suggests alternatives if not", async () => {
     const child = machines.start("there", process.execPath, "-e", listener);
     await once(child.stdout!, "data");
     const hasNetem = machines.can("there", "tc qdisc add dev lo root netem delay 1ms");
@@ -140,7 +140,7 @@ describe("network-slow", function () {
     assert.ok(isAsBefore());
   });
 
-  it("keeps the SSH connection of firedrill as quick as ever", async () => {
+  it("doesn't slow firedrill's own SSH connection", async () => {
     const one = machines.underTest(networkSlow, addresses.there);
     const child = machines.start("here", process.execPath, "-e", listener.replace(String(port), "22"));
     await once(child.stdout!, "data");
@@ -150,7 +150,7 @@ describe("network-slow", function () {
     await one.undo(plan);
   });
 
-  it("refuses to replace a queueing discipline that somebody has chosen", async () => {
+  it("refuses to replace a custom queueing discipline", async () => {
     assert.ok(machines.can("here", "tc qdisc add dev eth0 root handle 1: tbf rate 1gbit burst 100k latency 50ms"));
     const plan = await machines.underTest(networkSlow).plan({ select: { names: ["here"] }, loss: "10%" });
     assert.match(

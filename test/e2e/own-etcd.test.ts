@@ -42,7 +42,7 @@ describe("an etcd of three plain processes", function () {
     );
   });
 
-  it("is planned for and broken without naming it again, and its leader is back in a report", async () => {
+  it("is planned and drilled without naming it again, and the report shows its leader back", async () => {
     const { stdout } = await expect(0, "plan", "etcd-leader-paused");
     assert.match(stdout, /quorum {9}3 voters - 0 not healthy - 1 to be taken = 2, and quorum needs 2: kept/);
     const file = readFileSync(join(cwd, "environments/default.yaml"), "utf8");
@@ -50,7 +50,7 @@ describe("an etcd of three plain processes", function () {
     const { stderr } = await expect(2, "plan", "etcd-leader-paused", "--env", "environments/elsewhere.yaml");
     assert.match(stderr, /^the lock \S+nowhere\/it\.lock can't be taken: ENOENT/);
     const ended = await start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=3s").ended;
-    // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
+    // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
     assert.ok([0, 4].includes(ended.code), ended.stdout);
     assert.match(ended.stdout, /fault pause: undone: .*etcd resumed/);
   });
@@ -61,7 +61,7 @@ describe("an etcd of three plain processes", function () {
     ["firedrill stop", () => start("stop").ended],
   ];
   for (const [by, leave] of leaving) {
-    it(`is left alone when the question for its name is left by ${by}, which one line says`, async () => {
+    it(`is left alone if the name prompt is cancelled with ${by}`, async () => {
       const terminal = onTerminal(
         "run",
         "etcd-leader-paused",
@@ -79,7 +79,7 @@ describe("an etcd of three plain processes", function () {
     });
   }
 
-  it("is told apart on its machine, member by member, and from an etcd of another cluster beside it", async () => {
+  it("has its members told apart on one machine, also from another cluster's", async () => {
     const beside = await startLocalEtcd(1);
     try {
       const portOf = (endpoint: string | undefined): string => new URL(endpoint!).port;
@@ -121,7 +121,7 @@ describe("an etcd of three plain processes", function () {
     }
   });
 
-  it("keeps no keys and no lock of a run that was killed, though it had nothing to undo", async () => {
+  it("keeps no keys or lock of a killed run, even one with nothing to undo", async () => {
     const drill = join(cwd, "watch.yaml");
     writeFileSync(
       drill,
@@ -141,7 +141,7 @@ describe("an etcd of three plain processes", function () {
     while (keys() !== "") await wait(100);
   });
 
-  it("is told of by status while a drill has stopped its leader, also from another folder, and by history as over once the run is killed", async () => {
+  it("shows a drill in status from any folder, and as over in history once the run is killed", async () => {
     const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=60s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
     const elsewhere = mkdtempSync(join(tmpdir(), "firedrill-elsewhere-"));
@@ -170,7 +170,7 @@ describe("an etcd of three plain processes", function () {
     }
   });
 
-  it("is not held when somebody else lets its leader go on, however good all was", async () => {
+  it("is not held if someone else resumes its paused leader", async () => {
     const running = start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=15s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
     process.kill(Number(pid), "SIGCONT");
@@ -182,7 +182,7 @@ describe("an etcd of three plain processes", function () {
     );
   });
 
-  it("continues by itself when firedrill is killed, and has no watchdog", async () => {
+  it("resumes by itself when firedrill is killed without a watchdog", async () => {
     const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=2s");
     await running.says(/process (?<pid>\d+) is stopped/);
     running.child.kill("SIGKILL");
@@ -191,7 +191,7 @@ describe("an etcd of three plain processes", function () {
     await expect(0, "recover", "--sweep", "--env", "environments/default.yaml");
   });
 
-  it("is named where another cluster answers in place of a member, and no drill may begin", async () => {
+  it("names a member's address where another cluster answers, and refuses all drills", async () => {
     const { port, host } = new URL(etcd.endpoints[2]!);
     await etcd.kill(2);
     const alone = await startLocalEtcd(1, { at: { host: host.split(":")[0]!, port: Number(port) } });

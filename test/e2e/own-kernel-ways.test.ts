@@ -7,11 +7,11 @@ import { openWay, ways } from "./own-kernel-ways.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 const lastsSeconds = 10;
-/** After its time a machine waits for who restores in time, and then has to have restored all by itself. */
+/** The grace that a machine gives the harness before it restores everything itself. */
 const lateSeconds = 5;
 
 if (hasOwnKernel) {
-  describe("faults that take a clock or a systemd of its own, by every way onto a machine", function () {
+  describe("faults that need a clock or systemd, by every access method", function () {
     this.timeout("5m");
     let machine: OwnMachine;
     before(async () => void (machine = await startOwnMachine({ units: ownUnits, lines: 4 })));
@@ -24,7 +24,7 @@ if (hasOwnKernel) {
     const uptime = async (): Promise<number> => Number((await machine.sh("cat /proc/uptime")).split(" ")[0]);
 
     for (const way of ways) {
-      it(`${way}: bites, and is over in time though nobody comes back`, async () => {
+      it(`${way}: takes effect, and expires on time without the harness`, async () => {
         await machine.sh(`systemctl start shop; ${clockBefore}`);
         const { faults } = await loadKinds();
         const open = await openWay(way, machine);

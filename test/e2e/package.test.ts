@@ -51,7 +51,7 @@ describe("the built package", function () {
   const firedrill = (...args: string[]): ReturnType<typeof run> =>
     run(process.execPath, [join(installed, "dist/cli/main.js"), ...args]);
 
-  it("is JavaScript all through", () => {
+  it("contains only JavaScript", () => {
     assert.ok(globSync("dist/**/*.js", { cwd: installed }).length > 50);
     assert.deepEqual(globSync("dist/*.json", { cwd: installed }), ["dist/sbom.cdx.json"]);
     assert.deepEqual(
@@ -81,7 +81,7 @@ describe("the built package", function () {
     assert.match(firedrill("check", "--help").stdout, /--model <model>/);
   });
 
-  it("can be run by its name, also where an earlier install has linked it", () => {
+  it("runs by name, even through a link from an earlier install", () => {
     accessSync(join(installed, "dist/cli/main.js"), constants.X_OK);
   });
 
@@ -97,7 +97,7 @@ describe("the built package", function () {
     assert.equal(firedrill("--version").stdout, `${version}\n`);
   });
 
-  it("has its own types, for whoever imports it", () => {
+  it("ships its types", () => {
     const user = join(installed, "user");
     mkdirSync(join(user, "node_modules/@types"), { recursive: true });
     for (const name of ["@types/node", "undici-types"])
@@ -162,14 +162,14 @@ describe("the built package", function () {
       });
     };
 
-    it("runs for a user that may write nothing of it", () => {
+    it("runs for a user without write access to it", () => {
       const validated = inImage("validate");
       assert.equal(validated.status, 0, validated.stderr);
       assert.match(validated.stdout, /^(\d+) of \1 drills are valid$/m);
       assert.match(inImage("--help").stdout, /gameday/);
     });
 
-    it("reads a game day, and says what is wrong without a stack", () => {
+    it("reads a game day, and reports errors without a stack trace", () => {
       const { status, stderr } = inImage("gameday", "schedule", join(root, "deploy/kubernetes/config/gameday.yaml"));
       assert.equal(status, 2, stderr);
       assert.match(stderr, /specify where to keep the schedule's state with --state/);
@@ -177,7 +177,7 @@ describe("the built package", function () {
   });
 });
 
-/** The page's script is written as Node has it in memory: with other spaces when its types were stripped just now. */
+/** The page's script comes from Node's memory, so its spacing differs when types were just stripped. */
 function noScript(text: string): string {
   return text.replaceAll(/(?<=script-src &#39;)[^&]+|(?<=<script>).*?(?=<\/script>)/gs, "");
 }

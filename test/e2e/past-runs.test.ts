@@ -26,7 +26,7 @@ describe("past runs on the command line", () => {
   });
   after(() => rmSync(runs, { recursive: true }));
 
-  it("are listed, and what is no run is named; also as a page", async () => {
+  it("are listed, also as a page, and other folders are named", async () => {
     const { stdout } = await answers(0, "history", "--out", runs);
     assert.equal(stdout.match(/^2026-11-27 07:10 +node-loss +lab +✓ held /gm)?.length, 2);
     assert.match(stdout, /Not listed\n(?:.*\n)*? {2}photos: it has no journal/);
@@ -48,14 +48,14 @@ describe("past runs on the command line", () => {
     assert.match(trend.stdout, /^2026-11-27 07:10 +✓ +█/m);
   });
 
-  it("are reported in one format, printed or into a file, with the exit code of the verdict", async () => {
+  it("are reported in one format, to stdout or a file, with the verdict's exit code", async () => {
     const [run] = Object.keys(journals) as [string];
     const series = join(runs, "series.csv");
     await answers(0, "report", join(runs, run), "--format", "csv", "--out", series);
     assert.match(readFileSync(series, "utf8"), /^time,t_s,.*\r\n2026-11-27T07:/);
     const { stdout } = await answers(0, "report", join(runs, run), "--format", "openmetrics");
     assert.match(stdout, /firedrill_run_verdict\{drill="node-loss",.*verdict="held"\} 1\n[^]*# EOF\n$/);
-    // Prometheus' own reader takes it.
+    // Prometheus' own parser accepts it.
     const { status, stderr: complaints } = spawnSync("promtool", ["check", "metrics"], {
       input: stdout,
       encoding: "utf8",

@@ -8,7 +8,7 @@ describe("firedrill permissions", () => {
       (document) => document.toJSON() as { kind?: string },
     );
 
-  it("prints what kubectl applies as it is, also for drills that need rights at AWS", async () => {
+  it("prints what kubectl can apply as is, even for drills that need AWS permissions", async () => {
     const kinds = (await documents("zone-loss-under-load")).map(({ kind }) => kind);
     assert.ok(kinds.length > 0);
     assert.deepEqual(
@@ -18,18 +18,18 @@ describe("firedrill permissions", () => {
     assert.match((await answers(0, "permissions", "zone-loss-under-load")).stdout, /^# +- ec2:TerminateInstances$/m);
   });
 
-  it("prints the IAM policy as YAML where that alone is asked for", async () => {
+  it("prints the IAM policy as YAML if only that is requested", async () => {
     const [policy] = await documents("zone-loss-under-load", "--only", "iam");
     assert.ok(Array.isArray(policy?.Statement));
   });
 
-  it("says which right is optional, and leaves it out of the policy", async () => {
+  it("names an optional permission, and leaves it out of the policy", async () => {
     const { stdout } = await answers(0, "permissions", "zone-loss-under-load", "--only", "iam");
     assert.match(stdout, /^# Optional: iam:SimulatePrincipalPolicy /m);
     assert.doesNotMatch(stdout.replaceAll(/^#.*$/gm, ""), /Simulate/);
   });
 
-  it("binds the watchdog's account to the roles for undoing, and to no others", async () => {
+  it("binds the watchdog's account only to the roles for undoing", async () => {
     const all = (await documents(
       "node-drain",
       "--watchdog",

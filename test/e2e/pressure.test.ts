@@ -6,7 +6,10 @@ import type { UnderTest } from "../runner/faults/fault-under-test.ts";
 import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
-/** Waits until it is seen to take effect. @returns what was seen */
+/**
+ * Waits until its effect is observed.
+ * @returns what was seen
+ */
 async function seen(fault: UnderTest, plan: FaultPlan): Promise<string> {
   for (;;) {
     const [one] = await fault.observe(plan);
@@ -14,7 +17,7 @@ async function seen(fault: UnderTest, plan: FaultPlan): Promise<string> {
   }
 }
 
-// Load and limits are those of a machine of its own: this one is shared.
+// Only under a separate kernel: this machine is shared.
 if (hasOwnKernel) {
   describe("pressure on a machine", () => {
     const service = (command: string): string =>
@@ -32,7 +35,7 @@ if (hasOwnKernel) {
         "cat /sys/fs/cgroup/cgroup.subtree_control; ls -d /sys/fs/cgroup/firedrill* 2>/dev/null; ls /run/firedrill-faults 2>/dev/null; true",
       );
 
-    it("cpu-pressure takes its share by busy processes in a group of their own, and leaves nothing", async () => {
+    it("cpu-pressure takes its share with busy processes in their own group, and leaves nothing behind", async () => {
       const before = await groups();
       const fault = faultHere(cpuPressure, machine.machines);
       const plan = await fault.plan({ take: "30%", for: 600_000 });
@@ -45,7 +48,7 @@ if (hasOwnKernel) {
       assert.equal(await groups(), before);
     });
 
-    it("memory-pressure takes its share of what is available, and is ended by the kernel before all others", async () => {
+    it("memory-pressure takes its share of available memory, and is the OOM killer's first victim", async () => {
       const before = await groups();
       const fault = faultHere(memoryPressure, machine.machines);
       const plan = await fault.plan({ take: "20%", for: 600_000 });
@@ -60,7 +63,7 @@ if (hasOwnKernel) {
       [cpuPressure, "busy.service", "cpu.max"],
       [memoryPressure, "reader.service", "memory.high"],
     ] as const) {
-      it(`a service is held back by ${limit}, and has the limit of before in the end`, async () => {
+      it(`a service is throttled by ${limit}, and gets its old limit back`, async () => {
         await machine.sh(`systemctl start ${unit}`);
         const before = await groups();
         const fault = faultHere(kind, machine.machines);

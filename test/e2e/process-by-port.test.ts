@@ -7,8 +7,8 @@ import { samplePlatform } from "../runner/sample-platform.ts";
 import { faultHere } from "./fault-here.ts";
 import { freePorts } from "./local-etcd.ts";
 
-/** Several machines may be one computer, with an address each, and the same port on all. */
-describe("a process that is meant by its port", () => {
+/** Several machines may be one computer, each with its own address and the same port. */
+describe("a process selected by its port", () => {
   const addresses = ["127.0.0.2", "127.0.0.3", "::1"];
   let port: number;
   let children: ChildProcess[];
@@ -55,7 +55,7 @@ describe("a process that is meant by its port", () => {
     assert.ok(!states().includes("T"));
   });
 
-  it("is whatever listens there, where the machine goes by an address that it does not know", () => {
+  it("is whatever listens on it, if the machine doesn't know its own listed address", () => {
     for (const address of ["203.0.113.7", "2001:db8::7", "peer-1.example.com", undefined])
       assert.deepEqual(
         found(address),

@@ -8,7 +8,7 @@ import processKill from "../../runner/faults/process-kill.ts";
 import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
-/** Listens on a port of its own, and says which. */
+/** Listens on a free port, and prints it. */
 const listens =
   "process.title = 'shop'; require('net').createServer().listen(0, function () { console.log(this.address().port); })";
 
@@ -17,7 +17,7 @@ describe("process-kill", () => {
   let child: ChildProcess;
   beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "process-kill-"))));
   afterEach(async () => {
-    // What a supervisor has started is in its group.
+    // A supervisor's children are in its process group.
     process.kill(-child.pid!, "SIGKILL");
     await rm(folder, { recursive: true });
   });
@@ -29,7 +29,7 @@ describe("process-kill", () => {
   };
   const nextPort = async (): Promise<number> => Number(((await once(child.stdout!, "data")) as [Buffer])[0]);
 
-  it("kills what a supervisor starts again, sees that it has ended, and that another is none of its own", async () => {
+  it("kills a supervised process, sees it end, and doesn't take another process for its replacement", async () => {
     const runsv = join(folder, "runsv");
     await writeFile(runsv, '#!/bin/sh\nwhile :; do "$@"; done\n');
     await chmod(runsv, 0o755);
@@ -47,14 +47,14 @@ describe("process-kill", () => {
     assert.deepEqual(await fault.observe(plan), [
       { id: `i-1/:${port}`, took: true, says: "shop on peer-1 has exited" },
     ]);
-    // What was started in its place has another port.
+    // Its replacement has another port.
     assert.deepEqual(await fault.missing(plan), [`nothing listens on port ${port} of peer-1`]);
 
     await fault.inject(plan);
     assert.deepEqual(fault.spared, [`i-1/:${port}`], "a second time there is nothing to kill");
   });
 
-  it("refuses where nobody is known to start it again, unless the drill knows who does", async () => {
+  it("refuses a process with no known supervisor, unless the drill names one", async () => {
     const port = await start(process.execPath, "-e", listens);
     const fault = faultHere(processKill);
     assert.match(
@@ -86,7 +86,7 @@ if (hasOwnKernel) {
     );
     after(() => machine.end());
 
-    it("knows which units are started again, and kills their processes", async () => {
+    it("knows which units restart, and kills their processes", async () => {
       await machine.sh("systemctl start shop once");
       const fault = faultHere(processKill, machine.machines);
       const plan = await fault.plan({ process: { unit: "shop.service" } });

@@ -15,7 +15,7 @@ describe("probe prometheus, against a real Prometheus", () => {
   let shop: TestServer;
   let server: LocalPrometheus;
   let world: World;
-  /** What the service says of itself. */
+  /** The service's own metric. */
   let queued = 3;
 
   before(async () => {
@@ -38,7 +38,6 @@ describe("probe prometheus, against a real Prometheus", () => {
     return () => probe.streams[0]!.ask(new AbortController().signal);
   }
 
-  /** Asks until the answer is so. */
   async function until(ask: () => Promise<Answer>, is: (answer: Answer) => boolean): Promise<Answer> {
     for (;;) {
       const answer = await ask();
@@ -47,7 +46,7 @@ describe("probe prometheus, against a real Prometheus", () => {
     }
   }
 
-  it("is good while every value is as it should be, and bad with how many are not", async () => {
+  it("is good while every value passes, and otherwise bad with the number that don't", async () => {
     const ask = await open({ query: "shop_queued", is: "< 10" });
     await until(ask, ({ value }) => value === "good");
     queued = 12;
@@ -70,7 +69,7 @@ describe("probe prometheus, against a real Prometheus", () => {
     assert.equal((await (await open({ query: "vector(-1.5)", is: ">= -1.5" }))()).value, "good");
   });
 
-  it("is unknown without data, and where a value is no number", async () => {
+  it("is unknown without data, or for NaN", async () => {
     assert.deepEqual(await (await open({ query: "nobody_counts_this", is: "< 10" }))(), {
       value: "unknown",
       why: "no data",
@@ -81,14 +80,14 @@ describe("probe prometheus, against a real Prometheus", () => {
     });
   });
 
-  it("takes no sample that is older than the query says", async () => {
+  it("ignores samples older than the query allows", async () => {
     const fresh = (seconds: string): string => `shop_queued and time() - timestamp(shop_queued) < ${seconds}`;
-    // Prometheus scrapes every 200 ms: hardly ever is a sample a microsecond old.
+    // Prometheus scrapes every 200 ms, so a sample is almost never this fresh.
     await until(await open({ query: fresh("0.000001"), is: "< 10" }), ({ why }) => why === "no data");
     await until(await open({ query: fresh("30"), is: "< 10" }), ({ value }) => value === "good");
   });
 
-  it("refuses a query that is wrong, or that has no value at a moment, before anything is broken", async () => {
+  it("refuses an invalid or range query before anything is broken", async () => {
     await assert.rejects(
       open({ query: "sum(", is: "< 10" }),
       /^ExpectedError: probe mine: Prometheus refuses sum\(: .*parse error/,

@@ -9,7 +9,7 @@ import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { commandOnTerminal } from "./terminal.ts";
 import { twoMachines, type TwoMachines } from "./two-machines.ts";
 
-/** As they stand there. */
+/** Verbatim. */
 const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
   .exec(readFileSync(join(root, "README.md"), "utf8"))![1]!
   .trim()
@@ -17,9 +17,9 @@ const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
 const [, network, host, user] = /http:\/\/([\d.]+\.)(\d+):2379 --ssh (\w+)@/.exec(commands[0]!)!;
 const addresses = [0, 1, 2].map((n) => `${network}${Number(host) + n}`);
 
-// An SSH server lets nobody in for who is root of a user namespace alone.
+// sshd lets nobody in if it is only root of a user namespace.
 if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
-  describe("the README, for a platform of one’s own", function () {
+  describe("the README's steps for your own platform", function () {
     this.timeout("10m");
     let folder: string;
     let machines: TwoMachines;
@@ -78,7 +78,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     });
 
     const type = async (line: string): Promise<Ended> => {
-      // With locks of its own, and their copies: `stop` ends the only run there is, and other tests have theirs.
+      // With separate locks and copies: `stop` ends the only run it finds, and other tests have runs too.
       const [program, args] = machines.on(
         "here",
         "env",
@@ -99,7 +99,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     for (const line of commands) {
       it(line, async () => {
         let ended = await type(line);
-        // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
+        // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
         while (line.startsWith("firedrill run") && ended.code === exitCodes.inconclusive) ended = await type(line);
         assert.equal(ended.code, 0, ended.stdout);
         if (line.startsWith("firedrill init"))

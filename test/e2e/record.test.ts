@@ -93,7 +93,7 @@ describe("the record of runs", function () {
     assert.ok(service.posted.some(({ path }) => path === `/hook?key=${marked}-hook`));
   });
 
-  it("sends with each verdict a receipt that sha256sum confirms, and the next run has it", () => {
+  it("sends a receipt with each verdict, which sha256sum confirms and the next run records", () => {
     const { receipt } = JSON.parse(readFileSync(at("webhook.log"), "utf8").split("\n")[0]!) as { receipt: string };
     const [run, lines, hash] = receipt.split(".");
     assert.equal(
@@ -110,7 +110,7 @@ describe("the record of runs", function () {
     );
   });
 
-  it("shows a last run that was cut, by the receipt of this machine, of a webhook or of a chat", async () => {
+  it("detects a truncated last run, by a receipt from this machine, a webhook or a chat", async () => {
     assert.match(
       await elsewhere(0, "verify", second, "--against", "webhook.log"),
       /it matches the receipt in webhook\.log/,
@@ -126,7 +126,7 @@ describe("the record of runs", function () {
     );
   });
 
-  it("says what it cannot tell of a folder of runs, and takes no empty journal for a signed one", async () => {
+  it("says what it can't verify in a folder of runs, and doesn't take an empty journal for signed", async () => {
     cut(second);
     assert.match(await elsewhere(0, "verify"), new RegExp(`\\nnote on ${second}: `));
     writeFileSync(at("runs", second, "journal.ndjson"), "");
@@ -134,7 +134,7 @@ describe("the record of runs", function () {
     assert.match(await elsewhere(1, "verify", "--signers", "signers"), new RegExp(`${second}: CHANGED`));
   });
 
-  it("shows an earlier run that was cut, by the next one", async () => {
+  it("detects a truncated earlier run through the next one", async () => {
     cut(first);
     assert.match(
       await elsewhere(1, "verify", first),
@@ -151,7 +151,7 @@ describe("the record of runs", function () {
     );
   });
 
-  it("names a run that is not there, and accuses nobody", async () => {
+  it("names a missing run without calling it tampering", async () => {
     writeFileSync(at("receipts.txt"), await elsewhere(0, "verify", "--receipts"));
     rmSync(at("runs", first), { recursive: true });
     assert.match(await elsewhere(0, "verify", second), new RegExp(`note: the run before it, ${first}, is missing`));
@@ -165,7 +165,7 @@ describe("the record of runs", function () {
     );
   });
 
-  it("counts a copied run once, and neither writes nor copies where a link leads", async () => {
+  it("counts a copied run once, and never writes or copies through a link", async () => {
     cpSync(at("runs", first), at("runs", first.replace(/.{4}$/, "copy")), { recursive: true });
     writeFileSync(at("private"), "private");
     rmSync(at("runs", first, "report.html"));

@@ -12,7 +12,7 @@ describe("stopping and recovering", function () {
   const at = (...path: string[]): string => join(service.folder, ...path);
   const unset = () => ({ notify: { webhooks: { chat: { url: service.url, secret: "${env:NOT_SET}" } } } });
 
-  it("asks before following a journal from elsewhere, refuses a denied machine, and needs no webhook's secret", async () => {
+  it("asks before following a foreign journal, refuses a denied machine, and needs no webhook secret", async () => {
     const platform = {
       lock: { file: at("lock") },
       machines: ["m1", "m2"].map((name) => ({ name, zone: "a" })),
@@ -44,7 +44,7 @@ describe("stopping and recovering", function () {
     assert.deepEqual([service.isDown(), service.posted], [false, []]);
   });
 
-  it("doesn't take a run on another machine for ended while its faults are being undone, or are left", async () => {
+  it("doesn't treat another machine's run as ended while its faults are open", async () => {
     service.environment({ lock: { file: at("lock") }, ...unset() });
     const now = new Date().toISOString();
     const lock = (more: object): void => {

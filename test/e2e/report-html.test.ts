@@ -16,10 +16,10 @@ import { launchBrowser } from "./browser.ts";
 
 const widths = [360, 768, 1440];
 
-// Read in the page. As text, since the types of a browser are not those of the rest of this project.
+// Evaluated in the page. It is a string because this project has no browser types.
 const scrollsSideways = "document.documentElement.scrollWidth > document.documentElement.clientWidth";
 const ground = "getComputedStyle(document.documentElement).backgroundColor";
-// Two frames after the observer got its buffered entries there is nothing left to come.
+// All buffered entries have arrived two frames later.
 const layoutShift = `new Promise((done) => {
   let sum = 0;
   new PerformanceObserver((list) => { for (const entry of list.getEntries()) sum += entry.value; })
@@ -27,13 +27,12 @@ const layoutShift = `new Promise((done) => {
   requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(() => done(sum), 0)));
 })`;
 
-// Each row of an axis is read from left to right; what isn't shown has no width.
+// Each row of an axis is read left to right; hidden labels have no width.
 const overlappingTimes = `[...document.querySelectorAll('.axis svg')].flatMap((axis) => ['text:not(.faint)', 'text.faint'].flatMap((row) => {
   const texts = [...axis.querySelectorAll(row)].map((text) => ({ text: text.textContent, box: text.getBoundingClientRect() })).filter(({ box }) => box.width > 0);
   return texts.slice(1).filter(({ box }, index) => box.left < texts[index].box.right).map(({ text }) => text);
 }))`;
 
-/** Opens all that is folded. */
 const unfold = (page: Page): Promise<unknown> =>
   page.evaluate("document.querySelectorAll('details').forEach((details) => { details.open = true; })");
 
@@ -54,7 +53,7 @@ async function pointedAtSeconds(page: Page): Promise<number> {
 describe("the HTML report in a real browser", function () {
   this.timeout(120_000);
   let browser: Browser;
-  /** One for all tests: a new page costs more than most of them. */
+  /** Shared by all tests: a new page costs more than most of them. */
   let usual: Page;
   let folder: string;
 
@@ -77,7 +76,7 @@ describe("the HTML report in a real browser", function () {
     readonly complaints: readonly string[];
   }
 
-  /** Opens a page and notes whatever it says on the console and whatever else than itself it asks for. */
+  /** Opens a page, and records its console output and any other requests. */
   async function opened(
     name: string,
     width: number,
@@ -101,7 +100,7 @@ describe("the HTML report in a real browser", function () {
   }
 
   for (const name of Object.keys(pages)) {
-    it(`asks for nothing, complains of nothing and fits the window: ${name}`, async () => {
+    it(`loads nothing, logs no error and fits the window: ${name}`, async () => {
       const { page, complaints } = await opened(name, widths[0]!, "light");
       for (const width of name in sampleRuns ? [...widths, 1001, 1100, 1200] : widths) {
         await page.setViewportSize({ width, height: 900 });
@@ -123,7 +122,7 @@ describe("the HTML report in a real browser", function () {
     );
   });
 
-  it("does not move while it loads", async () => {
+  it("has no layout shift while it loads", async () => {
     for (const width of widths) {
       const { page } = await opened("held", width, "light");
       assert.equal(await page.evaluate(layoutShift), 0);
@@ -136,7 +135,7 @@ describe("the HTML report in a real browser", function () {
     assert.equal(colour, "rgb(11, 107, 93)");
   });
 
-  it("is dark where dark is wanted", async () => {
+  it("follows dark mode", async () => {
     const { page } = await opened("held", 768, "light");
     assert.equal(await page.evaluate(ground), "rgb(244, 245, 247)");
     await page.emulateMedia({ colorScheme: "dark" });
@@ -164,7 +163,7 @@ describe("the HTML report in a real browser", function () {
     assert.deepEqual(await shown(), ["view view-1"]);
   });
 
-  it("has headings, tables and charts that can be read without seeing them", async () => {
+  it("has headings, tables and charts that a screen reader can read", async () => {
     const { page } = await opened("held", 1440, "light");
     assert.equal(await page.getByRole("heading", { level: 1 }).count(), 1);
     for (const title of [
@@ -190,7 +189,7 @@ describe("the HTML report in a real browser", function () {
     assert.equal(label, "writes: 1109 good, 62 bad, 1 unknown; 2 outages, the longest 1.24 s ± 0.02 s");
   });
 
-  it("says in words what its picture of requests draws", async () => {
+  it("describes its request chart in words", async () => {
     const { page } = await opened("requests", 1440, "light");
     const labelOf = (named: RegExp): Promise<string | null> =>
       page.getByRole("img", { name: named }).first().getAttribute("aria-label");
@@ -208,7 +207,7 @@ describe("the HTML report in a real browser", function () {
     );
   });
 
-  it("has nothing serious that axe-core finds, light and dark, with everything unfolded", async () => {
+  it("has no serious axe-core findings, light or dark, fully expanded", async () => {
     const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
     for (const [name, scheme] of [
       ["held", "light"],
@@ -225,7 +224,7 @@ describe("the HTML report in a real browser", function () {
     }
   });
 
-  it("moves the crosshair by keys, and names the instant and what is said there", async () => {
+  it("moves the crosshair by keyboard, and announces the instant and its values", async () => {
     const { page } = await opened("held", 1440, "light", { hash: "#t=1.1" });
     assert.equal(await page.locator("#readout-instant").textContent(), "t+1.100 s");
     assert.equal(await page.locator("#readout-utc").textContent(), "10:21:39.612 UTC");
@@ -269,7 +268,7 @@ describe("the HTML report in a real browser", function () {
     assert.deepEqual(complaints, []);
   });
 
-  it("shows the length of an outage as a whole, however close one looks, and leads back by the view that is chosen", async () => {
+  it("shows an outage's full length at any zoom, and returns to the chosen view", async () => {
     const { page, complaints } = await opened("held", 1440, "light");
     const lengths = page.locator('.view:visible text[data-from][visibility="visible"]');
     const whole = await lengths.allTextContents();
@@ -297,7 +296,7 @@ describe("the HTML report in a real browser", function () {
     assert.deepEqual(complaints, []);
   });
 
-  it("comes to an instant that a link names, and makes a click the page’s address", async () => {
+  it("jumps to a linked instant, and puts a clicked one in the URL", async () => {
     const { page } = await opened("held", 1440, "light", { hash: "#t=4.9" });
     assert.ok((await page.locator("#timeline").boundingBox())!.y < 100);
     assert.match((await page.locator("#shown").textContent())!, /^t\+2\.\d+ s to t\+6\.\d+ s/);
@@ -308,7 +307,7 @@ describe("the HTML report in a real browser", function () {
     assert.match(await page.evaluate<string>("location.hash"), /^#t=3\.\d+$/);
   });
 
-  it("unfolds the requests of each node with a click, which is no instant", async () => {
+  it("expands each node's requests on a click, without selecting an instant", async () => {
     const { page } = await opened("several nodes", 1280, "light");
     const before = page.url();
     await page.locator("details.single > summary").first().click();
@@ -336,7 +335,7 @@ describe("the HTML report in a real browser", function () {
     assert.deepEqual(complaints, []);
   });
 
-  it("finds events, by key and by kind, and leads from one to its instant", async () => {
+  it("finds events by keyboard and by kind, and jumps to their instant", async () => {
     const { page } = await opened("held", 1440, "light");
     await page.keyboard.press("/");
     assert.equal(await page.evaluate("document.activeElement.id"), "search");
@@ -357,7 +356,7 @@ describe("the HTML report in a real browser", function () {
     assert.equal(await page.locator(".lanes .crosshair:visible").count(), 1);
   });
 
-  it("shows its keys, and has single keys switched off there", async () => {
+  it("lists its shortcuts, and lets single keys be switched off", async () => {
     const { page } = await opened("held", 768, "dark");
     await page.keyboard.press("?");
     assert.equal(await page.getByRole("dialog", { name: "Keys" }).isVisible(), true);
@@ -375,7 +374,7 @@ describe("the HTML report in a real browser", function () {
     assert.match(await target.innerText(), /not before\s+not after/);
   });
 
-  it("can be read without its script: charts, tables, events and targets, and no button that does nothing", async () => {
+  it("is readable without JavaScript, and then shows no dead buttons", async () => {
     const { page, complaints } = await opened("held", 1440, "light", { javaScriptEnabled: false });
     assert.equal(await page.locator("button:visible, #search:visible, #readout:visible").count(), 0);
     assert.ok((await page.locator(".lane-chart:visible").count()) > 20);
@@ -393,7 +392,7 @@ describe("the HTML report in a real browser", function () {
     assert.deepEqual(complaints, []);
   });
 
-  it("prints whole charts, and nothing that is only for a screen", async () => {
+  it("prints whole charts, and no screen-only controls", async () => {
     const { page } = await opened("held", 700, "light", { hash: "#t=1.1" });
     await page.emulateMedia({ media: "print" });
     const cut = await page.locator(".lane-chart:visible, .recovery svg:visible").evaluateAll(

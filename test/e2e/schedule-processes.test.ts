@@ -31,10 +31,10 @@ describe("a scheduler, as a process", function () {
     );
   const started = (): string[] => readFileSync(join(out, "started.log"), "utf8").trim().split("\n");
 
-  it("runs each slot in a process of its own, as planned, and ends the drill under way when it is told to end", async () => {
+  it("runs each slot in its own process, and stops the current drill when it is stopped", async () => {
     const one = start({ STAND_IN_TAKES_MS: "60000" });
     await one.says(/drill small of slot \S+ begins/);
-    // Until its drill is there to be told.
+    // Wait until the drill can receive the signal.
     while (!existsSync(join(out, "started.log"))) await wait(20);
     one.child.kill("SIGTERM");
     assert.equal((await one.ended).code, 130);
@@ -49,7 +49,7 @@ describe("a scheduler, as a process", function () {
     assert.match(started()[0]!, /^(\d+) small \1-cafe$/);
   });
 
-  it("is the only one with its state: a second one refuses", async () => {
+  it("refuses to share its state with a second one", async () => {
     const one = start();
     await one.says(/slot often@/);
     const second = await start().ended;
@@ -62,7 +62,7 @@ describe("a scheduler, as a process", function () {
     await one.ended;
   });
 
-  it("killed at any instant and started again, runs no slot twice, and reports what was under way with what to do", async () => {
+  it("runs no slot twice after being killed at any instant, and reports the interrupted run", async () => {
     // Claimed, planned, with its drill just begun, in the middle of it, and just ended.
     for (const [says, afterMs] of [
       [/slot often@/, 0],

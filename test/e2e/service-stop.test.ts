@@ -30,7 +30,7 @@ if (hasOwnKernel) {
     const states = (): Promise<string> =>
       machine.sh("systemctl is-active db.service db.socket shop.service mail.service | xargs");
 
-    it("stops a service with what starts it and what needs it, and starts them all again", async () => {
+    it("stops a service with its triggers and dependents, and restarts them all", async () => {
       await machine.sh("systemctl start db.socket && systemctl start shop mail");
       const fault = faultHere(serviceStop, machine.machines);
       const plan = await fault.plan({ process: { unit: "db" } });

@@ -24,7 +24,7 @@ import { collect, expectEnded, main, root, type Ended } from "./firedrill.ts";
 
 const stored = join(root, "test/released/stored/etcd-zone-plus-one");
 
-describe("on a machine that others use as well", () => {
+describe("on a shared machine", () => {
   let folder: string;
   let env: NodeJS.ProcessEnv;
   let bystander: ChildProcess;
@@ -44,7 +44,7 @@ describe("on a machine that others use as well", () => {
     rmSync(folder, { recursive: true });
   });
 
-  /** Without a umask, which would hide what nobody has thought of. */
+  /** Without a umask, which would hide a forgotten mode. */
   const firedrill = async (code: number, ...args: string[]): Promise<Ended> => {
     const command = ["-c", 'umask 0; exec "$@"', "sh", process.execPath, main, ...args];
     return expectEnded(
@@ -73,7 +73,7 @@ describe("on a machine that others use as well", () => {
     return path;
   };
 
-  it("another user's lock is told of, and neither its process nor its journal is touched", async () => {
+  it("another user's lock is reported, and its process and journal are left alone", async () => {
     handOver(writeLock());
     for (const [command, says] of [
       ["stop", /^nothing is running/],
@@ -86,7 +86,7 @@ describe("on a machine that others use as well", () => {
     assert.deepEqual([bystander.exitCode, bystander.signalCode], [null, null]);
   });
 
-  it("a process that got the number of a run that died is not ended in its place", async () => {
+  it("a process that reuses a dead run's pid is not killed", async () => {
     writeLock({ startTime: 1 });
     const { stdout, stderr } = await firedrill(6, "stop");
     assert.match(stdout, /^run run-1 had died$/m);
@@ -138,7 +138,7 @@ describe("on a machine that others use as well", () => {
     assert.match(stderr, /name its platform with --env or --lab/);
   });
 
-  it("what a run leaves is readable by its owner alone, and a folder that was there keeps its mode", async () => {
+  it("a run's files are owner-only, and an existing folder keeps its mode", async () => {
     const run = join(folder, "runs/run-1");
     cpSync(stored, run, { recursive: true });
     chmodSync(join(folder, "runs"), 0o755);
@@ -163,7 +163,7 @@ describe("on a machine that others use as well", () => {
     );
   });
 
-  it("compiled code is taken from a folder of this user alone", async () => {
+  it("compiled code is only loaded from this user's own folder", async () => {
     delete env["NODE_COMPILE_CACHE"];
     await firedrill(0, "validate", "pod-kill");
     assert.notDeepEqual(readdirSync(join(folder, "home/.cache/firedrill")), []);

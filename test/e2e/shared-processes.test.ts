@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { goOn, lookInto, sending } from "../../runner/faults/shared/kubernetes/container-processes.ts";
 import type { KubernetesClient } from "../../runner/platform/index.ts";
 
-/** Two containers of a pod that see each other's processes: each has mounts of its own, as its runtime gives it. */
+/** Two containers of a pod with a shared process namespace; each has its own mounts. */
 const pod = `
 mount -t proc proc /proc
 unshare --mount sh -c 'exec sleep 1001' &
@@ -27,7 +27,7 @@ describe("container-signal where the containers of a pod share their processes",
     await once(first, "exit");
   });
 
-  /** The state of each program, by its argument, and its number outside of the pod. */
+  /** Each program's state and host pid, keyed by its argument. */
   const programs = (): Map<string, { readonly state: string; readonly pid: string }> => {
     const lines = execFileSync("ps", ["-eo", "pid=,state=,args="], { encoding: "utf8" })
       .split("\n")
@@ -39,7 +39,7 @@ describe("container-signal where the containers of a pod share their processes",
     );
   };
   const states = (): string => ["1001", "1002", "1003"].map((which) => programs().get(which)?.state).join("");
-  /** As a kubelet runs a command in the second one. */
+  /** Like a kubelet's exec in the second container. */
   const exec = async ({ command }: { readonly command: readonly string[] }) => {
     const { status, stdout } = spawnSync(
       "nsenter",
@@ -57,7 +57,7 @@ describe("container-signal where the containers of a pod share their processes",
     return { exitCode: status ?? -1, output: stdout };
   };
 
-  it("finds, stops and lets go on those of one container alone", async () => {
+  it("finds, stops and resumes only one container's processes", async () => {
     const look = await lookInto({ exec } as unknown as KubernetesClient, {
       namespace: "shop",
       pod: "web",

@@ -17,7 +17,7 @@ const asked = (path: string, body = ""): Asked => ({
   body: Buffer.from(body),
 });
 
-describe("services of the specimen that publish and consume events, over a real cluster of NATS", function () {
+describe("the specimen's event services, on a real NATS cluster", function () {
   this.timeout("60s");
   let nats: LocalNats;
   let finishers: (() => Promise<void>)[];
@@ -66,7 +66,7 @@ describe("services of the specimen that publish and consume events, over a real 
     }
   }
 
-  it("a payment is answered at once, then booked, told to the customer, and in the feed", async () => {
+  it("a payment is answered at once, then booked, sent to the customer and added to the feed", async () => {
     const [payments, feed] = await Promise.all(
       ["payments", "feed", "ledger", "notifications"].map((name) => start(name)),
     );
@@ -79,7 +79,7 @@ describe("services of the specimen that publish and consume events, over a real 
     );
   });
 
-  it("an event that the ledger cannot take is set aside, and those after it are booked", async () => {
+  it("an event that the ledger rejects is set aside, and later ones are booked", async () => {
     await start("ledger");
     const bus = await hearOf("ledger.booked");
     await bus.publish("payments.made", "poison", "nonsense");
@@ -89,7 +89,7 @@ describe("services of the specimen that publish and consume events, over a real 
     assert.deepEqual(state.subjects, { "ledger.refused": 1 });
   });
 
-  it("where it is tried again and again, all that came with it waits", async () => {
+  it("an event that is retried forever blocks the rest of its batch", async () => {
     const bus = await hearOf("ledger.booked");
     await bus.publish("payments.made", "poison-2", "nonsense");
     await bus.publish("payments.made", "good-2", { id: "good-2", account: "acc_1" });
@@ -98,7 +98,7 @@ describe("services of the specimen that publish and consume events, over a real 
     await bus.publish("payments.made", "good-3", { id: "good-3", account: "acc_1" });
     await sleep(2_000);
     assert.deepEqual([sent.includes("good-3"), (await ledger(asked("/ledger"))).status], [false, 200]);
-    // It would never finish what it has in hand.
+    // It would never finish its current batch.
     finishers = [];
   });
 });

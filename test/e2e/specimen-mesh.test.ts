@@ -31,7 +31,7 @@ describe("the lab’s linkerd with a real API server", function () {
     admin.close();
   });
 
-  /** As a kubelet gets one for a pod. */
+  /** The way a kubelet gets one for a pod. */
   const token = async (): Promise<string> => {
     const wanted = {
       apiVersion: "authentication.k8s.io/v1",
@@ -47,7 +47,7 @@ describe("the lab’s linkerd with a real API server", function () {
     return answer.status.token;
   };
 
-  it("follows its ConfigMap, and what a reset makes of it and of its rights", async () => {
+  it("follows its ConfigMap, also after a reset of that and of its permissions", async () => {
     const at = { namespace: mesh.namespace, name: configName };
     const before = await admin.get(configMaps, at);
     const config = await followConfig(

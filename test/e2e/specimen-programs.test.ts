@@ -28,7 +28,7 @@ describe("the programs of the specimen’s images", function () {
     });
   }
 
-  it("services says which there are", async () => {
+  it("services lists the available ones", async () => {
     const { code, said } = await start("services", ["loans"]).ended;
     assert.equal(code, 2);
     assert.equal(
@@ -37,7 +37,7 @@ describe("the programs of the specimen’s images", function () {
     );
   });
 
-  it("a service ends by itself when its pod is told to: not ready first, then gone", async () => {
+  it("a service shuts down gracefully: first not ready, then gone", async () => {
     const port = (await deadAddress()).split(":")[1]!;
     const { child, ended, says } = start("services", ["accounts"], {
       PORT: port,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { main } from "./firedrill.ts";
 
-/** Tells, at the end, each file that was loaded. */
+/** Prints each loaded file on exit. */
 const recorder = `data:text/javascript,${encodeURIComponent(`
   import { registerHooks } from 'node:module';
   import { writeSync } from 'node:fs';
@@ -23,7 +23,7 @@ const loaded = (files: readonly string[], pattern: RegExp): string[] =>
 const kinds = /\/runner\/((?:faults|probes)\/[\w-]+)\.ts$/;
 const heavy = /(\/lab\/.+\.ts$|node:https?$|undici|client-node|aws-sdk)/;
 
-describe("a command that tells what there is loads no more than it needs:", () => {
+describe("a listing command loads no more than it needs:", () => {
   const needed: [args: readonly string[], kinds: readonly string[]][] = [
     [["explain", "pod-kill"], ["faults/pod-kill"]],
     [
@@ -81,12 +81,12 @@ describe("a command that reads one drill loads no more than it needs:", () => {
     ]);
   });
 
-  it("no client, no lab, nothing of Node that sends requests", () => {
+  it("no client, no lab, and none of Node's HTTP modules", () => {
     assert.deepEqual(loaded(/\/(lab\/.+)\.ts$/), []);
     assert.deepEqual(loaded(/(node:https?|undici|client-node|aws-sdk)/), []);
   });
 
-  it("one language of zod's", () => {
+  it("one zod locale", () => {
     assert.deepEqual(loaded(/\/zod\/v4\/locales\/(.+)\.js$/), ["en"]);
   });
 });

@@ -10,13 +10,13 @@ import { makeRun } from "../runner/campaigns/schedule/written-run.ts";
 import { expectExit, startFiredrill } from "./firedrill.ts";
 import { answers, expectAnswer } from "./in-process.ts";
 
-describe("firedrill status and gameday schedule, by the command line", function () {
+describe("firedrill status and gameday schedule", function () {
   this.timeout("2m");
   let folder: string;
   const { XDG_RUNTIME_DIR: usual } = process.env;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-status-"));
-    // What else has run on this machine is told of, too.
+    // Otherwise other runs on this machine would be listed too.
     process.env["XDG_RUNTIME_DIR"] = folder;
   });
   afterEach(() => {
@@ -34,7 +34,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
     at: "2026-07-02T08:00:00.000Z",
   };
 
-  it("says what is broken right now and what puts it back, and ends with 6", async () => {
+  it("says what is broken right now and how to restore it, and exits with 6", async () => {
     await makeRun(at("runs"), run, { ...written, undo: { group: "g" } });
     const { stdout } = await answers(6, "status", "--out", at("runs"));
     assert.match(
@@ -43,7 +43,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
     );
   });
 
-  it("says the next slots and the last verdicts, and ends with 0 when nothing is broken", async () => {
+  it("shows the next slots and the last verdicts, and exits with 0 when nothing is broken", async () => {
     await makeRun(at("runs"), run, written);
     const state = await openStateFile(at("state"), realClock);
     await state.append({
@@ -88,7 +88,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
     return at("gameday.yaml");
   }
 
-  it("a slot whose drill cannot run there is skipped, with why, and is not run again", async () => {
+  it("skips a slot whose drill can't run there, says why, and doesn't retry it", async () => {
     const words = ["gameday", "schedule", files("* * * * *"), "--once", "--state", at("state"), "--out", at("runs")];
     const { stdout } = await expectExit(2, ...words);
     assert.match(stdout, /skipped: leader@\S+: drill etcd-leader-loss: .*the environment file names no etcd/);
@@ -99,7 +99,7 @@ describe("firedrill status and gameday schedule, by the command line", function 
     );
   });
 
-  it("waits for its next slot until it is told to end, and then ends with 0", async () => {
+  it("waits for its next slot until it is stopped, then exits with 0", async () => {
     const one = startFiredrill([
       "gameday",
       "schedule",

@@ -18,8 +18,8 @@ import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
 const usual = "environments/default.yaml";
 
-/** Each plugin writes down that it ran, and gives no credentials: what needs them ends at once. */
-describe("programs that the files of a checkout name", () => {
+/** Each plugin records that it ran and returns no credentials, so commands end at once. */
+describe("programs named by a checkout's files", () => {
   let top: string;
   let checkout: string;
   beforeEach(() => {
@@ -51,7 +51,7 @@ describe("programs that the files of a checkout name", () => {
     const env = { ...process.env, HOME: join(top, "home"), XDG_STATE_HOME: "", KUBECONFIG: "" };
     return expectEnded(code, args, await startFiredrill(args, { cwd: checkout, env }).ended);
   }
-  /** Which plugins have run since this was last asked. */
+  /** The plugins that have run since the last call. */
   function ran(): string {
     const path = join(top, "ran");
     const names = existsSync(path) ? [...new Set(readFileSync(path, "utf8").trim().split("\n"))].join() : "";
@@ -59,7 +59,7 @@ describe("programs that the files of a checkout name", () => {
     return names;
   }
 
-  it("do not run in plan, until their file is named or they are agreed to; and no more once they change", async () => {
+  it("don't run in plan until their file is named or trusted, nor after they change", async () => {
     const { stderr } = await firedrill(2, "plan", "pod-kill");
     assert.equal(
       stderr,
@@ -108,7 +108,7 @@ describe("programs that the files of a checkout name", () => {
     assert.equal(ran(), "");
   });
 
-  it("run where the user's own kubeconfig names them, which does not repeat its secret", async () => {
+  it("run if the user's own kubeconfig names them, without repeating its secret", async () => {
     plugin("own", 'echo "cannot log in with $*" >&2; exit 1');
     kubeconfig("../home/.kube/config", {
       exec: {
@@ -128,7 +128,7 @@ describe("programs that the files of a checkout name", () => {
     let api: LocalApiServer;
     before(async () => void (api = await sharedApiServer()));
 
-    it("run where init was given them", async () => {
+    it("run if init was given them", async () => {
       rmSync(join(checkout, usual));
       plugin("given", `echo '${JSON.stringify({ status: { token: api.adminToken } })}'`);
       const { clusters } = parse(readFileSync(api.kubeconfig, "utf8")) as { clusters: { cluster: object }[] };
@@ -159,7 +159,7 @@ describe("programs that the files of a checkout name", () => {
       commit();
     });
 
-    it("are those of the protected branch, whatever a pull request has made of the files", async () => {
+    it("come from the protected branch, whatever a pull request changed", async () => {
       file(
         "../suite.yaml",
         "name: s\nwhole: { within: 100ms }\nenvironments: { there: { env: any.yaml } }\ndrills: [{ drill: pod-kill, in: there }]\n",
@@ -192,7 +192,7 @@ describe("programs that the files of a checkout name", () => {
       "an auth provider": { "auth-provider": { name: "gcp", config: { "cmd-path": "environments/plugin.sh" } } },
     };
     for (const [what, login] of Object.entries(logins))
-      it(`start in the copy of that branch, where the scripts are the reviewed ones: ${what}`, async () => {
+      it(`start in that branch's copy, with its reviewed scripts: ${what}`, async () => {
         plugin("reviewed");
         kubeconfig("environments/kubeconfig", login);
         commit();
@@ -202,7 +202,7 @@ describe("programs that the files of a checkout name", () => {
         assert.equal(ran(), "reviewed");
       });
 
-    it("are none where a lock would be in that copy, and miss a hold", async () => {
+    it("are refused if the lock would be in that copy, where it would miss a hold", async () => {
       file(usual, "name: theirs\nkubernetes: { kubeconfig: kubeconfig, context: c }\nlock: { file: own.lock }\n");
       commit();
       git("update-ref", "refs/remotes/origin/main", "HEAD");
@@ -212,7 +212,7 @@ describe("programs that the files of a checkout name", () => {
       );
     });
 
-    it("are none where the branch or the file is missing", async () => {
+    it("are refused if the branch or the file is missing", async () => {
       assert.match(
         (await firedrill(2, "plan", "pod-kill", "--env", "new.yaml", "--env-from", "main")).stderr,
         /^new\.yaml is not on branch main; .* --env-from none$/m,

@@ -55,7 +55,7 @@ describe("firedrill watch --serve in a real browser", function () {
     return page;
   };
 
-  it("follows a run as it happens: phase, what is broken, objectives and growing charts; and its stop button wants the token", async () => {
+  it("follows a run live: phase, faults, objectives and charts; the stop button needs the token", async () => {
     const page = await open();
     await once(appending.stdout!, "data");
     const word = page.locator("#word");
@@ -77,7 +77,7 @@ describe("firedrill watch --serve in a real browser", function () {
     ] as const) {
       await page.setViewportSize({ width, height });
       assert.equal(await page.evaluate(scrollsSideways), false, `${width} px`);
-      // On the wall nobody scrolls: all of it is there, and the stop button, too.
+      // Nobody scrolls a wall display, so everything must be visible, including the stop button.
       if (width === 1920)
         assert.equal(
           await page.evaluate("document.documentElement.scrollHeight > document.documentElement.clientHeight"),
@@ -94,16 +94,16 @@ describe("firedrill watch --serve in a real browser", function () {
     await page.getByRole("button", { name: "Stop and undo" }).click();
     const refused = page.getByText("not stopped: wrong token");
     await refused.waitFor();
-    // It stays there while the page is sent its news: the first is what there was, the second has come since.
+    // It stays put through updates: the first is the initial state, the second is new.
     await page.evaluate(
       "new Promise((resolve) => { let heard = 0; const news = new EventSource('/events'); news.addEventListener('now', () => { if (++heard === 2) { news.close(); resolve(); } }); })",
     );
     assert.equal(await refused.isVisible(), true);
-    // Chromium itself says of an answer of 401 that it is one.
+    // Chromium logs every 401 itself.
     assert.match(complaints.splice(0).join("\n"), /^console error: Failed to load resource: .* 401 \(Unauthorized\)$/);
     await page.getByLabel("token from the terminal").fill(token);
     await page.getByRole("button", { name: "Stop and undo" }).click();
-    // Nobody holds a lock for it: this run is a file that grows.
+    // This run has no lock: it is only a growing file.
     await page.getByText(/run \S+ is not under way here/).waitFor({ timeout: 60_000 });
 
     appending.stdin!.write("\n");
@@ -117,7 +117,7 @@ describe("firedrill watch --serve in a real browser", function () {
     await page.close();
   });
 
-  it("goes from drill to drill by itself, and tells what they are part of", async () => {
+  it("moves from drill to drill by itself, and says what they are part of", async () => {
     const page = await open();
     await page.getByText(`in lab · 20261127T071000Z-node-loss-9cc6`).waitFor();
     const gate = join(folder, "20270101T000000Z-gate-cafe");
@@ -135,8 +135,8 @@ describe("firedrill watch --serve in a real browser", function () {
     await page.close();
   });
 
-  it("follows on a terminal as well, to the end, and tells the verdict", async () => {
-    // It still waits when the page has failed to follow it.
+  it("also follows on a terminal, up to the verdict", async () => {
+    // It is still waiting if the page failed to follow it.
     if (appending.exitCode === null) appending.stdin!.write("\n");
     const { code, stdout } = await startFiredrill(["watch", run, "--out", folder]).ended;
     assert.equal(code, 0);
@@ -145,13 +145,13 @@ describe("firedrill watch --serve in a real browser", function () {
     assert.match(stdout, /Lose /);
   });
 
-  it("stops a real run by its button, and tells all who watch", async () => {
+  it("stops a real run with its button, and tells all watchers", async () => {
     const service = await startSmallService();
     const run = service.start(["run", "long.json", "--env", "env.json", "--yes"]);
     await run.says(/fault away: injected/);
     const watching = service.start(["watch", "--serve", "0"]);
     const { url, token } = (await watching.says(livePage)).groups as { url: string; token: string };
-    // One who asks and never reads is no hindrance, neither to the run nor to the others.
+    // A client that never reads must not hold up the run or the other watchers.
     const slow = request(new URL("events", url)).end();
     await once(slow, "response");
     try {

@@ -7,7 +7,7 @@ import { expectExit, RunsFolder } from "../e2e/firedrill.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 
-/** Disk taken and put back, and a pod killed: calls on EC2 and on Kubernetes, and an undo. */
+/** A detached disk and a killed pod: calls to EC2 and Kubernetes, and an undo. */
 const drill = `name: audited
 title: Something small, by both APIs
 why: Auditors ask.
@@ -40,7 +40,7 @@ describe("what a drill did, in the audit logs of the lab", () => {
   const run = (code: number) => expectExit(code, "run", path, "--lab", lab, "--out", runs.path);
   const inside = async (...args: string[]): Promise<string> => (await expectInside(lab, ...args)).stdout;
 
-  it("is found there by request id and by the run that its user agent names, and the drill is held", async () => {
+  it("is found by request id and by the run in its user agent, and the drill holds", async () => {
     await run(0);
     const { changes, run: ran, slos } = runs.report();
     assert.equal(slos[1]!.verdict, "held");
@@ -70,7 +70,7 @@ describe("what a drill did, in the audit logs of the lab", () => {
         JSON.parse(CloudTrailEvent) as { requestID: string; userAgent: string; errorCode?: string },
     );
     const ours = trail
-      // Asking for a right is no change.
+      // An access review is not a change.
       .filter(
         ({ userAgent, errorCode = "" }) =>
           userAgent.includes(`run/${ran.id}`) && !errorCode.includes("DryRunOperation"),
@@ -101,7 +101,7 @@ describe("what a drill did, in the audit logs of the lab", () => {
     );
   });
 
-  it("is missed when the logs are lost, and the drill is broken for that", async () => {
+  it("breaks the drill if the logs are lost", async () => {
     await labSabotage(lab, "audit-lost", true);
     await run(1);
     const { slos, probes } = runs.report();

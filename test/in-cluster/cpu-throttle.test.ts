@@ -39,7 +39,7 @@ describe("cpu-throttle, in the lab", function () {
       }),
     );
 
-  it("lowers the quota of the container's control group while the fault is on, and puts it back, without a restart", async () => {
+  it("lowers the container's CPU quota during the fault and restores it, without a restart", async () => {
     await cluster.apply(busyDeployment(1));
     await cluster.kubectl("-n", "shop", "rollout", "status", "deployment/busy", "--timeout=60s");
     const before = await pod();
@@ -74,7 +74,7 @@ describe("cpu-throttle, in the lab", function () {
   });
 });
 
-/** The control group for CPU of the pod's only container, in its first run. */
+/** The CPU control group of the pod's only container, in its first run. */
 function groupOf(lab: string, uid: string): string {
   const { cpu, unified } = cgroupTrees();
   const own = labList().find(({ name }) => name === lab);

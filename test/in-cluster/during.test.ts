@@ -57,7 +57,7 @@ describe("firedrill during, in the lab with Kubernetes", function () {
     await cluster.apply(web(node!));
     await cluster.kubectl("-n", "shop", "rollout", "status", "deployment/alone", "--timeout=60s");
     const url = `http://${address}:${port}/`;
-    // The lab's own file lets nobody send requests.
+    // The lab's own environment file allows no requests.
     const environment = join(cluster.runs.drills(), "lab.yaml");
     const own = readFileSync(join(root, "environments", `lab-${cluster.lab}.yaml`), "utf8");
     const [, KUBECONFIG] = /kubeconfig: (\S+)/.exec(own)!;

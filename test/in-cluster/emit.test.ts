@@ -11,17 +11,17 @@ const namespace = "gamedays";
 const scale = "id: f, kind: deployment-scale, for: 3s, to: 2, select: { namespace: shop, owner: deployment/web }";
 const probe = "kind: nodes-ready, every: 500ms, timeout: 10s";
 
-describe("a schedule that was written for Kubernetes, in the lab", () => {
+describe("a schedule emitted for Kubernetes, in the lab", () => {
   const cluster = clusterUnderTest();
   const own = (...args: string[]): Promise<string> => cluster.kubectl("-n", namespace, ...args);
 
-  it("is taken by kubectl, and a Job of its CronJob runs the drill that is due, from a pod, and puts everything back", async function () {
+  it("is applied by kubectl, and its Job runs the due drill from a pod and restores everything", async function () {
     this.timeout("6m");
     const before = await clusterOf(cluster.lab);
     const drill = writeQuickDrill(cluster.runs, scale, probe);
     const folder = cluster.runs.drills();
     const gameday = join(folder, "gameday.yaml");
-    // Every minute has a slot: whenever the Job comes, one is due.
+    // A slot every minute, so one is due whenever the Job starts.
     writeFileSync(
       gameday,
       `name: weekly\ntitle: From a pod\ntimeZone: Europe/London\nschedule: [ { name: often, cron: '* * * * *', late: 5m, drills: [ { drill: ./${drill.slice(folder.length + 1)} } ] } ]\n`,

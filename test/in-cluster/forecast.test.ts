@@ -22,7 +22,7 @@ describe("what a forecast claims of the lab", function () {
     cluster.end();
   });
 
-  it("is confirmed by drills, both of what falls and of what stands", async () => {
+  it("is confirmed by drills, both for what fails and what survives", async () => {
     await cluster.apply(
       {
         apiVersion: "apps/v1",

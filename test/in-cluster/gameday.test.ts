@@ -47,7 +47,7 @@ describe("a game day, in the lab", () => {
     return { folder, judged: judgeDay(await readDay(folder)) };
   };
 
-  it("runs two drills one after another, keeps what is typed meanwhile, and links to their reports", async () => {
+  it("runs two drills in turn, keeps the notes, and links to their reports", async () => {
     terminal = await begun(kill, "  - { drill: etcd-leader-loss }\n");
     await terminal.sees(/blast radius/);
     await goes(terminal);
@@ -74,7 +74,7 @@ describe("a game day, in the lab", () => {
     for (const link of links) assert.ok(existsSync(resolve(folder, link)), link);
   });
 
-  it("with a no-go, a pause and an interruption is gone on with where it was, and its report tells all of it", async () => {
+  it("resumes after a no-go, a pause and an interruption, and reports them all", async () => {
     terminal = await begun(kill, "  - { pause: 1h }\n  - { drill: etcd-leader-loss }\n");
     await terminal.sees(/Who answers\?/);
     terminal.types("n: the dashboards are red");
@@ -110,7 +110,7 @@ describe("a game day, in the lab", () => {
       assert.match(report, line);
   });
 
-  it("is ended by Ctrl-C during a drill: that is undone, the report is written, and the rest is not run", async () => {
+  it("undoes the drill on Ctrl-C, writes the report, and runs nothing more", async () => {
     terminal = await begun(isolate, "  - { drill: etcd-leader-loss }\n");
     await goes(terminal);
     await terminal.sees(/fault alone: injected/);
@@ -129,7 +129,7 @@ describe("a game day, in the lab", () => {
     assert.match(readFileSync(join(folder, "report.md"), "utf8"), /The day was interrupted: interrupted by Ctrl-C/);
   });
 
-  it("ends when a drill's process is killed, names recover, and can be gone on with after it", async () => {
+  it("ends when a drill's process is killed, names recover, and can be resumed afterwards", async () => {
     terminal = await begun(isolate, "  - { drill: etcd-leader-loss }\n");
     await goes(terminal);
     await terminal.sees(/fault alone: injected/);

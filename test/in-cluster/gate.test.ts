@@ -49,7 +49,7 @@ describe("a gate in the lab", function () {
     return path;
   }
 
-  it("runs a suite with repeats, each run as firedrill run would, makes a baseline of it, and leaves the lab whole", async () => {
+  it("runs a suite with repeats, makes a baseline of it, and leaves the lab healthy", async () => {
     const suite = writeSuite();
     const junit = join(runs.drills(), "junit.xml");
     const { stdout } = await expectExit(
@@ -84,13 +84,13 @@ describe("a gate in the lab", function () {
         [2, "lab", ["every member is back", "writes are back"]],
       );
     }
-    // Two runs of before can't tell anything: said before anything is broken.
+    // A baseline of two runs is too small, and the gate says so before it breaks anything.
     const { stderr } = await startFiredrill(["gate", suite, "--lab", lab, "--baseline", file, "--out", runs.path])
       .ended;
     assert.match(stderr, /too few to tell a slowdown from chance/);
   });
 
-  it("stops when the lab is not whole, before it breaks anything", async () => {
+  it("stops before breaking anything if the lab is unhealthy", async () => {
     const suite = writeSuite();
     await expectInside(
       lab,
@@ -109,10 +109,10 @@ describe("a gate in the lab", function () {
     assert.equal(readdirSync(runs.path).filter((name) => /-(?:leader|follower)-/.test(name)).length, 0);
   });
 
-  it("a drill that leaves the lab not whole stops the suite", async () => {
+  it("stops after a drill that leaves the lab unhealthy", async () => {
     const suite = writeSuite("whole: { within: 5s }\n");
     const text = readFileSync(join(runs.drills(), "leader.yaml"), "utf8");
-    // Only writes are asked for, and nothing is replaced: the drill holds, and a group is left empty.
+    // Only writes are judged and nothing is replaced, so the drill holds but leaves a group empty.
     writeFileSync(
       join(runs.drills(), "leader.yaml"),
       text.replace(/ {2}members: .*\n/, "").replace(/ {2}- \{ name: every member.*\n/, ""),
@@ -126,7 +126,7 @@ describe("a gate in the lab", function () {
     assert.match(stdout, /not run, as leader left the environment unhealthy: .*: follower/);
   });
 
-  it("Ctrl-C ends the run under way, which undoes, and the rest is not run", async () => {
+  it("stops and undoes the current run on Ctrl-C, and runs nothing more", async () => {
     const gate = startFiredrill(["gate", writeSuite(), "--lab", lab, "--out", runs.path, "--json"]);
     await gate.says(/"run\.begun"/);
     gate.child.kill("SIGINT");

@@ -10,11 +10,11 @@ describe("firedrill init, on a cluster", function () {
   let runs: RunsFolder;
   eachInLab((test) => ({ lab, runs } = test), sharedKubernetesLab);
 
-  it("names what lets drills hit its pods, and a drill that is held there", async () => {
+  it("says how to let drills hit its pods, and suggests a drill that holds", async () => {
     assert.match(await typeWhatInitTells(lab, runs, "--kubeconfig"), /run [\w-]+-kill/);
   });
 
-  it("takes etcd beside it into the same file", async () => {
+  it("adds a separate etcd to the same file", async () => {
     await typeWhatInitTells(
       lab,
       runs,

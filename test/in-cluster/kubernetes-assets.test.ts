@@ -12,7 +12,7 @@ import { noSharedLab } from "../e2e/shared-lab.ts";
 const real = await findKubeAssets({ say: console.log });
 const lab = `assets-${process.pid}`;
 
-describe("a lab whose masters run the Kubernetes that it was given", function () {
+describe("a lab with a given Kubernetes release", function () {
   beforeEach(noSharedLab);
   this.timeout("15m");
   let before: string[];
@@ -45,7 +45,7 @@ describe("a lab whose masters run the Kubernetes that it was given", function ()
     assert.deepEqual(outside(), before);
   });
 
-  it("is refused before anything is started when the folder is named by the environment and lacks a program; a lab without Kubernetes does not mind", async () => {
+  it("is refused at once if the variable's folder lacks a program, unless it needs no Kubernetes", async () => {
     rmSync(join(folder, "kube-scheduler"));
     const env = { ...process.env, KUBEBUILDER_ASSETS: folder };
     const refused = await startFiredrill(["lab", "up", "--lab", lab, "--kubernetes"], { env }).ended;
@@ -59,7 +59,7 @@ describe("a lab whose masters run the Kubernetes that it was given", function ()
     assert.equal(plain.code, 0, plain.stderr);
   });
 
-  it("does not come up when one of its programs ends again and again: it says which, the end of its log, and where the rest is", async () => {
+  it("fails to start if a program keeps crashing, and shows which, with the end of its log", async () => {
     const broken = `[ "$1" = --version ] && exec echo Kubernetes ${real.version}\nexec >&2\necho "I0101 starting"; echo "Error: unknown flag: --etcd-servers"; exit 3`;
     writeFileSync(join(folder, "kube-apiserver"), `#!/bin/sh\n${broken}\n`);
     const { stderr } = await expectExit(2, "lab", "up", "--lab", lab, "--kubernetes", "--kube-assets", folder);

@@ -4,7 +4,7 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { quorumToLose } from "../e2e/quorum-to-lose.ts";
 
-/** Something that has to be undone, and a Kubernetes that goes away meanwhile: its etcd loses quorum. */
+/** A fault that needs an undo, while Kubernetes is down because its etcd has lost quorum. */
 describe("drills of Kubernetes in bad weather, in the lab", () => {
   const cluster = clusterUnderTest();
   const scale =
@@ -21,7 +21,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
   const replicas = (): Promise<string> =>
     cluster.kubectl("-n", "shop", "get", "deployment/web", "-o", "jsonpath={.spec.replicas}");
 
-  /** Nothing of the service may be evicted: an injection that evicts goes on until its time is over. */
+  /** Forbids all evictions from the service, so that an evicting injection runs until it times out. */
   const strictBudget = async (): Promise<void> => {
     await cluster.kubectl("-n", "shop", "delete", "poddisruptionbudgets", "--all");
     const spec = { minAvailable: 6, selector: { matchLabels: { app: "web" } } };
@@ -35,7 +35,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
   const cordoned = (): Promise<string> =>
     cluster.kubectl("get", "nodes", "--field-selector", "spec.unschedulable=true", "-o", "name");
 
-  it("an API that does not come back leaves exit code 6 and the command that a human has to run, and recover finishes it", async () => {
+  it("an API that stays down gives exit code 6 and the command to run, and recover finishes the undo", async () => {
     const quorum = await quorumToLose(cluster.lab);
     const running = run(scale, "50s", "--undo-timeout", "5s", "--recovery-timeout", "5s", "--no-watchdog");
     await running.says(/fault fewer: injected/);
@@ -49,7 +49,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     assert.equal(await replicas(), "6");
   });
 
-  it("an API that goes away in the middle of an injection and stays down leaves exit code 6 and the command, and recover finishes it", async () => {
+  it("so does an API that goes down in the middle of an injection", async () => {
     await strictBudget();
     const quorum = await quorumToLose(cluster.lab);
     const running = run(
@@ -74,7 +74,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     assert.equal(await cordoned(), "");
   });
 
-  it("a namespace that is terminating, and one that is not there, are named, and nothing is touched", async () => {
+  it("a terminating or missing namespace is named, and nothing is touched", async () => {
     const kept = {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -102,7 +102,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     assert.ok(cluster.runs.isEmpty());
   });
 
-  it("watches that stall silently are found out, and what nobody replaces is told", async () => {
+  it("silently stalled watches are detected, and unreplaced pods are reported", async () => {
     const drill = cluster.write({
       faults: [
         "id: kill, kind: pod-kill, at: 0s, graceSeconds: 0, select: { namespace: shop, owner: deployment/web, pick: 1 }",
@@ -114,8 +114,8 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     });
     const running = cluster.start(drill, "--recovery-timeout", "12s");
     await running.says(/phase: baseline/);
-    // The cluster's own controllers watch, too: nobody of them hears that a pod has gone. Nor do they hear of the
-    // nodes, which they take for lost some seconds later: so not before now.
+    // The cluster's controllers watch too, so none hears that a pod is gone. They also stop hearing from nodes and
+    // declare them lost seconds later, so this can't come earlier.
     await labSabotage(cluster.lab, "stale-watch", true);
     const { code, stdout } = await running.ended;
     assert.equal(code, 1, stdout);

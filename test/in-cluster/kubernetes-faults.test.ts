@@ -5,11 +5,11 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
 
-/** The kinds that no drill of the catalogue uses, each on a real cluster, with what they leave behind: nothing. */
+/** The kinds that no catalogue drill uses. Each must leave nothing behind on a real cluster. */
 describe("faults of Kubernetes, in the lab", () => {
   const cluster = clusterUnderTest();
   const kubectl = (...args: string[]): Promise<string> => cluster.kubectl("-n", "shop", ...args);
-  /** What a run must leave as it was: counts, templates, labels and annotations, policies; not which pods there are. */
+  /** What a run must leave unchanged: counts, templates, labels, annotations and policies, but not pod names. */
   const shop = async (): Promise<unknown> => {
     const { items } = JSON.parse(
       await kubectl("get", "deployments,daemonsets,networkpolicies,poddisruptionbudgets", "-o", "json"),
@@ -50,7 +50,7 @@ describe("faults of Kubernetes, in the lab", () => {
     const { code, stdout, stderr } = await running.ended;
     assert.equal(code, 0, `${stdout}\n${stderr}`);
   };
-  /** Whom a run that goes on is about to hit, by its journal. */
+  /** The targets of the run in progress, from its journal. */
   const targets = (): string[] => {
     const lines = readFileSync(join(cluster.runs.newest(), "journal.ndjson"), "utf8")
       .split("\n")
@@ -59,7 +59,7 @@ describe("faults of Kubernetes, in the lab", () => {
       (JSON.parse(line) as { targets: { name: string }[] }).targets.map(({ name }) => name),
     );
   };
-  /** Whether each fault was seen to take effect, and of what. */
+  /** Whether each fault was seen to take effect, and how. */
   const seen = (): { took: boolean; says: string }[] => {
     const lines = readFileSync(join(cluster.runs.newest(), "journal.ndjson"), "utf8")
       .split("\n")
@@ -77,7 +77,7 @@ describe("faults of Kubernetes, in the lab", () => {
       .join("; ");
   const web = "select: { namespace: shop, owner: deployment/web";
 
-  it("container-signal stops a process, and lets it go on", async () => {
+  it("container-signal stops a process, and resumes it", async () => {
     const before = await shop();
     const running = run(`id: stop, kind: container-signal, at: 0s, for: 5s, ${web}, pick: 1 }`, servedAgain);
     await running.says(/fault stop: injected/);
@@ -93,7 +93,7 @@ describe("faults of Kubernetes, in the lab", () => {
     assert.deepEqual(await shop(), before);
   });
 
-  it("network-deny cuts a pod off, real packets, and lets it in again", async () => {
+  it("network-deny blocks a pod's real packets, and lets them through again", async () => {
     const before = await shop();
     const running = run(`id: cut, kind: network-deny, at: 0s, for: 15s, ${web}, pick: 1 }`, servedAgain);
     await running.says(/fault cut: injected/);
@@ -128,7 +128,7 @@ describe("faults of Kubernetes, in the lab", () => {
     );
   });
 
-  it("container-signal ends what hears the signal, and refuses one that the first process does not hear", async () => {
+  it("container-signal ends a process that handles the signal, and refuses one that PID 1 ignores", async () => {
     await held(run(`id: end, kind: container-signal, at: 0s, signal: TERM, ${web}, pick: 1 }`));
     assert.match(
       seen()
@@ -143,7 +143,7 @@ describe("faults of Kubernetes, in the lab", () => {
     assert.match(`${stdout}\n${stderr}`, /its PID 1 \(sh\) has no handler for QUIT, .*would ignore that signal/);
   });
 
-  it("daemon-kill, rolling, takes the next daemon when the one before is back", async () => {
+  it("a rolling daemon-kill takes the next daemon once the previous one is back", async () => {
     const { stdout } = await cluster.run(
       0,
       cluster.write({
@@ -170,7 +170,7 @@ describe("faults of Kubernetes, in the lab", () => {
   });
 
   it("rollout-restart replaces every pod, within the budget", async () => {
-    // One that is about to end has been replaced.
+    // A terminating pod counts as replaced.
     const names = async (): Promise<string[]> =>
       (
         await kubectl(
@@ -198,7 +198,7 @@ describe("faults of Kubernetes, in the lab", () => {
     await kubectl("rollout", "resume", "deployment/web");
   });
 
-  it("pod-evict honours the disruption budget: what it forbids is an answer, and not an error; nothing was tried then", async () => {
+  it("pod-evict honours the disruption budget: a refusal is not an error, but then nothing was tested", async () => {
     const budget = {
       apiVersion: "policy/v1",
       kind: "PodDisruptionBudget",

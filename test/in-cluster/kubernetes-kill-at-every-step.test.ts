@@ -7,7 +7,7 @@ import { undoableFaults } from "../e2e/undoable-faults.ts";
 
 const probe = "kind: nodes-ready, every: 200ms, timeout: 10s";
 
-describe("a run on Kubernetes that is killed with SIGKILL at any of its steps leaves nothing that recover does not put back", function () {
+describe("recover cleans up after a run on Kubernetes that is killed at any step", function () {
   this.timeout("20m");
   for (const { kind, line, objects } of sample(undoableFaults("kubernetes"), 1)) {
     it(kind, async () => {

@@ -13,7 +13,7 @@ import { waiter } from "../e2e/until.ts";
 
 type Kubernetes = NonNullable<LabStatus["kubernetes"]>;
 
-describe("the Kubernetes of the lab", function () {
+describe("the lab's Kubernetes", function () {
   this.timeout("10m");
   let lab: string;
   let folder: string;
@@ -35,7 +35,7 @@ describe("the Kubernetes of the lab", function () {
     pods.filter((pod) => pod.namespace === "shop" && pod.name.startsWith("web-"));
   const webPods = async () => webPodsIn(await cluster());
   const until = waiter(async () => JSON.stringify(await cluster(), null, 1));
-  /** Asks a pod over HTTP, from where the harness stands. */
+  /** Sends a pod an HTTP request from the harness's network. */
   const asked = async (address: string, port = 8080): Promise<string> => {
     const code = `require('node:http').get('http://${address}:${port}/', (r) => r.pipe(process.stdout)).on('error', (e) => { console.error(e.message); process.exit(1) })`;
     return (await inside(process.execPath, "-e", code)).stdout.trim();
@@ -53,7 +53,7 @@ describe("the Kubernetes of the lab", function () {
   });
   const json = async <T>(...args: string[]): Promise<T> => JSON.parse(await kubectl(...args, "-o", "json")) as T;
 
-  it("has six ready nodes in three zones, each an instance, and pods with addresses of their zone that answer", async () => {
+  it("has six ready nodes in three zones, and pods that answer at addresses of their zone", async () => {
     const { nodes, whole, trouble } = await cluster();
     assert.equal(whole, true, trouble ?? "");
     assert.equal(nodes.length, 6);
@@ -136,7 +136,7 @@ describe("the Kubernetes of the lab", function () {
     assert.match(missing.stderr, /stat \/nope: no such file or directory/);
   });
 
-  it("can have no image that nobody knows, and says so", async () => {
+  it("reports an unknown image", async () => {
     await apply(podOf("unknown", { image: "example/nothing:1" }));
     const reason = await until("an image that cannot be pulled", async () => {
       const pod = await json<{ status: { containerStatuses?: { state: { waiting?: { reason: string } } }[] } }>(
@@ -152,7 +152,7 @@ describe("the Kubernetes of the lab", function () {
     await kubectl("delete", "pod", "unknown");
   });
 
-  it("restarts what ends, with back-off, and leaves alone what may end", async () => {
+  it("restarts crashed containers with back-off, and leaves finished ones alone", async () => {
     await apply(
       podOf("crashing", { image: "busybox", command: ["sh", "-c", "echo once; exit 3"] }),
       podOf(
@@ -185,7 +185,7 @@ describe("the Kubernetes of the lab", function () {
     await kubectl("delete", "pod", "crashing", "done");
   });
 
-  it("gives a process that is told to end its grace, and no more", async () => {
+  it("gives a terminating process its grace period, and no more", async () => {
     await apply(
       podOf(
         "stubborn",
@@ -199,7 +199,7 @@ describe("the Kubernetes of the lab", function () {
     assert.ok(performance.now() - startedMs > 2_800, "it was killed before its grace was over");
   });
 
-  it("puts a port of the node through to a pod", async () => {
+  it("forwards a node's port to a pod", async () => {
     await apply(
       podOf("ported", {
         image: "lab/web",
@@ -213,7 +213,7 @@ describe("the Kubernetes of the lab", function () {
     await kubectl("delete", "pod", "ported");
   });
 
-  it("without a quorum of etcd takes no writes, while pods go on serving; with one it works again by itself", async () => {
+  it("accepts no writes without etcd's quorum, while pods keep serving, and recovers by itself", async () => {
     const before = await webPods();
     const quorum = await quorumToLose(lab);
     await quorum.take();
@@ -238,7 +238,7 @@ describe("the Kubernetes of the lab", function () {
         (await inside("kubectl", "create", "configmap", "kept", "--from-literal=a=b", "--request-timeout=5s")).code ===
         0,
     );
-    // Of one and the same look: where the API is late for the next one, that tells of no pods.
+    // From the same snapshot: the next one has no pods if the API is slow.
     const whole = await until("a whole cluster", async () => {
       const seen = await cluster();
       return seen.whole && seen;

@@ -19,7 +19,7 @@ interface Kubeconfig {
 
 const drills = (await drillsFor("kubernetes")).map(({ name }) => name);
 
-describe("what a harness may do in a cluster, in the lab", () => {
+describe("a harness's permissions in a cluster, in the lab", () => {
   const cluster = clusterUnderTest();
   /** The roles that these drills need, given to a service account. */
   const grant = async (...names: string[]): Promise<Role[]> => {
@@ -55,7 +55,7 @@ describe("what a harness may do in a cluster, in the lab", () => {
   };
   const tokenOfHarness = (): Promise<string> => cluster.kubectl("create", "token", "harness", "-n", "default");
 
-  it("whoever operates the lab lacks nothing for any drill", async () => {
+  it("the lab's operator has all that any drill needs", async () => {
     const { stdout } = await expectExit(0, "doctor", "--lab", cluster.lab);
     assert.match(stdout, /^\d+ permissions checked, 0 missing/m);
   });
@@ -76,7 +76,7 @@ describe("what a harness may do in a cluster, in the lab", () => {
     assert.match(stdout, /^missing {3}Kubernetes: may not create pods\/eviction /m);
   });
 
-  it("a drill by somebody who lacks a right is refused, and says which", async () => {
+  it("a drill is refused if a permission is missing, and names it", async () => {
     await grant("pod-kill");
     const env = await environmentOf(await tokenOfHarness());
     const before = await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name");
@@ -108,11 +108,11 @@ describe("what a harness may do in a cluster, in the lab", () => {
     );
   });
 
-  it("a right that is removed once the drill has begun breaks nothing either, and the run says which", async () => {
+  it("a permission revoked after the start breaks nothing either, and the run names it", async () => {
     const roles = await grant("pod-kill");
     const env = await environmentOf(await tokenOfHarness());
     const before = await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name");
-    // Time enough to remove it: the rights are asked for before the baseline.
+    // Time enough to revoke it: permissions are checked before the baseline.
     const drill = join(cluster.runs.drills(), "pod-kill.yaml");
     writeFileSync(
       drill,
@@ -135,7 +135,7 @@ describe("what a harness may do in a cluster, in the lab", () => {
     assert.equal(await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name"), before);
   });
 
-  it("a token that is no longer good, a context that is not there and an API that cannot be reached are each told in one line", async () => {
+  it("an expired token, a missing context and an unreachable API each get a one-line error", async () => {
     const wrongToken = await environmentOf("no-longer-good");
     const { stderr: expired } = await expectExit(2, "run", "pod-kill", "--env", wrongToken, "--out", cluster.runs.path);
     assert.match(

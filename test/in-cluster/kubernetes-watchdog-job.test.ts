@@ -86,12 +86,12 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
     assert.match(log, /the harness of run \S+ is gone; undoing f/);
     assert.match(log, /undone: fault f: /);
     await cluster.kubectl("-n", namespace, "delete", "jobs", "--all");
-    // With the environment in it, and whatever credentials that has.
+    // It holds the environment, with any credentials.
     while (/secret\/firedrill/.test(await own())) await wait(100);
     await expectCluster(cluster.lab, before);
   });
 
-  it("goes with a run that ends by itself, and is heard of no more", async () => {
+  it("is removed when a run ends normally", async () => {
     const run = await start();
     run.child.kill("SIGINT");
     assert.equal((await run.ended).code, 130);
@@ -99,7 +99,7 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
     assert.doesNotMatch(await own(), /firedrill/);
   });
 
-  it("that does not come up keeps everything from being broken", async () => {
+  it("blocks all faults if it doesn't start", async () => {
     const environment = parse(readFileSync(env, "utf8")) as { watchdog: { job: object } };
     writeFileSync(
       env,

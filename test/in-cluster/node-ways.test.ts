@@ -8,7 +8,7 @@ import { expectInside } from "../e2e/inside-lab.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 
-describe("a fault on nodes that only Kubernetes leads to", function () {
+describe("a fault on nodes that are only reachable through Kubernetes", function () {
   this.timeout("3m");
   let lab: string;
   let runs: RunsFolder;
@@ -27,7 +27,7 @@ describe("a fault on nodes that only Kubernetes leads to", function () {
       "-o",
       "jsonpath={.spec.nodeName}",
     );
-    // Without AWS: nodes are all that is known of machines.
+    // Without AWS, machines are only known as nodes.
     const {
       aws: _aws,
       etcd: _etcd,
@@ -74,7 +74,7 @@ describe("a fault on nodes that only Kubernetes leads to", function () {
   const stateOfProcess = async (): Promise<string> =>
     (await expectInside(lab, "kubectl", "exec", "idle", "--", "sed", "-n", "s/^State:\\t//p", "/proc/1/status")).stdout;
 
-  it("gets there by a pod on the node, is undone, and leaves no pod", async () => {
+  it("runs through a pod on the node, is undone, and leaves no pod", async () => {
     const running = startFiredrill(["run", paused, "--env", environment, "--out", runs.path, "--yes"]);
     await running.says(/process \d+ is stopped/);
     assert.match(await stateOfProcess(), /stopped/);
@@ -84,7 +84,7 @@ describe("a fault on nodes that only Kubernetes leads to", function () {
     assert.equal(await podsOfOurs(), "");
   });
 
-  it("ends by itself when firedrill is killed, and a sweep finds its way there again", async () => {
+  it("expires when firedrill is killed, and a sweep can reach the node again", async () => {
     const running = startFiredrill(["run", paused, "--env", environment, "--out", runs.path, "--yes", "--no-watchdog"]);
     await running.says(/process \d+ is stopped/);
     running.child.kill("SIGKILL");

@@ -30,11 +30,11 @@ const drain: Drill = { faults: ["id: f, kind: node-drain, select: { pick: 1 }"] 
 const worker: Drill = { faults: ["id: f, kind: instance-terminate, select: { role: worker, pick: 1 }"] };
 
 const today = (): string => new Date().toISOString().slice(0, 10);
-/** Five minutes, which are over or far away by the clock of this machine. */
+/** A five-minute window that is not now. */
 const otherHours = (): { from: string; to: string } =>
   new Date().getUTCHours() < 12 ? { from: "18:00", to: "18:05" } : { from: "06:00", to: "06:05" };
 
-/** What the environment file says besides, what is asked for there, and what is answered. */
+/** Extra keys of the environment file, the drill, and the expected refusal. */
 const refused: [what: string, environment: () => object, drill: Drill, says: RegExp, flags?: string[]][] = [
   [
     "a protected environment",
@@ -213,7 +213,7 @@ describe("what is refused, in the lab", () => {
   let lab: string;
   let runs: RunsFolder;
   let untouched: State;
-  // Once: what is refused leaves nothing to reset, which is the point.
+  // Only once: a refusal leaves nothing to reset, which is the point.
   before(async function () {
     this.timeout("10m");
     lab = await sharedKubernetesLab();
@@ -225,7 +225,7 @@ describe("what is refused, in the lab", () => {
   afterEach(() => runs.remove());
 
   const inside = async (...argv: string[]): Promise<string> => (await expectInside(lab, ...argv)).stdout;
-  /** Which machines, members and pods there are, each by its own id, and the whole state of the account. */
+  /** The ids of all machines, members and pods, and the whole state of the account. */
   const everything = async (): Promise<State> => {
     const { instances } = (await labSnapshot(lab)) as {
       instances: Record<string, { state: string; launchedAt: string }>;
@@ -241,7 +241,7 @@ describe("what is refused, in the lab", () => {
     );
     return { account: await accountOf(lab), machines, pods: pods.split("\n").sort() };
   };
-  /** The lab's own environment file with these keys besides, or in place of its own. */
+  /** The lab's environment file with these keys added or replaced. */
   const environmentFile = async (more: object): Promise<string> => {
     const own = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as Record<string, object>;
     const merged = Object.entries(more).map(([key, value]) => [
@@ -271,7 +271,7 @@ recovery: { timeout: 60s, stableFor: 1s }
   };
 
   for (const [what, environment, drill, says, flags = []] of sample(refused, mostRefused)) {
-    it(`ends with exit code 3 and the reason, and nothing dies: ${what}`, async () => {
+    it(`exits with 3 and the reason, and nothing dies: ${what}`, async () => {
       const file = await environmentFile(environment());
       const { stderr } = await expectExit(
         3,
@@ -298,7 +298,7 @@ recovery: { timeout: 60s, stableFor: 1s }
     });
   }
 
-  it("is shown by a plan as well, and leaves every machine, node and pod the very same, whatever was asked for", async () => {
+  it("is also shown by plan, and leaves every machine, node and pod untouched", async () => {
     const file = await environmentFile({ protected: true });
     const { stdout, stderr } = await expectExit(3, "plan", writeDrill(kill), "--env", file);
     assert.match(stdout, /kill peer-1 \(TerminateInstances/);
@@ -308,7 +308,7 @@ recovery: { timeout: 60s, stableFor: 1s }
     assert.deepEqual(await everything(), untouched);
   });
 
-  it("is not what is allowed: a protected environment whose name is typed, within its hours, with the opt-in", async () => {
+  it("doesn't include a protected environment with its name typed, within its hours, with the opt-in", async () => {
     const file = await environmentFile({
       protected: true,
       timeZone: "Europe/Berlin",
@@ -336,7 +336,7 @@ recovery: { timeout: 60s, stableFor: 1s }
     await expectAccount(lab, untouched.account);
   });
 
-  it("in the middle of a run is broken no more, and what was broken before is put back", async function () {
+  it("mid-run stops further faults, and earlier ones are undone", async function () {
     this.timeout("5m");
     const file = await environmentFile({ optIn: { tags: { role: "*.etcd3" } } });
     const second = "id: second, kind: instance-terminate, at: 10s, select: { names: [peer-9] }";
@@ -350,7 +350,7 @@ recovery: { timeout: 60s, stableFor: 1s }
       "--yes",
     ]);
     await running.says(/fault first: injected/);
-    // It stands still while the world changes, so that the second comes after that however slow the change is.
+    // Paused during the change, so that the second fault comes after it, however slow it is.
     running.child.kill("SIGSTOP");
     assert.notDeepEqual(await accountOf(lab), untouched.account);
     const { instanceId: id } = (await labStatus(lab)).members.find(({ name }) => name === "peer-9")!;

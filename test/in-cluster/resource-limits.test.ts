@@ -22,7 +22,7 @@ interface Shown {
   };
 }
 
-/** The trees of control groups for memory and cpu, if this user may make groups in them that have limits. */
+/** The control group trees for memory and CPU, if this user may create groups with limits there. */
 function writableTrees(): { memory: string; cpu: string } | undefined {
   const { memory, cpu, unified } = cgroupTrees();
   const trees = { memory: memory ?? unified, cpu: cpu ?? unified };
@@ -74,7 +74,7 @@ describe("limits of containers, in the lab", function () {
   };
   const status = async (name: string) =>
     (JSON.parse(await kubectl("get", "pod", name, "-o", "json")) as Shown).status.containerStatuses?.[0];
-  /** All folders below the lab's own in a tree, and the lab's own. */
+  /** The lab's own folder in a tree, and all below it. */
   const groupsIn = (tree: string): string[] => {
     const own = labList().find(({ name }) => name === lab);
     assert.ok(own);
@@ -101,7 +101,7 @@ describe("limits of containers, in the lab", function () {
     assert.equal(await kubectl("logs", "hungry", "--previous"), "");
   });
 
-  it("a program that is run in a container counts as the container", async () => {
+  it("an exec counts against the container's limits", async () => {
     await apply("roomy", { memory: "48Mi", cpu: "100m" }, ["sh", "-c", 'trap "exit 0" TERM; while :; do :; done']);
     await kubectl("wait", "--for=condition=Ready", "pod/roomy", "--timeout=60s");
     const greedy = ["exec", "roomy", "--", "perl", "-e", '$all = "x" x 200_000_000; print "fed"'];
@@ -114,7 +114,7 @@ describe("limits of containers, in the lab", function () {
     await until("the container to be held to its share of a core", async () => throttled() > 0);
   });
 
-  it("what control groups a killed lab leaves goes as soon as somebody looks", async () => {
+  it("a killed lab's control groups are removed by the next command", async () => {
     const own = labList().find(({ name }) => name === lab);
     assert.ok(own);
     const trees = Object.values(writableTrees() ?? {});

@@ -54,7 +54,7 @@ describe("a namespace with the Pod Security level restricted", function () {
   });
   afterEach(() => cluster.kubectl("delete", "namespace", "guarded", "--timeout=60s"));
 
-  it("lets container-signal stop the processes of one container, and none of its neighbour", async () => {
+  it("lets container-signal stop one container's processes, and not its neighbour's", async () => {
     const running = cluster.start(
       cluster.write({
         faults: ["id: stop, kind: container-signal, at: 0s, for: 4s, select: { namespace: guarded, names: [shop] }"],
@@ -69,8 +69,8 @@ describe("a namespace with the Pod Security level restricted", function () {
     assert.equal(await states(), "tail S (sleeping) tail S (sleeping)");
   });
 
-  it("has no room for the pod that faults on nodes take, and the plan says what to do", async () => {
-    // Without AWS: nodes are all that is known of machines.
+  it("rejects the pod that node faults need, and the plan says what to do", async () => {
+    // Without AWS, machines are only known as nodes.
     const {
       aws: _aws,
       etcd: _etcd,

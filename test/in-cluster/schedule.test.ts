@@ -39,7 +39,7 @@ describe("a schedule in the lab", function () {
     ...more,
   ];
 
-  it("runs what is due once, and status tells of it", async () => {
+  it("runs what is due once, and shows it in status", async () => {
     const { stdout } = await expectExit(0, ...schedule("--once"));
     assert.match(stdout, /drill etcd-leader-loss of slot leader@\S+ has ended with exit code 0; /);
     const status = await expectExit(0, "status", "--state", state, "--out", runs.path, "--lab", lab, "--json");
@@ -63,7 +63,7 @@ describe("a schedule in the lab", function () {
     );
   });
 
-  it("ends its drill when it is ended, and has put back what that broke", async () => {
+  it("stops and undoes its drill when it is stopped", async () => {
     const one = startFiredrill(schedule());
     await one.says(/drill etcd-leader-loss of slot \S+ begins/);
     one.child.kill("SIGTERM");

@@ -12,7 +12,7 @@ import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
 
-/** A place where a secret can be: what the environment file and the variables of the harness are then. */
+/** A place for a secret: the environment file and the variables that put it there. */
 interface Place {
   readonly environment: object;
   readonly variables?: NodeJS.ProcessEnv;
@@ -22,7 +22,7 @@ interface Means {
   readonly canary: string;
   readonly http: string;
   readonly etcd: string;
-  /** Writes a file beside the environment file and gives its path. */
+  /** Writes a file next to the environment file, and returns its path. */
   file(name: string, text: string): string;
 }
 
@@ -35,7 +35,7 @@ const aws = ({ http }: Means, more: object): object => ({
 const etcd = ({ etcd: endpoint }: Means, more: object): object => ({
   etcd: { endpoints: [endpoint], clusterId: "cafe", username: "root", ...more },
 });
-/** AWS repeats the token: the mask has to know it wherever it turns up. */
+/** AWS echoes the token, so the mask must know it wherever it turns up. */
 const prometheus = (means: Means, token: string): object => ({
   ...aws(means, { credentials: keyPair }),
   prometheus: { url: means.http, token },
@@ -164,9 +164,9 @@ const places: Record<string, (means: Means) => Place> = {
     ),
   }),
 };
-/** What is never told, mask or no mask. */
+/** Never printed, even without the mask. */
 const silent = new Set(["an exec plugin that answers nonsense", "the proxy of a kubeconfig"]);
-/** What the platform gives us as a secret. */
+/** Secrets that the platform hands out. */
 const tokens: Record<string, (means: Means) => Place> = {
   "the token that etcd gives": (means) => ({ environment: etcd(means, { password: "not-the-canary-at-all" }) }),
   "the credentials that a container is given": (means) => ({
@@ -178,10 +178,10 @@ const tokens: Record<string, (means: Means) => Place> = {
 /** In four shares: the file itself has its turn every third day, and all are to meet. */
 const mostPlaces = 6;
 
-/** Of characters that are valid in all these places, the name of a pod among them. */
+/** Its characters are valid in all these places, even in a pod's name. */
 const newCanary = (): string => `canary-${randomBytes(12).toString("hex")}`;
 
-/** A text as it may have been written, besides as it is. */
+/** The encodings in which a secret may appear. */
 function formsOf(secret: string): string[] {
   const bytes = Buffer.from(secret);
   return [
@@ -202,7 +202,6 @@ const leaksOf = (texts: Record<string, string>, secret: string): string[] =>
     ),
   );
 
-/** All files below a folder. */
 function filesBelow(folder: string): Record<string, string> {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
   return Object.fromEntries(
@@ -228,7 +227,7 @@ describe("a secret", function () {
     writeFileSync(path, text);
     return path;
   };
-  /** What the harness says and writes when it is asked to do something there. */
+  /** All that the harness prints and writes for a command there. */
   const say = async (
     { environment, variables = {} }: Place,
     { preload, most }: { preload?: string; most?: number } = {},
@@ -255,7 +254,7 @@ describe("a secret", function () {
       },
     };
     const texts: Record<string, string> = {};
-    // The doctor asks nothing of etcd, and takes a refusal by AWS for its answer; a plan tries for longer.
+    // The doctor doesn't ask etcd, and accepts a refusal from AWS as an answer; a plan retries for longer.
     const looks = kind === "kubernetes" ? ["doctor"] : ["plan", drill];
     const all = [looks, ["run", drill, "--yes", "--json", "--out", runs.path], ["recover", "--sweep"]];
     const tell = async (args: readonly string[]): Promise<void> => {
@@ -263,7 +262,7 @@ describe("a secret", function () {
       assert.notEqual(code, -1, `${args[0]} ended by itself`);
       texts[`${args[0]} says`] = stdout + stderr;
     };
-    // One way to tell it is enough to show what the mask is for. The last needs the lock that the second has.
+    // One command is enough to show what the mask is for. The last needs the lock that the second holds.
     const asked = all.slice(0, preload === undefined ? most : 1);
     await Promise.all(asked.slice(0, 2).map(tell));
     await Promise.all(asked.slice(2).map(tell));
@@ -271,12 +270,12 @@ describe("a secret", function () {
   };
 
   for (const [name, place] of sample(Object.entries({ ...places, ...tokens }), mostPlaces)) {
-    it(`stays one: ${name}`, async () => {
+    it(`stays hidden: ${name}`, async () => {
       const canary = newCanary();
       if (name in tokens) platform.repeats("", canary);
       else platform.repeats(canary);
       const there = place({ canary, http: platform.http, etcd: platform.etcd, file });
-      // What can't be reached is tried again for half a minute by all but the first.
+      // All but the first retry an unreachable platform for half a minute.
       const [unmasked, masked] = await Promise.all([
         say(there, { preload: withoutMask }),
         say(there, silent.has(name) ? { most: 1 } : {}),
@@ -290,7 +289,7 @@ describe("a secret", function () {
     });
   }
 
-  it("stays one when a line of a key is in an error, written in the kubeconfig or beside it", async () => {
+  it("stays hidden when an error quotes a line of a key, inside the kubeconfig or next to it", async () => {
     const pem = execFileSync("openssl", ["genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"], {
       encoding: "utf8",
     });
@@ -329,7 +328,7 @@ describe("a secret", function () {
     });
   }
 
-  it("is in nothing that a whole drill leaves, though pods of the platform are named after it", async () => {
+  it("appears in none of a drill's output, even if pods are named after it", async () => {
     const lab = await sharedKubernetesLab();
     const inside = async (...argv: string[]): Promise<string> => (await insideLab(lab, ...argv)).stdout;
     const canary = newCanary();

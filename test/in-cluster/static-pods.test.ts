@@ -66,7 +66,7 @@ describe("static pods of the lab", function () {
     status.podIP,
   ];
 
-  it("run from a file on their machine; who deletes the mirror pod deletes a picture", async () => {
+  it("run from a file on their machine, and survive the deletion of their mirror pod", async () => {
     const { nodes } = (await labStatus(lab)).kubernetes!;
     const { name: node } = nodes[0]!;
     await place(node, "hello.yaml", {
@@ -122,8 +122,7 @@ describe("static pods of the lab", function () {
     const hosts = ["a", "b", "c"].map((zone) => nodes.find((node) => node.zone === `eu-west-1${zone}`)!);
     const address = (node: string): string => /^ip-(\d+)-(\d+)-(\d+)-(\d+)/.exec(node)!.slice(1).join(".");
     const initial = hosts.map(({ name, zone }) => `${zone}=http://${address(name)}:2380`).join(",");
-    // Members find each other through their nodes; clients ask at the pods' own addresses, which no machine is known
-    // by.
+    // Members find each other through their nodes; clients use the pods' own addresses, which belong to no machine.
     for (const { name, zone } of hosts)
       await place(name, "etcd.yaml", etcdManifest(zone, `http://${address(name)}:2380`, initial));
     const pods = await Promise.all(hosts.map(({ name }) => ready(`etcd-${name}`)));
@@ -156,7 +155,7 @@ describe("static pods of the lab", function () {
       (await inside("etcdctl", `--endpoints=${endpoint}`, "--command-timeout=5s", "endpoint", "health")).code;
     assert.notEqual(await health(dead), 0, "the member that was killed");
     for (const endpoint of endpoints) if (endpoint !== dead) assert.equal(await health(endpoint), 0, endpoint);
-    // What has to be made again by hand: the manifest was on the machine's disk.
+    // It has to be recreated by hand: the manifest was on the machine's disk.
     const again = await expectExit(3, "run", drill, "--env", environment, "--out", runs.path);
     assert.match(again.stdout + again.stderr, /etcd would lose quorum/);
   });

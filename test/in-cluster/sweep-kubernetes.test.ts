@@ -18,7 +18,7 @@ describe("recover --sweep of a cluster, in the lab", () => {
   });
   afterEach(() => runs.remove());
 
-  /** A run that is killed when its last fault is injected, and whose folder is gone. */
+  /** Kills a run once its last fault is injected, and deletes its folder. */
   const lost = async (name: string, faults: readonly string[], last: string): Promise<void> => {
     const path = join(runs.drills(), `${name}.yaml`);
     writeFileSync(
@@ -45,7 +45,7 @@ recovery: { timeout: 60s, stableFor: 1s }
     rmSync(out, { recursive: true });
   };
 
-  it("puts back nodes, counts, policies and processes that two dead runs have left", async () => {
+  it("restores the nodes, counts, policies and processes that two dead runs left", async () => {
     const before = await clusterOf(lab);
     const account = await accountOf(lab);
     await lost(

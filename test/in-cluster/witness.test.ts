@@ -7,7 +7,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
   this.timeout("3m");
   const cluster = clusterUnderTest();
 
-  it("pods that are frozen are seen to be down, for as long as their customers get no answer", async () => {
+  it("frozen pods are reported down for as long as their clients get no answer", async () => {
     const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
     const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: "pod-kill" }, async () => {
       const running = startFiredrill(args);
@@ -29,7 +29,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
     );
   });
 
-  it("a node that others cut off for less time than Kubernetes needs to notice is seen as an outage", async () => {
+  it("a node outage too short for Kubernetes to notice is still reported", async () => {
     const node = await cluster.kubectl(
       "get",
       "pods",

@@ -32,7 +32,7 @@ describe("a plan that was approved, in the lab", () => {
   const run = (exit: number, ...options: string[]) =>
     expectExit(exit, "run", drill, "--lab", lab, "--out", runs.path, ...options);
 
-  it("is run as it was shown: the same target, whatever the seed would have drawn", async () => {
+  it("runs as shown: the same target, whatever the seed would draw", async () => {
     const { hash, target } = await plan();
     assert.match(hash, /^\d+-[0-9a-f]{64}$/);
     const { stdout } = await expectExit(0, "plan", drill, "--lab", lab, "--seed", hash.split("-")[0]!);
@@ -44,7 +44,7 @@ describe("a plan that was approved, in the lab", () => {
     );
   });
 
-  it("is refused when it would be another one by now: another target, another drill", async () => {
+  it("is refused if its target or its drill has changed", async () => {
     const { hash, target } = await plan();
     const before = await accountOf(lab);
     await expectExit(2, "run", drill, "--lab", lab, "--out", runs.path, "--plan", "something");
@@ -72,7 +72,7 @@ describe("a plan that was approved, in the lab", () => {
     await expectInside(lab, "aws", "ec2", "terminate-instances", "--instance-ids", target);
   });
 
-  it("needs the word of a second person where the environment demands it, and the report says whose it was", async () => {
+  it("needs a second person's approval if the environment requires it, and the report names them", async () => {
     const folder = runs.drills();
     const key = makeKey(join(folder, "second"), "id");
     allowSigners(join(folder, "signers"), `second@example.com ${key.publicKey}`);
@@ -112,7 +112,7 @@ describe("a plan that was approved, in the lab", () => {
       .split("-----BEGIN")[0]!
       .replace(/^by: .*$/m, "by: second@ops-2");
     writeFileSync(file, words + (await signWithSsh(words, key.file)));
-    // It was let through: what came of the drill is not the question here.
+    // It was let through; its verdict doesn't matter here.
     await firedrill("run", drill, "--env", env, "--out", runs.path, "--plan", hash, "--approval", file);
     const { by, planHash, approval, drillFile } = runs.report().run;
     assert.deepEqual([by?.user, by?.host, planHash, drillFile?.path], [userInfo().username, hostname(), hash, drill]);
@@ -120,13 +120,13 @@ describe("a plan that was approved, in the lab", () => {
     assert.deepEqual([approval?.by, approval?.hash, approval?.verified], ["second@example.com", hash, true]);
   });
 
-  /** The lab's environment, where somebody else has to approve what runs. */
+  /** The lab's environment, with approval required. */
   const strict = async (rule: string): Promise<string> => {
     const env = join(runs.drills(), "strict.yaml");
     writeFileSync(env, `${readFileSync(await labEnvironmentFile(lab), "utf8")}\nrequireApproval: ${rule}\n`);
     return env;
   };
-  /** Types what somebody was told that a second person must run. */
+  /** Runs the command that was printed for the second person. */
   const secondTypes = async (shown: string): Promise<void> => {
     const words = /firedrill (approve [^\r\n;]+)/.exec(shown)![1]!.split(" ");
     const file = /written to (.+)/.exec((await expectExit(0, ...words, "--yes")).stdout)![1]!;
@@ -164,7 +164,7 @@ describe("a plan that was approved, in the lab", () => {
     assert.equal(runs.report().run.approval?.by, `second@${hostname()}`);
   });
 
-  it("is made when nobody is there: gates, schedules and days with --yes refuse to begin, unless the drill itself was approved", async () => {
+  it("is needed by gates, schedules and days with --yes, which only start if the drill itself was approved", async () => {
     const file = day(
       `drills: [{ drill: ${drill} }]\nschedule: [{ name: q, cron: '* * * * *', timeZone: UTC, drills: [{ drill: ${drill} }] }]\n`,
     );
@@ -191,7 +191,7 @@ describe("a plan that was approved, in the lab", () => {
     assert.ok(runs.isEmpty(), "nothing was begun");
 
     await secondTypes(told);
-    // What came of the drill is not the question here.
+    // Its verdict doesn't matter here.
     await firedrill(...unattended(env)[0]!);
     const { approval, planHash } = runs.report().run;
     assert.equal(approval?.by, `second@${hostname()}`);

@@ -36,7 +36,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     for (const { id, undone } of runs.report().faults) assert.equal(undone?.verified, true, `${id}: ${undone?.said}`);
   };
 
-  it("a drill is held while the API throttles, tells of it, and leaves the account as it was", async () => {
+  it("a drill holds while the API throttles, reports that, and leaves the account as it was", async () => {
     await weather("api-throttled:25");
     await ended(0, run("zone-power-loss", "--set", "power-is-back-after=3s"));
     const { notes, calls } = runs.report();
@@ -50,7 +50,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     await expectAccount(lab, before);
   });
 
-  it("a drill is held while each call takes seconds, and leaves the account as it was", async () => {
+  it("a drill holds while each call takes seconds, and leaves the account as it was", async () => {
     await weather("api-slow");
     await ended(0, run(writeSmallDrill(runs, { faults: [suspend, isolate] })));
     allUndone();
@@ -58,11 +58,11 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     await expectAccount(lab, before);
   });
 
-  it("a share of wrong answers, to calls that were carried out or not, is not believed, and everything is put back", async () => {
+  it("wrong answers about whether a call succeeded are not trusted, and everything is restored", async () => {
     await weather("api-wrong:20");
     const { code, stdout, stderr } = await run(writeSmallDrill(runs, { faults: [suspend, partition, isolate] })).ended;
     assert.ok([0, 1, 4, 5].includes(code), `${stdout}\n${stderr}`);
-    // An injection may have failed for it; what was injected was undone all the same.
+    // An injection may have failed because of it; whatever was injected is still undone.
     if (code !== 4) allUndone();
     await weather("api-wrong", false);
     await expectAccount(lab, before);
@@ -93,7 +93,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     await expectAccount(lab, before);
   });
 
-  it("what somebody else has suspended, edited and chosen meanwhile stays theirs, and the rest is put back", async () => {
+  it("other people's changes during the fault are kept, and the rest is restored", async () => {
     const one = "peer-1.etcd3.eu-west-1.i.lab.example.com";
     await aws("autoscaling", "suspend-processes", "--auto-scaling-group-name", one, "--scaling-processes", "Launch");
     before = await accountOf(lab);
@@ -136,7 +136,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     await expectAccount(lab, before);
   });
 
-  it("who shares a subnet that would be cut off is named, and the drill is refused unless its limits allow them", async () => {
+  it("other users of a subnet to be cut off are named, and the drill is refused unless its limits allow them", async () => {
     const one = "id: cut, kind: zone-partition, for: 1s, select: { names: [peer-4], zone: eu-west-1b }";
     // Nothing else stands in its way.
     const limits = ["zones: 1", "instances: 9", "etcdMembersDown: 9", "quorumLoss: expected"];
@@ -179,7 +179,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     assert.ok(runs.isEmpty());
   });
 
-  it("a data volume that would die with its instance is no target: the refusal says how to fix that, and it works", async () => {
+  it("an instance whose data volume would die with it is refused, with a fix that works", async () => {
     const instance = (await labStatus(lab)).members.find(({ name }) => name === "peer-8")!.instanceId!;
     await aws(
       "ec2",

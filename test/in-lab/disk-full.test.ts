@@ -12,10 +12,10 @@ describe("a disk that fills up while a run writes its journal", () => {
   const runs = new RunsFolder();
   after(() => runs.remove());
 
-  it("ends the run without a verdict that it cannot give, and says why", async () => {
+  it("ends the run without a verdict, and says why", async () => {
     const lab = await sharedLab();
     const environment = join(runs.path, "environment.yaml");
-    // The program is started inside the lab, where it may mount: so there is nothing left to step into.
+    // The program starts inside the lab, where it may mount, so it has nothing to enter.
     writeFileSync(environment, readFileSync(await labEnvironmentFile(lab), "utf8").replace(/^enter:\n(?: .*\n)+/m, ""));
     const disk = join(runs.path, "disk");
     mkdirSync(disk);

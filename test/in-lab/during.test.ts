@@ -7,15 +7,14 @@ import { eachInLab } from "../e2e/lab-under-test.ts";
 import { besideWitness, expectAgreement } from "../witness/beside-witness.ts";
 import { etcdWrites } from "../witness/customers.ts";
 
-/** All of them, as firedrill asks any: each learns at another moment who leads. */
+/** All members, as firedrill may ask any: each learns of the new leader at a different moment. */
 const writes = etcdWrites(members.map(({ clientUrl }) => clientUrl));
 
 /**
- * A script that pulls the plug of the leader's machine, so often, and waits until all nine members are healthy again
- * each time.
+ * A script that powers off the leader's machine this many times, and waits for nine healthy members after each.
  *
- * @param says before the machine's name
- * @param then what it does in the end
+ * @param says printed before the machine's name
+ * @param then its last command
  */
 const rolling = (times: number, says: string, then = ""): string => `
 import { spawnSync } from 'node:child_process';

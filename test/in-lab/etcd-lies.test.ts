@@ -12,7 +12,7 @@ describe("etcd that lies, in the lab", () => {
   const run = (exit: number, lost: Lost) =>
     expectExit(exit, "run", writeLiesDrill(runs, lost), "--lab", lab, "--out", runs.path);
 
-  it("is never accused when it does not", async () => {
+  it("is never accused when it is honest", async () => {
     await run(0, "a follower");
     const { slos, consistency } = runs.report();
     assert.equal(slos[0]!.verdict, "held", slos[0]!.reason);

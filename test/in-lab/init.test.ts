@@ -9,11 +9,11 @@ describe("firedrill init, on AWS", function () {
   let runs: RunsFolder;
   eachInLab((test) => ({ lab, runs } = test));
 
-  it("names what lets drills hit a group, and a drill that is held there", async () => {
+  it("says how to let drills hit a group, and suggests a drill that holds", async () => {
     assert.match(await typeWhatInitTells(lab, runs, "--aws"), /run instance-loss /);
   });
 
-  it("takes etcd there for what it is", async () => {
+  it("recognizes etcd there", async () => {
     assert.match(
       await typeWhatInitTells(lab, runs, "--aws", "--etcd", "http://peer-4.etcd3.eu-west-1.i.lab.example.com:2379"),
       /run etcd-/,

@@ -4,7 +4,7 @@ import { sample } from "../e2e/sample.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { undoableFaults } from "../e2e/undoable-faults.ts";
 
-describe("a run that is killed with SIGKILL at any of its steps leaves nothing that recover does not put back", function () {
+describe("recover cleans up after a run that is killed at any step", function () {
   this.timeout("20m");
   for (const { kind, line } of sample(undoableFaults("plain"), 1)) {
     it(kind, async () => {

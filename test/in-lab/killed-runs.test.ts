@@ -27,8 +27,7 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
     await run.ended;
   };
   /**
-   * What it says may reach a terminal before it reaches the journal, and one that dies in between has not ended its
-   * injection.
+   * Output may reach the terminal before the journal, and a run that dies in between has not finished its injection.
    */
   const isInJournal = async (fault: string): Promise<void> => {
     while (
@@ -38,14 +37,14 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
   };
   const again = (exit: number, ...args: string[]) => expectExit(exit, ...args, "--lab", lab, "--out", runs.path);
 
-  it("keeps the next one out until recover has put everything back, last first", async () => {
+  it("blocks the next run until recover has undone everything, in reverse order", async () => {
     const drill = writeSmallDrill(runs, { faults: [suspend, partition, isolate] });
     await killed(drill, /fault alone: injected/, () => isInJournal("alone"));
     assert.notDeepEqual(await accountOf(lab), before);
     const dead = /died holding the lock .*; undo what it may have left: firedrill recover \S+-small-/;
     assert.match((await again(3, "run", drill)).stderr, dead);
     await expectExit(0, "locks", "--lab", lab, "--break", basename(runs.newest()));
-    // Then it is its journal that tells.
+    // From here on, the journal is what blocks.
     for (const command of ["run", "plan"]) {
       assert.match(
         (await again(3, command, drill)).stderr,
@@ -62,7 +61,7 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
     assert.match((await again(0, "recover")).stdout, /has left nothing to undo/);
   });
 
-  it("in the middle of an injection leaves nothing that recover does not put back", async () => {
+  it("in the middle of an injection is fully undone by recover", async () => {
     await labSabotage(lab, "api-slow", true);
     await killed(writeSmallDrill(runs, { faults: [partition] }), /fault cut: cut eu-west-1b off/, () => wait(3_500));
     await labSabotage(lab, "api-slow", false);
@@ -107,13 +106,13 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
     });
   }
 
-  it("as another has been, too, is put back one after the other", async () => {
+  it("is recovered in turn with another killed run", async () => {
     const lost: string[] = [];
     for (const [name, faults, at] of [
       ["first", [isolate], /fault alone: injected/],
       ["second", [suspend], /fault stop: injected/],
     ] as const) {
-      // Each with runs of its own, as from two machines: in one place the first would keep the second out.
+      // Separate run folders, as on two machines: in one folder the first would block the second.
       const out = join(runs.path, name);
       const run = startFiredrill([
         "run",

@@ -55,7 +55,7 @@ describe("a lab's life", () => {
       await expectExit(0, "lab", "exec", "--lab", name, "--", "etcdctl", "get", "key", "--print-value-only")
     ).stdout.trim();
 
-  /** A lab that is up has left its traces, or the tests below would prove nothing. */
+  /** A running lab must show traces, or the tests below would prove nothing. */
   function tracesOfLab(name: string): Traces {
     const traces = tracesOf(processOf(name));
     assert.ok(traces.processes.length > 27, `${traces.processes.length} processes`);
@@ -69,7 +69,7 @@ describe("a lab's life", () => {
     assert.equal(isListed(name), false);
   }
 
-  it("a lab that is up runs the etcd that it was given, and takes less than 700 MB in all", async () => {
+  it("a lab runs the given etcd, and uses less than 700 MB in all", async () => {
     const etcd = join(folder, "etcd");
     copyFileSync(findProgram("etcd")!, etcd);
     await expectExit(0, "lab", "up", "--lab", first, "--etcd", etcd);
@@ -78,7 +78,7 @@ describe("a lab's life", () => {
       [status.whole, status.etcd],
       [true, { program: etcd, version: checkEtcd(etcd).version, auth: false }],
     );
-    // Whose file it is, and not only what it is called.
+    // Checks the file itself, not just its name.
     const seen = await expectExit(
       0,
       "lab",
@@ -123,7 +123,7 @@ describe("a lab's life", () => {
     assert.match((await expectExit(2, "lab", "down", "--lab", second)).stderr, /is not up/);
   });
 
-  it("the watchdog of a run that was killed ends with its lab, and leaves nothing either", async () => {
+  it("a killed run's watchdog ends with its lab, and leaves nothing", async () => {
     await expectExit(0, "lab", "up", "--lab", first);
     const traces = tracesOfLab(first);
     const runs = new RunsFolder();
@@ -168,7 +168,7 @@ describe("a lab's life", () => {
     });
   }
 
-  /** Waits until machines are on their way. */
+  /** Waits until machines are starting. */
   async function tracesHalfway(running: Running): Promise<Traces> {
     await running.says(/EC2, Auto Scaling, STS and CloudTrail/);
     for (;;) {
@@ -179,7 +179,7 @@ describe("a lab's life", () => {
     }
   }
 
-  it("a lab of one command ends with it, also when the command is killed", async () => {
+  it("a lab started for one command ends with it, even if the command is killed", async () => {
     const program = `import { labForCaller } from ${JSON.stringify(join(root, "lab/index.ts"))};
       const lab = await labForCaller({ name: ${JSON.stringify(first)} });
       console.log('up', lab.environmentFile);

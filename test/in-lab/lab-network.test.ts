@@ -34,7 +34,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
     return wire;
   };
 
-  it("a network ACL cuts a zone off in both directions, live connections too, and lets it in again when it is put back", async () => {
+  it("a network ACL cuts a zone off both ways, including open connections, until it is restored", async () => {
     const subnet = await aws(
       "ec2",
       "describe-subnets",
@@ -117,7 +117,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
     for (const wire of Object.values(wires)) wire.cut();
   });
 
-  it("an empty security group leaves open connections alone and refuses new ones, in and out, within the subnet too", async () => {
+  it("an empty security group keeps open connections and refuses new ones, both ways, even within the subnet", async () => {
     const [card, original] = (
       await aws(
         "ec2",
@@ -196,15 +196,15 @@ describe("the lab's network and disks, as AWS changes them", () => {
     assert.equal(after.members.find((each) => each.name === "peer-2")!.instanceId, instance, "on the same machine");
   };
 
-  it("a disk that is pulled out takes its member down, and brings it back when it is plugged in again", async () => {
+  it("a force-detached disk takes its member down until it is reattached", async () => {
     await pullDisk();
     const { stdout } = await expectExit(0, "lab", "logs", "peer-2", "--lab", lab);
     assert.match(stdout, /kernel: \/dev\/xvdf is gone; etcd had files open on it: bus error/);
     assert.match(stdout, /service: \/dev\/xvdf is mounted at \/var\/lib\/etcd again/);
   });
 
-  it("a disk can be pulled out of a machine that was rebooted with it", async () => {
-    // A console begins anew with each start.
+  it("a disk can be force-detached after its machine was rebooted", async () => {
+    // The console is cleared on each start.
     const start = async (): Promise<string> =>
       (await expectExit(0, "lab", "logs", "peer-2", "--lab", lab)).stdout.slice(0, 500);
     const first = await start();
@@ -221,7 +221,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
     }
   });
 
-  it("an instance that is stopped and started is the same one, with its address and its data", async () => {
+  it("an instance keeps its address and data across a stop and start", async () => {
     const instance = instanceOf("peer-3");
     await aws(
       "autoscaling",
@@ -283,7 +283,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
     assert.deepEqual(await labNormalForm(lab), before);
   });
 
-  it("tells how a sabotage with a number is written", async () => {
+  it("explains the syntax of a sabotage with a number", async () => {
     const { stdout } = await expectExit(0, "lab", "sabotage", "api-throttled:40", "on", "--lab", lab);
     assert.match(stdout, /^on {3}api-throttled/m);
     assert.match(

@@ -70,7 +70,7 @@ describe("the lab", () => {
       await inside("getent", "ahostsv4", "peer-4.etcd3.eu-west-1.i.lab.example.com"),
       new RegExp(`^${back.address.replaceAll(".", "\\.")} `, "m"),
     );
-    // Asked of that member alone, of what it has itself, without the others.
+    // A local read from that member alone.
     const own = await etcdctl(
       "--endpoints=http://peer-4.etcd3.eu-west-1.i.lab.example.com:2379",
       "get",
@@ -95,7 +95,7 @@ describe("the lab", () => {
     assert.equal((await etcdctl("get", "majority", "--print-value-only")).trim(), "kept");
   });
 
-  it("replaces a machine whose first process ended by itself", async () => {
+  it("replaces a machine whose init process exited", async () => {
     const old = member(await labStatus(lab), "peer-8");
     process.kill(firstProcessOf(old.address), "SIGKILL");
     await until("peer-8 is back", (status) => status.whole && member(status, "peer-8").instanceId !== old.instanceId);
@@ -133,7 +133,7 @@ describe("the lab", () => {
     assert.notEqual(member(await labStatus(lab), "peer-9").instanceId, old.instanceId);
   });
 
-  it("under no-volume a new machine starts empty, and etcd says it was here before, until a reset", async () => {
+  it("under no-volume a new machine starts empty, and etcd rejects it as already bootstrapped, until a reset", async () => {
     await etcdctl("put", "volume", "kept");
     await expectExit(0, "lab", "sabotage", "no-volume", "on", "--lab", lab);
     const old = member(await labStatus(lab), "peer-6");
@@ -155,7 +155,7 @@ describe("the lab", () => {
     assert.equal(own.trim(), "kept");
   });
 
-  it("takes writes again after a reset, with its data and its machines, when an alarm of etcd was left in force", async () => {
+  it("clears a leftover etcd alarm on reset, and keeps its data and machines", async () => {
     await etcdctl("put", "alarm", "kept");
     const request = { method: "POST", body: JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm: "NOSPACE" }) };
     await inside(
@@ -175,7 +175,7 @@ describe("the lab", () => {
     await etcdctl("put", "alarm", "taken");
   });
 
-  it("is made anew, with the same cluster id, when its data were destroyed", async () => {
+  it("is rebuilt with the same cluster id if its data was destroyed", async () => {
     const { clusterId } = await labStatus(lab);
     const before = await labStatus(lab);
     await inside("sh", "-c", "rm -rf /run/volumes/*/member");
@@ -186,7 +186,7 @@ describe("the lab", () => {
     assert.deepEqual([after.whole, after.clusterId], [true, clusterId]);
   });
 
-  it("asks for what it understands", async () => {
+  it("refuses input that it doesn't understand", async () => {
     const wrong: [args: string[], says: RegExp][] = [
       [
         ["sabotage", "no-luck", "on"],
@@ -199,7 +199,7 @@ describe("the lab", () => {
     for (const [args, says] of wrong) {
       assert.match((await expectExit(2, "lab", ...args, "--lab", lab)).stderr, says);
     }
-    // Inside, a number from ps is the one that kill means: process 1 is the lab's own.
+    // Inside, ps and kill agree on pids: process 1 is the lab's own.
     assert.match(await inside("sh", "-c", 'tr "\\0" " " < /proc/1/cmdline; ls -d /proc/self/cwd'), /lab\/world\/main/);
     assert.equal(
       (await firedrill("lab", "exec", "--lab", lab, "--", "sh", "-c", "exit 7")).code,
@@ -208,7 +208,7 @@ describe("the lab", () => {
     );
   });
 
-  it("stays up when it is asked for from inside, where its own process is not to be seen", async () => {
+  it("stays up when queried from inside, where its own process is invisible", async () => {
     assert.match(await inside(process.execPath, main, "lab", "list"), new RegExp(`^${lab} `, "m"));
     assert.match((await expectExit(0, "lab", "list")).stdout, new RegExp(`^${lab} `, "m"));
   });

@@ -16,7 +16,7 @@ describe("drills from a test suite", () => {
 
   it("run as the documentation shows it", async () => {
     const [, example] = /```js\n([^]*?)```/.exec(readFileSync(join(root, "docs/gate.md"), "utf8"))!;
-    // As npm would install it, but for the source in place of what is built from it.
+    // Laid out as npm would install it, but with the source instead of the build.
     const library = join(runs.path, "node_modules/firedrill");
     mkdirSync(library, { recursive: true });
     writeFileSync(
@@ -41,7 +41,7 @@ describe("drills from a test suite", () => {
     assert.match(stdout, /✔ survives the loss of a member[^]*1 passing/);
   });
 
-  it("tell of all that happens, and end when they are told to, with everything undone", async () => {
+  it("report every event, and stop on request with everything undone", async () => {
     const drill = writeQuickDrill(runs, "id: cut, kind: instance-isolate, select: { role: etcd, pick: 1 }");
     const stop = new AbortController();
     const report = await runDrill(drill, {
@@ -59,7 +59,7 @@ describe("drills from a test suite", () => {
     );
   });
 
-  it("that are refused throw why", async () => {
+  it("throw the reason when they are refused", async () => {
     const drill = writeQuickDrill(runs, "id: all, kind: instance-terminate, select: { role: etcd }");
     await assert.rejects(
       runDrill(drill, { lab, out: runs.path }),

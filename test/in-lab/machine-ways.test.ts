@@ -32,12 +32,12 @@ describe("a fault on machines of the lab", function () {
     writeFileSync(paused, drill);
   });
 
-  it("gets there by ssh, and is undone", async () => {
+  it("runs over SSH, and is undone", async () => {
     const { stdout } = await runToVerdict(0, { lab, runs, drill: paused });
     assert.match(stdout, /fault pause: undone: .*etcd resumed/);
   });
 
-  it("gets there by Systems Manager, and ends by itself when firedrill is killed", async () => {
+  it("runs through Systems Manager, and expires when firedrill is killed", async () => {
     const environment = {
       ...(parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object),
       reach: { ssm: {} },

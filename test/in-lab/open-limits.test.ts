@@ -9,9 +9,7 @@ import { writeQuickDrill } from "../e2e/small-drill.ts";
 
 const demand = /the next major version of firedrill will refuse drills there/g;
 
-/**
- * The lab's platform, as if it were none: all is run inside its namespaces, and the file doesn't say that it is a lab.
- */
+/** The lab, posing as a real platform: everything runs inside its namespaces, and the file doesn't call it a lab. */
 describe("an environment file of the released version, without limits", () => {
   let lab: string;
   let runs: RunsFolder;
@@ -33,7 +31,7 @@ describe("an environment file of the released version, without limits", () => {
     expectEnded(code, args, await insideLab(lab, process.execPath, main, ...args));
   const warnings = (text: string): number => [...text.matchAll(demand)].length;
 
-  it("still runs, and says once what will be demanded: on standard error, in the journal and in the report", async () => {
+  it("still runs, and warns once of what will be required: on stderr, in the journal and in the report", async () => {
     const { code, stdout, stderr } = await insideLab(
       lab,
       process.execPath,
@@ -47,9 +45,9 @@ describe("an environment file of the released version, without limits", () => {
       "--yes",
       "--json",
     );
-    // On a busy machine nobody may see the fault take effect in its second: its verdict is not what is asked here.
+    // On a busy machine the one-second fault may go unobserved; the verdict doesn't matter here.
     assert.ok(code === 0 || code === 4, `exit code ${code}\n${stderr}`);
-    // With --json the report, which has it among its notes, is on standard error as well.
+    // With --json the report goes to stderr too, and has the warning among its notes.
     assert.equal(
       stderr.split("\n").filter((line) => line.startsWith("warning: ") && warnings(line) > 0).length,
       1,
@@ -65,7 +63,7 @@ describe("an environment file of the released version, without limits", () => {
     );
   });
 
-  it("is given a proposal by plan and doctor, under which the drill is let through without a warning", async () => {
+  it("gets suggested limits from plan and doctor, under which the drill runs without a warning", async () => {
     const planned = await expectInLab(0, "plan", drill, "--env", environment);
     const looked = await expectInLab(0, "doctor", drill, "--env", environment);
     for (const { stdout } of [planned, looked]) {
@@ -80,7 +78,7 @@ describe("an environment file of the released version, without limits", () => {
     }
   });
 
-  it("lets a gate run no drill that means to lose quorum, where it says never", async () => {
+  it("with quorumLoss: never, lets a gate run no drill that expects to lose quorum", async () => {
     appendFileSync(environment, "limits: { instances: 9, quorumLoss: never }\n");
     const { stdout } = await expectInLab(
       3,

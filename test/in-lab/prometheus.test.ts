@@ -19,7 +19,7 @@ describe("a real Prometheus in the lab, which scrapes its etcd", () => {
   });
   afterEach(() => prometheus.close());
 
-  it("sees a leader die, the others go on, and another machine in its place, by what etcd itself counts", async () => {
+  it("sees the leader die, the others continue and a replacement join, in etcd's own metrics", async () => {
     const environment = join(runs.drills(), "environment.yaml");
     const own = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object;
     writeFileSync(environment, stringify({ ...own, prometheus: { url: prometheus.url } }));

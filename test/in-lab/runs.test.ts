@@ -24,7 +24,7 @@ describe("runs in the lab", () => {
     assert.deepEqual(stdout.match(/ i-[0-9a-f]{17} /g)?.sort(), targets.sort());
   });
 
-  it("a run whose readers go away after its first line goes on to undo, verdict and report", async () => {
+  it("a run whose output is closed after one line still undoes, judges and reports", async () => {
     const drill = writeQuickDrill(runs, "id: f, kind: instance-isolate, for: 3s, select: { follower: true, pick: 1 }");
     const run = startFiredrill(["run", drill, "--lab", lab, "--out", runs.path]);
     await run.says(/\n/);

@@ -26,7 +26,7 @@ describe("firedrill stop and firedrill locks, in the lab", () => {
     return run;
   };
 
-  it("end a run from another terminal, undo it, and say so", async () => {
+  it("stop a run from another terminal, undo it, and say so", async () => {
     const run = await started();
     const { stdout: locks } = await expectExit(0, "locks");
     assert.match(
@@ -53,7 +53,7 @@ describe("firedrill stop and firedrill locks, in the lab", () => {
     );
   });
 
-  it("put back what a run that died has left, and free its lock", async () => {
+  it("undo what a dead run left, and free its lock", async () => {
     const run = await started("--no-watchdog");
     run.child.kill("SIGKILL");
     await run.ended;

@@ -9,13 +9,13 @@ import { eachInLab } from "../e2e/lab-under-test.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 
-/** One of each that leaves something on one or two machines; three members are down together, which nine can bear. */
+/** One of each fault that changes one or two machines; three members are down at once, which nine can bear. */
 const five = [
   "id: hold, kind: asg-suspend, processes: [Launch, HealthCheck], select: { role: etcd, names: [peer-1, peer-2] }",
   "id: starve, kind: asg-launch-failure, at: 100ms, select: { role: etcd, names: [peer-3, peer-4] }",
   "id: alone, kind: instance-isolate, at: 200ms, select: { names: [peer-5] }",
   "id: disk, kind: volume-detach, at: 300ms, select: { names: [peer-2] }",
-  // Its group would take it for dead, and there would be nothing to start, had it not been told to look away.
+  // Unless its group is suspended, it would replace the instance, leaving nothing to start.
   "id: off, kind: instance-stop, at: 400ms, select: { names: [peer-1] }",
 ];
 const partition = "id: cut, kind: zone-partition, select: { role: etcd, zone: eu-west-1b }";
@@ -30,7 +30,7 @@ describe("recover --sweep, in the lab", () => {
   let before: unknown;
   eachInLab((test) => ({ lab, runs, before } = test));
 
-  /** Starts a run, kills it once it has said this and something has changed, and deletes all that it wrote. */
+  /** Starts a run, kills it once it has printed this and changed something, and deletes its files. */
   const lost = async (faults: readonly string[], at: RegExp): Promise<void> => {
     const out = join(runs.path, "lost");
     const run = startFiredrill(["run", writeSmallDrill(runs, { faults }), "--lab", lab, "--out", out, "--no-watchdog"]);
@@ -55,7 +55,7 @@ describe("recover --sweep, in the lab", () => {
     assert.deepEqual(await accountOf(lab), here, "the second sweep changes nothing");
   };
 
-  it("puts everything back that a dead run has left, last injected first, when its journal is lost", async () => {
+  it("undoes a dead run's faults in reverse order when its journal is lost", async () => {
     await lost(five, /fault off: injected/);
     const { stdout } = await sweep(0);
     assert.deepEqual(
@@ -76,7 +76,7 @@ describe("recover --sweep, in the lab", () => {
     await nothingLeft();
   });
 
-  it("puts back what two dead runs have left at once", async () => {
+  it("undoes two dead runs at once", async () => {
     await lost([partition], /fault cut: injected/);
     await lost([suspend], /fault hold: injected/);
     const { stdout } = await sweep(0, "--json");
@@ -97,7 +97,7 @@ describe("recover --sweep, in the lab", () => {
     await nothingLeft();
   });
 
-  it("puts back what was broken off in the middle of a zone that loses its power", async () => {
+  it("undoes a zone power loss that was interrupted halfway", async () => {
     await labSabotage(lab, "api-slow", true);
     await lost([power], /fault power: cut the power/);
     await labSabotage(lab, "api-slow", false);
@@ -106,7 +106,7 @@ describe("recover --sweep, in the lab", () => {
     await nothingLeft();
   });
 
-  it("leaves a run alone that is alive, and says how to stop it", async () => {
+  it("leaves a live run alone, and says how to stop it", async () => {
     const run = startFiredrill([
       "run",
       writeSmallDrill(runs, { faults: [`${suspend}, for: 2m`] }),
@@ -125,7 +125,7 @@ describe("recover --sweep, in the lab", () => {
     await expectAccount(lab, before);
   });
 
-  it("leaves marks alone that it does not understand, and says what a human must do", async () => {
+  it("leaves unknown tags alone, and says what to do by hand", async () => {
     const inLab = async (...args: string[]): Promise<string> =>
       (await expectInside(lab, "aws", ...args, "--output", "text")).stdout.trim();
     const volume = (await inLab("ec2", "describe-volumes", "--query", "Volumes[0].VolumeId")).trim();

@@ -27,7 +27,7 @@ describe("the watchdog, in the lab", () => {
   const entries = () => [...readJournal(runs.newest()).entries];
   const undone = async (): Promise<readonly { fault: string; said: string; at: string }[]> =>
     entries().flatMap((entry) => (entry.type === "fault.undone" && entry.verified ? [entry] : []));
-  /** What probes have left is deleted last: only then the lock goes, and the folder may. */
+  /** The probes' leftovers are deleted last; only then is the lock released and the folder safe to remove. */
   const allUndone = async (faults = 2): Promise<void> => {
     while ((await undone()).length < faults) await wait(100);
     while (!/^no environment is locked$/m.test((await expectExit(0, "locks", "--lab", lab)).stdout)) await wait(100);
@@ -47,7 +47,7 @@ describe("the watchdog, in the lab", () => {
       readFileSync(join(runs.newest(), "watchdog.log"), "utf8"),
       /is gone; undoing alone, stop|is gone; undoing stop, alone/,
     );
-    // The lock went with what was left.
+    // The lock was released with the leftovers.
     await expectExit(0, "recover", "--lab", lab, "--out", runs.path);
     assert.match((await expectExit(0, "locks", "--lab", lab)).stdout, /^no environment is locked$/m);
   });
@@ -55,7 +55,7 @@ describe("the watchdog, in the lab", () => {
   // Half a minute each.
   if (!all) return;
 
-  it("ends a harness that hangs, once a fault is overdue, and puts everything back", async () => {
+  it("kills a hung harness once a fault is overdue, and undoes everything", async () => {
     const run = await start(isolate("3s"), suspend);
     run.child.kill("SIGSTOP");
     await allUndone();
@@ -68,7 +68,7 @@ describe("the watchdog, in the lab", () => {
     );
   });
 
-  it("goes on when the run itself could not undo, until all is put back", async () => {
+  it("keeps trying when the run itself could not undo", async () => {
     await labSabotage(lab, "launch-stays-suspended", true);
     const run = startFiredrill([
       "run",

@@ -22,7 +22,7 @@ limits: { instances: 1, etcdMembersDown: 1 }
 recovery: { timeout: 60s, stableFor: 1s }
 `;
 
-/** Continues the member of etcd that is stopped. */
+/** Resumes the stopped etcd member. */
 const continueIt = `for id in $(pgrep -x etcd); do if grep -q '^State:.T' /proc/$id/status; then kill -CONT $id && echo $id; fi; done`;
 
 describe("beside a witness, in the lab", function () {
@@ -32,9 +32,9 @@ describe("beside a witness, in the lab", function () {
   eachInLab((test) => ({ lab, runs } = test));
 
   for (const isContinued of [false, true]) {
-    it(`a leader that is paused${isContinued ? ", and continued by somebody else, was not paused for as long as it says" : " is gone for as long as it says"}`, async () => {
+    it(`a paused leader ${isContinued ? "that someone else resumes isn't reported as down for longer" : "is down for as long as reported"}`, async () => {
       const drill = join(runs.drills(), "paused.yaml");
-      // Whoever continues it has to get there in time.
+      // Leave time for it to be resumed.
       writeFileSync(drill, isContinued ? paused : paused.replace("for: 10s", "for: 4s"));
       const { stdout } = await witnessed({ lab, runs, drill }, async () => {
         const running = startFiredrill(["run", drill, "--lab", lab, "--out", runs.path]);

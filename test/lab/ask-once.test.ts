@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from "node:http";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { askOnce } from "../../lab/ask-once.ts";
 
-describe("the lab's question over a connection of its own", () => {
+describe("the lab's one-off HTTP request", () => {
   let server: Server | undefined;
   afterEach(() => server?.close());
 
@@ -16,7 +16,7 @@ describe("the lab's question over a connection of its own", () => {
   const ask = (port: number, body = "") =>
     askOnce({ host: "127.0.0.1", port, method: "POST", path: "/a?b", headers: { "x-c": "d" }, body, withinMs: 200 });
 
-  it("gets the whole answer of a server that gives it in pieces", async () => {
+  it("reads a response that arrives in pieces", async () => {
     const port = await listening(
       createHttpServer((request, response) => {
         response.statusCode = 503;
@@ -28,14 +28,14 @@ describe("the lab's question over a connection of its own", () => {
     equal(`${status} ${text}`, "503 POST /a?b d grün");
   });
 
-  it("waits for no end of a connection whose answer is whole", async () => {
+  it("doesn't wait for the connection to close after a complete response", async () => {
     const port = await listening(
       createServer((socket) => void socket.write("HTTP/1.0 200 OK\r\nContent-Length: 4\r\n\r\nhere")),
     );
     equal((await ask(port)).text, "here");
   });
 
-  it("takes nothing for an answer that breaks off, is none, or does not come", async () => {
+  it("fails on a truncated, malformed or missing response", async () => {
     for (const [said, why] of [
       ["HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhalf", /before the answer was complete/],
       ["hello", /before the answer was complete/],

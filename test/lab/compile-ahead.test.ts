@@ -3,9 +3,9 @@ import { command } from "../../lab/world/commands.ts";
 import { compileAhead, ownCause } from "../../lab/world/compile-ahead.ts";
 import type { WorldConfig } from "../../lab/world/config.ts";
 
-describe("programs of machines that do not load", () => {
-  it("are told at once, and by name", async () => {
-    // Outside of a lab machines' Node isn't at its place.
+describe("machine programs that fail to load", () => {
+  it("are reported at once, by name", async () => {
+    // Outside a lab, the machines' Node isn't mounted.
     const config = { kubernetes: false, kubeAssets: null, specimen: false } as WorldConfig;
     await assert.rejects(compileAhead(config), {
       name: "LabError",
@@ -13,7 +13,7 @@ describe("programs of machines that do not load", () => {
     });
   });
 
-  it("say their own cause, out of all that Node prints", async () => {
+  it("have their cause picked out of Node's output", async () => {
     const program = ["--input-type=module", "--eval", "await import('a-package-that-nobody-has')"];
     const error: unknown = await command(process.execPath, program).catch((reason: unknown) => reason);
     assert.match(

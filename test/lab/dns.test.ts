@@ -29,7 +29,7 @@ describe("the lab's DNS", () => {
     };
   };
 
-  it("gives an instance by its name, whatever the case, for one second", () => {
+  it("resolves an instance by name, ignoring case, with a TTL of one second", () => {
     for (const name of [peer3, peer3.toUpperCase()]) {
       const { rcode, answers } = ask(name, "A");
       assert.equal(rcode, "NOERROR");
@@ -49,7 +49,7 @@ describe("the lab's DNS", () => {
     assert.deepEqual([ask(etcdDomain, "A").rcode, ask("example.com", "A").rcode], ["NOERROR", "NOERROR"]);
   });
 
-  it("says that there is no such name, for a second", () => {
+  it("answers NXDOMAIN, with a TTL of one second", () => {
     const { rcode, authorities } = ask(`peer-12.${etcdDomain}`, "A");
     assert.equal(rcode, "NXDOMAIN");
     assert.deepEqual(
@@ -67,20 +67,20 @@ describe("the lab's DNS", () => {
     );
   });
 
-  it("leads AWS's names to the lab's AWS", () => {
+  it("resolves AWS's names to the lab's AWS", () => {
     assert.deepEqual(
       ask("ec2.eu-west-1.amazonaws.com", "A").answers.map((each) => each.type === "A" && each.data),
       [awsAddress],
     );
   });
 
-  it("takes the larger limit from a question that names one", () => {
+  it("honours a larger size limit in the query", () => {
     const opt = { type: "OPT", name: ".", udpPayloadSize: 1232, flags: 0, options: [] } as unknown as dns.Answer;
     assert.equal(ask(peer3, "A").limitBytes, 512);
     assert.equal(ask(peer3, "A", { additionals: [opt] }).limitBytes, 1232);
   });
 
-  it("is silent on what is no question", () => {
+  it("ignores what isn't a query", () => {
     assert.equal(answerTo(Buffer.from("not DNS at all"), zone), null);
     assert.equal(
       answerTo(dns.encode({ type: "response", id: 1, questions: [{ type: "A", name: peer3 }] }), zone),
@@ -88,7 +88,7 @@ describe("the lab's DNS", () => {
     );
   });
 
-  it("keeps the new address when the old instance of a name is gone only later", () => {
+  it("keeps a name's new address when its old instance is removed later", () => {
     const moved = createDnsZone();
     moved.point(peer3, "i-old", "10.200.1.7");
     moved.point(peer3, "i-new", "10.200.1.8");

@@ -6,7 +6,7 @@ const anything: PacketRule = { protocol: undefined, peers: ["0.0.0.0/0"], ports:
 const empty: NetworkRules = { borders: [], groups: [], guarded: [] };
 const guarding = (...guarded: string[]): NetworkRules => ({ ...empty, guarded });
 
-describe("the rules of the network, in the language of nft", () => {
+describe("network rules in nft syntax", () => {
   const cases: [what: string, rule: PacketRule, line: string][] = [
     ["anything", anything, "oifname zone-b accept"],
     ["one network", { ...anything, peers: ["10.200.1.0/24"] }, "oifname zone-b ip saddr { 10.200.1.0/24 } accept"],
@@ -54,7 +54,7 @@ describe("the rules of the network, in the language of nft", () => {
     );
   });
 
-  it("let through what one of several groups allows, and drop the rest of what is guarded", () => {
+  it("accept what any group allows, and drop other traffic to guarded addresses", () => {
     const ingress = [
       { ...anything, protocol: 6, ports: { from: 80, to: 80 } },
       { ...anything, peers: [] },
@@ -71,13 +71,13 @@ describe("the rules of the network, in the language of nft", () => {
     ]);
   });
 
-  it("empty all chains in the same transaction that fills them", () => {
+  it("flush and fill all chains in one transaction", () => {
     assert.equal(renderRules(empty).match(/^flush chain inet vpc /gm)!.length, 4);
   });
 });
 
 describe("the firewall", () => {
-  it("loads one set of rules after the other, and of those that wait only the newest", async () => {
+  it("loads one rule set at a time, and only the newest of those waiting", async () => {
     const loaded: string[] = [];
     let release = (): void => {};
     const firewall = createFirewall((script) => {
@@ -96,7 +96,7 @@ describe("the firewall", () => {
     assert.deepEqual(loaded, ["10.0.0.1", "10.0.0.4"]);
   });
 
-  it("tells those who wait of a failure, and goes on", async () => {
+  it("reports a failure to those waiting, and carries on", async () => {
     let failing = true;
     const firewall = createFirewall(async () => {
       if (failing) throw new Error("nft said no");

@@ -34,11 +34,11 @@ describe("a folder of Kubernetes programs", () => {
     return "nothing to complain of";
   };
 
-  it("is taken when all three are of one release, with the version that its API server says", () => {
+  it("is accepted if all three are from one release, with the API server's version", () => {
     assert.deepEqual(checkKubeAssets(folder), { folder, version: "v1.33.1" });
   });
 
-  it("may be named by a link, and is then known by its own path", () => {
+  it("may be a symlink, which is resolved", () => {
     const link = join(folder, "link");
     symlinkSync(folder, link);
     assert.equal(checkKubeAssets(link).folder, folder);
@@ -124,7 +124,7 @@ describe("a folder of Kubernetes programs", () => {
     });
   }
 
-  it("is refused when it is not there, or no folder, with what would be", () => {
+  it("is refused if it is missing or not a folder, with advice", () => {
     const missing = join(folder, "nope");
     assert.ok(refusal(missing).startsWith(`the lab can't run Kubernetes from ${missing}: there is no such folder\n`));
     assert.match(refusal(join(folder, "kube-scheduler")), /kube-scheduler: it is not a folder\n/);
@@ -145,7 +145,7 @@ describe("the programs of Kubernetes, when no folder is named", () => {
   let server: Server;
   let said: string[];
   let path: string;
-  /** What the server has, by the ends of their paths. */
+  /** The server's files, by the ends of their paths. */
   let files: Map<string, string>;
 
   beforeEach(async () => {
@@ -200,7 +200,7 @@ describe("the programs of Kubernetes, when no folder is named", () => {
     return error.message;
   };
 
-  it("are fetched once, as Kubernetes releases them, after a line that says what, how large, and where to", async () => {
+  it("are fetched once from the official release, after a line with what, how large and where to", async () => {
     assert.deepEqual(await find(), { folder: cache, version: "v1.34.3" });
     assert.equal(said.length, 1);
     assert.match(said[0]!, /^fetching Kubernetes 1\.34\.3 from http:\S+ \(0 MB\) into \/.*\/firedrill\/kubernetes$/);
@@ -210,7 +210,7 @@ describe("the programs of Kubernetes, when no folder is named", () => {
     assert.deepEqual(readdirSync(join(folder, "firedrill")), ["kubernetes"]);
   });
 
-  it("are not kept when one is not what was published, and the message says where to put them by hand", async () => {
+  it("are discarded on a checksum mismatch, and the message says where to put them by hand", async () => {
     files.set("kube-scheduler", `${program("v1.34.3")}echo more\n`);
     const message = await refusal();
     assert.match(
@@ -225,7 +225,7 @@ describe("the programs of Kubernetes, when no folder is named", () => {
     assert.deepEqual(readdirSync(join(folder, "firedrill")), []);
   });
 
-  it("are looked for in vain where they are not published", async () => {
+  it("are reported missing if they are not published", async () => {
     files.clear();
     assert.match(await refusal(), /\/kube-apiserver answers 404\n/);
   });

@@ -11,7 +11,7 @@ import { createSabotage, isSabotageName } from "../../lab/sabotage.ts";
 import { createProgress, type ProgressEvent } from "../../lab/world/progress.ts";
 
 describe("a machine's console", () => {
-  it("keeps the end of what was written, from the start of a line, within its bound", () => {
+  it("keeps a bounded tail of the output, from the start of a line", () => {
     const console = createConsole();
     for (let line = 0; line < 20_000; line++) console.write(`line ${line} of many\n`);
     const text = console.text();
@@ -20,7 +20,7 @@ describe("a machine's console", () => {
     assert.ok(text.endsWith("line 19999 of many\n"));
   });
 
-  it("gives followers what comes, until they stop", () => {
+  it("streams to followers until they stop", () => {
     const console = createConsole();
     const heard: string[] = [];
     console.write("before");
@@ -74,7 +74,7 @@ describe("the sabotage switches", () => {
 });
 
 describe("progress", () => {
-  it("is told from the beginning to whoever asks, up to its end", async () => {
+  it("is replayed from the start to each listener, up to its end", async () => {
     const progress = createProgress();
     const heard: ProgressEvent["type"][] = [];
     progress.step("a");
@@ -86,7 +86,7 @@ describe("progress", () => {
     assert.equal(progress.isReady(), true);
   });
 
-  it("stops when the asker is gone", async () => {
+  it("stops when the listener is gone", async () => {
     const gone = new AbortController();
     const told = createProgress().follow(() => assert.fail("nothing has happened"), gone.signal);
     gone.abort();
@@ -95,7 +95,7 @@ describe("progress", () => {
 });
 
 describe("processes", () => {
-  it("are known by number and start: a later one with the same number is another", () => {
+  it("are identified by pid and start time, so a reused pid is another process", () => {
     const own = processRef(process.pid)!;
     assert.equal(isAlive(own), true);
     assert.equal(isAlive({ ...own, startTime: own.startTime + 1 }), false);
@@ -118,7 +118,7 @@ describe("addresses behind a machine", () => {
     userData: "",
   };
 
-  it("are routed to it, and no longer when they or the machine are gone", async () => {
+  it("are routed to it until they or the machine are gone", async () => {
     const lines: string[] = [];
     const routes = createAddressRoutes(async (some) => void lines.push(...some));
     await Promise.all([
@@ -137,7 +137,7 @@ describe("addresses behind a machine", () => {
     assert.equal(lines.length, 6);
   });
 
-  it("that are another machine's by now stay there", async () => {
+  it("stay with another machine that has taken them over", async () => {
     const routes = createAddressRoutes(async ([line]) => {
       if (line?.startsWith("route del")) throw new Error("RTNETLINK answers: No such process");
     });
@@ -146,7 +146,7 @@ describe("addresses behind a machine", () => {
   });
 });
 
-/** As on a machine: a shepherd, a first process that hears no signal, and what it runs. */
+/** As on a machine: a shepherd, an init process that ignores signals, and its service. */
 function machineThatRuns(service: string): ChildProcess {
   const first = `trap : TERM; sh -c '${service}' & wait; while :; do sleep 0.05; done`;
   return spawn("sh", ["-c", `sh -c "$FIRST" & wait`], {
@@ -169,7 +169,7 @@ describe("the shutdown of a machine", () => {
     return { shepherd: shepherd.pid! };
   };
 
-  it("lets what runs on it end in order, although its first process hears nothing", async () => {
+  it("ends its processes gracefully, although init ignores signals", async () => {
     const machine = await start('trap "echo bye; exit" TERM; echo up; while :; do sleep 0.02; done');
     const said = once(shepherd.stdout!, "data");
     await shutDownMachine(machine, 600_000);
@@ -177,7 +177,7 @@ describe("the shutdown of a machine", () => {
     assert.equal(family.filter(isAlive).length, 2, "the shepherd and the first process");
   });
 
-  it("is over when its time is, whoever still runs", async () => {
+  it("ends at its deadline, whatever is still running", async () => {
     const machine = await start('trap "" TERM; echo up; while :; do sleep 0.02; done');
     await shutDownMachine(machine, 100);
     assert.ok(family.filter(isAlive).length >= 3);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { installRoot, librariesOf } from "../../lab/world/mounts.ts";
 
 describe("the Node that machines run", () => {
-  it("has its libraries with it where they are its own, and the system's else", () => {
+  it("brings its own libraries if it has any, and otherwise uses the system's", () => {
     const home = mkdtempSync(join(tmpdir(), "firedrill-node-"));
     try {
       const node = join(home, "bin/node");

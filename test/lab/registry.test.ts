@@ -60,7 +60,7 @@ describe("the list of labs", () => {
     assert.deepEqual(listLabs().length, 1);
   });
 
-  it("sweeps away what a dead lab left, also when its process number was given to another", () => {
+  it("cleans up after a dead lab, even if its pid was reused", () => {
     claim(entry("dead", { pid: process.pid, startTime: own.startTime - 1 }));
     assert.equal(findLab("dead"), undefined);
     assert.equal(existsSync(labFolder("dead")), false);
@@ -68,7 +68,7 @@ describe("the list of labs", () => {
     assert.ok(findLab("dead"));
   });
 
-  it("sweeps away a dead lab's environment file, but not one that a later lab wrote in its place", () => {
+  it("removes a dead lab's environment file, unless a later lab has rewritten it", () => {
     const dead = { pid: process.pid, startTime: own.startTime - 1 };
     for (const [written, kept] of [
       [dead, false],
@@ -94,14 +94,14 @@ describe("the list of labs", () => {
     );
   });
 
-  it("does not take a folder for its own that holds something else", () => {
+  it("doesn't claim a folder with other contents", () => {
     mkdirSync(join(folder, "one"));
     writeFileSync(join(folder, "one", "diary"), "dear");
     assert.throws(() => claim(entry("one")), refused("taken", /holds something that is not a lab/));
     assert.ok(existsSync(join(folder, "one", "diary")));
   });
 
-  it("lists labs beside what else is kept in the folder", () => {
+  it("lists labs despite other files in the folder", () => {
     for (const name of ["ssh-fltO7c", ".ssh-fltO7c"]) mkdirSync(join(folder, name));
     claim(entry("one"));
     assert.deepEqual(
@@ -110,7 +110,7 @@ describe("the list of labs", () => {
     );
   });
 
-  it("does not use a folder that others can look into", () => {
+  it("doesn't use a folder that others can read", () => {
     chmodSync(folder, 0o755);
     assert.throws(runtimeFolder, refused("taken", /must be a folder that belongs to you alone/));
   });

@@ -12,7 +12,7 @@ import {
   type System,
 } from "../../lab/host/requirements.ts";
 
-describe("what a lab needs of the system", () => {
+describe("a lab's system requirements", () => {
   const good: System = { platform: "linux", has: () => true, tryNamespaces: () => undefined, setting: () => undefined };
   const messageOn = (system: Partial<System>): string => {
     try {
@@ -25,18 +25,18 @@ describe("what a lab needs of the system", () => {
     return "nothing to complain of";
   };
 
-  it("is content with a Linux that has everything", () => {
+  it("are met by a Linux that has everything", () => {
     assert.equal(messageOn({}), "nothing to complain of");
   });
 
-  it("names the packages of what is missing, on Debian and on Fedora, each once", () => {
+  it("name each missing package once, on Debian and on Fedora", () => {
     const message = messageOn({ has: (program) => !["etcd", "nft", "unshare", "nsenter"].includes(program) });
     assert.match(message, /^the lab needs etcd, nft, unshare, nsenter, not found in /);
     assert.match(message, /^on Debian and Ubuntu: apt-get install etcd-server nftables util-linux$/m);
     assert.match(message, /^on Fedora: dnf install etcd nftables util-linux$/m);
   });
 
-  it("sends users of other systems to a Linux container", () => {
+  it("send users of other systems to a Linux container", () => {
     assert.match(
       messageOn({ platform: "darwin" }),
       /Linux namespaces, and this is darwin; run firedrill in a Linux container/,
@@ -62,7 +62,7 @@ describe("what a lab needs of the system", () => {
     });
   }
 
-  it("names all that may be the reason when no setting forbids it", () => {
+  it("list all possible causes when no setting forbids it", () => {
     const message = messageOn({ tryNamespaces: () => "no" });
     for (const [name] of settings) assert.ok(message.includes(name), name);
     assert.match(message, /a container has to be started with --privileged/);
@@ -153,14 +153,14 @@ describe("a lab that is up warns", () => {
   };
   const whole = { specimen: true, events: true, sshd: "/usr/sbin/sshd", nats: null };
 
-  it("of a wall that no drill watches, where its machines have no SSH server", () => {
+  it("of a wall that no drill watches, if its machines have no SSH server", () => {
     const [said, ...more] = warningsOf({ ...whole, events: false, sshd: null });
     assert.match(said!, /^warning: no drill watches the wall around the vault: .* root, with sshd and ssh-keygen/);
     assert.deepEqual(more, []);
     assert.deepEqual(warningsOf({ ...whole, specimen: false, events: false, sshd: null }), [], "it has no vault");
   });
 
-  it("of a nats-server that may skip events, be it installed or given", () => {
+  it("of a nats-server that may skip events, whether installed or given", () => {
     const [said, ...more] = warningsOf(whole, server("2.9.10"));
     assert.match(
       said!,
@@ -173,7 +173,7 @@ describe("a lab that is up warns", () => {
     );
   });
 
-  it("of nothing where all is there", () => {
+  it("of nothing if nothing is missing", () => {
     for (const version of ["2.11.0", "2.12.1", "3.0.0"])
       assert.deepEqual(warningsOf({ ...whole, nats: server(version) }, server("2.9.10")), [], version);
     assert.deepEqual(warningsOf({ ...whole, events: false }, server("2.9.10")), [], "it has no brokers");

@@ -17,8 +17,8 @@ const pod = (name: string, node: string, namespace = "bank"): PodGlance => ({
 });
 const crowded = (...pods: PodGlance[]): string | undefined => crowdedPod({ nodes, pods })?.name;
 
-describe("the pods of the services of a lab that is reset", () => {
-  it("are as they were at the start where there is one in each zone, or none has two", () => {
+describe("a lab's service pods after a reset", () => {
+  it("stay put if each zone has one, or none has two", () => {
     assert.equal(
       crowded(
         pod("api-gateway-1", "a1"),
@@ -35,7 +35,7 @@ describe("the pods of the services of a lab that is reset", () => {
     );
   });
 
-  it("leave a zone where there are two of them for one where there is none", () => {
+  it("move from a zone with two to a zone with none", () => {
     assert.equal(
       crowded(pod("api-gateway-1", "a1"), pod("api-gateway-2", "b1"), pod("api-gateway-3", "b2")),
       "api-gateway-3",
@@ -43,7 +43,7 @@ describe("the pods of the services of a lab that is reset", () => {
     assert.equal(crowded(pod("cards-1", "c1"), pod("cards-2", "c2")), "cards-2");
   });
 
-  it("stay where they are when they belong to nobody whom a lost zone has moved", () => {
+  it("stay put if a lost zone can't have moved them", () => {
     assert.equal(
       crowded(pod("nats-0", "a1", "events"), pod("nats-1", "a2", "events"), pod("other-1", "a1"), pod("other-2", "a2")),
       undefined,

@@ -8,7 +8,7 @@ import { childrenOf, isAlive, processRef } from "../../lab/procfs.ts";
 // Only root may give a namespace more than one user.
 if (process.getuid?.() === 0) {
   describe("a program in a user namespace of its own", () => {
-    it("ends with its parent, also when its users came late", async () => {
+    it("ends with its parent, even if its user mapping came late", async () => {
       const unshare = spawn(
         "unshare",
         ["--user", "--pid", "--fork", "--kill-child", "--", ...onceMapped, "sh", "-c", 'echo "$(id -u)"; sleep 600'],
@@ -17,7 +17,7 @@ if (process.getuid?.() === 0) {
       const ref = processRef(unshare.pid!)!;
       while (childrenOf(ref.pid).length === 0) await wait(5);
       const program = processRef(childrenOf(ref.pid)[0]!)!;
-      // It is the shell by now, and has looked for its users.
+      // By now it is the shell, and has checked its user mapping.
       while (childrenOf(program.pid).length === 0) await wait(5);
       await mapEveryone(ref);
       const [user] = (await once(unshare.stdout, "data")) as [Buffer];

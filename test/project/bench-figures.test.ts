@@ -2,7 +2,7 @@ import { equal } from "node:assert/strict";
 import { tableOf } from "../../bench/figures.ts";
 
 describe("the table of benchmarks", () => {
-  it("has each figure beside that of the peer, and says what is missed", () => {
+  it("shows each figure next to the peer's, and flags missed targets", () => {
     const figures = [
       { what: "processor", measured: 15, limit: 20, unit: "%", beside: { what: "autocannon", measured: 10 } },
       { what: "answered", measured: 90, limit: 100, unit: "/s", atLeast: true },

@@ -12,7 +12,7 @@ type Any = any;
 
 const root = resolve(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
-/** Whom an image of its kind runs as, and here nobody is. */
+/** The usual non-root user of such images, which doesn't exist here. */
 const userId = 65_532;
 
 interface Instruction {
@@ -32,7 +32,7 @@ describe("the container image", () => {
   const last = stages.at(-1)!;
   const rest = (word: string): string[] => last.filter((one) => one.word === word).map((one) => one.rest);
 
-  it("is built in stages: the last has neither a compiler nor a shell, and runs nothing while it is built", () => {
+  it("is built in stages, the last without compiler, shell or RUN steps", () => {
     assert.ok(stages.length >= 2);
     assert.match(last[0]!.rest, /^gcr\.io\/distroless\/nodejs24-debian12:nonroot$/);
     assert.deepEqual(rest("RUN"), []);
@@ -49,7 +49,7 @@ describe("the container image", () => {
     assert.match(build, /npm ci --ignore-scripts/);
   });
 
-  it("runs as an ordinary user, told by number, in one process that passes signals on", () => {
+  it("runs as a numeric non-root user, in one process that forwards signals", () => {
     assert.deepEqual(rest("USER"), [`${userId}:${userId}`]);
     assert.deepEqual(rest("STOPSIGNAL"), ["SIGTERM"]);
     const entry = JSON.parse(rest("ENTRYPOINT")[0]!) as string[];
@@ -57,7 +57,7 @@ describe("the container image", () => {
     assert.ok(rest("COPY").some((copy) => copy === "--from=build /usr/bin/tini-static /usr/bin/tini"));
   });
 
-  it("has git, which --changed and --baseline main call, and ssh-keygen, with all libraries that the base lacks", () => {
+  it("has git (for --changed and --baseline main) and ssh-keygen, with the libraries that the base lacks", () => {
     assert.ok(
       rest("COPY").includes("--from=build /usr/bin/git /usr/bin/ssh-keygen /usr/bin/") &&
         rest("COPY").includes("--from=build /libraries /usr/lib"),
@@ -72,7 +72,7 @@ describe("the container image", () => {
     assert.deepEqual([copied.length > 0, lacking], [true, []]);
   });
 
-  it("is built from nothing but what the package is made of", () => {
+  it("is built only from the package's sources", () => {
     const lines = read("deploy/Dockerfile.dockerignore")
       .split("\n")
       .filter((line) => line !== "" && !line.startsWith("#"));
@@ -118,7 +118,7 @@ describe("the base for Kustomize", () => {
   const pod = deployment.spec.template.spec;
   const [container] = pod.containers;
 
-  it("runs one scheduler at a time, as the image wants to be run", () => {
+  it("runs one scheduler at a time, with the image's own settings", () => {
     assert.deepEqual([deployment.spec.replicas, deployment.spec.strategy], [1, { type: "Recreate" }]);
     assert.equal(pod.securityContext.runAsNonRoot, true);
     assert.equal(pod.securityContext.runAsUser, userId);
@@ -137,7 +137,7 @@ describe("the base for Kustomize", () => {
     );
   });
 
-  it("has no rights but those that a schedule of its own is given, too", () => {
+  it("has only the permissions that an emitted schedule gets", () => {
     const rights = ownRights("firedrill-own", "firedrill", {});
     assert.deepEqual(
       objects.filter(({ kind }) => kind.endsWith("Role")).map(({ kind, rules }): unknown => ({ kind, rules })),
@@ -147,7 +147,7 @@ describe("the base for Kustomize", () => {
       assert.deepEqual(subjects, [{ kind: "ServiceAccount", name: "firedrill", namespace: "firedrill" }]);
   });
 
-  it("brings a game day and an environment that are accepted", () => {
+  it("includes a valid game day and environment", () => {
     const [gameday = "", environment = ""] = kustomization.configMapGenerator[0]!.files.map((path) =>
       read(`${folder}/${path}`),
     );

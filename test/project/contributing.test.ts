@@ -8,7 +8,7 @@ import { checkoutWithExamples, guide } from "./guide-examples.ts";
 const root = resolve(import.meta.dirname, "../..");
 
 describe("the guide in CONTRIBUTING.md", () => {
-  it("has a map of the rooms, from the bottom up, in the words of their doors", () => {
+  it("lists the rooms from the bottom up, as their doors describe them", () => {
     const rows = [...guide.matchAll(/^\| `([a-z]+)` \| (.*) \|$/gm)].map(([, room, has]) => [room, has]);
     const doors = ROOMS.map((room) => {
       const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(readFileSync(join(root, "runner", room, "index.ts"), "utf8"))!;
@@ -17,12 +17,12 @@ describe("the guide in CONTRIBUTING.md", () => {
     assert.deepEqual(rows, doors);
   });
 
-  it("names only files and folders that there are", () => {
+  it("names only files and folders that exist", () => {
     const named = [...guide.matchAll(/`((?:runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(
       ([, path]) => path!,
     );
     assert.ok(named.length > 20);
-    // Unpacked by a script, where somebody has run that.
+    // Only exists after a script has unpacked it.
     const made = ["test/programs/"];
     assert.deepEqual(
       named.filter((path) => !made.includes(path) && !existsSync(join(root, path))),
@@ -30,7 +30,7 @@ describe("the guide in CONTRIBUTING.md", () => {
     );
   });
 
-  it("has examples whose types are right", function () {
+  it("has examples that type-check", function () {
     this.timeout(180_000);
     const { checkout, added } = checkoutWithExamples(["scenarios", "runner", "reports"]);
     try {

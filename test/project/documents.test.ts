@@ -31,13 +31,13 @@ const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const blocks = (path: string, language: string): string[] =>
   [...read(path).matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, "gms"))].map((match) => match[1]!);
 
-/** Links to other files of this project, with the heading that they lead to. */
+/** Links to other files of this project, with their anchors. */
 const linksOf = (document: string): { path: string; heading: string | undefined }[] =>
   [...read(document).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)].map(([, to = "", heading]) => ({
     path: to === "" ? document : join(dirname(document), to),
     heading,
   }));
-/** The headings of a page, as links name them. */
+/** A page's heading anchors. */
 const headingsOf = (document: string): string[] =>
   [
     ...read(document)
@@ -58,7 +58,7 @@ describe("the documents", () => {
   };
 
   for (const document of documents) {
-    it(`${document} links only to what is there`, () => {
+    it(`${document} has no broken links`, () => {
       const broken = linksOf(document).filter(
         ({ path, heading }) =>
           !existsSync(join(root, path)) || (heading !== undefined && !headingsOf(path).includes(heading)),
@@ -115,7 +115,7 @@ describe("the documents", () => {
     );
   });
 
-  it("docs/safety.md names tests that are there, one or more for each promise", () => {
+  it("docs/safety.md names at least one existing test for each promise", () => {
     const [, section = ""] = read("docs/safety.md").split(/^## Promises$/m);
     const promises = section
       .split(/^#/m)[0]!
@@ -156,7 +156,7 @@ describe("the documents", () => {
     });
   }
 
-  it("docs/gate.md shows a suite that loads, and tells of each key of one", () => {
+  it("docs/gate.md shows a suite that loads, and describes every key", () => {
     const [suite] = blocks("docs/gate.md", "yaml");
     assert.equal(loadSuite(suite!, "docs/gate.md").name, "before-infrastructure");
     const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter(
@@ -168,7 +168,7 @@ describe("the documents", () => {
     );
   });
 
-  it("docs/gate.md lists the exit codes that there are, the worst first", () => {
+  it("docs/gate.md lists all exit codes, the worst first", () => {
     const listed = [...read("docs/gate.md").matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       listed.toSorted((a, b) => a - b),
@@ -195,7 +195,7 @@ describe("the documents", () => {
       );
   });
 
-  it("docs/drills.md tells of every form of an SLO", () => {
+  it("docs/drills.md describes every form of SLO", () => {
     const text = read("docs/drills.md");
     assert.deepEqual(
       sloForms.filter((form) => !text.includes(`\`${form}`)),
@@ -224,7 +224,7 @@ describe("the documents", () => {
     }
   });
 
-  it("docs/lab.md tells of every sabotage", () => {
+  it("docs/lab.md describes every sabotage", () => {
     const text = read("docs/lab.md");
     assert.deepEqual(
       Object.keys(sabotages).filter((name) => !text.includes(`\`${name}`)),
@@ -263,7 +263,7 @@ describe("the documents", () => {
     assert.equal(environmentSchema.parse(parse(policy!)).name, "production");
   });
 
-  it("docs/reports.md shows settings that are accepted, and how to verify a message that then verifies", async () => {
+  it("docs/reports.md shows valid settings, and a signature check that works", async () => {
     const [settings] = blocks("docs/reports.md", "yaml");
     const variables = { ON_CALL_SECRET: "a-secret-of-those-on-call", SLACK_GAME_DAYS: "T0000/B0000/XXXX" };
     const { notify } = await parseEnvironment(`name: staging\n${settings}`, "staging.yaml", {
@@ -287,7 +287,7 @@ describe("the documents", () => {
     assert.equal(verify(body, variables.ON_CALL_SECRET, 2_000), false);
   });
 
-  it("the README says once how firedrill is called in a checkout, and once which Node it needs, the right one", () => {
+  it("the README says once how to call firedrill in a checkout, and once the right Node version", () => {
     const text = read("README.md");
     const { engines } = JSON.parse(read("package.json")) as { engines: { node: string } };
     assert.equal(text.split("npm run -s firedrill").length, 2);

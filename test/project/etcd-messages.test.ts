@@ -9,8 +9,8 @@ interface Loader {
   loadSync(file: string, options: object): Messages;
 }
 
-describe("the messages of etcd in the package", () => {
-  it("are those that its library reads from files in a checkout", () => {
+describe("etcd's protobuf messages in the package", () => {
+  it("match those that etcd3 loads from files in a checkout", () => {
     const library = createRequire(import.meta.url).resolve("etcd3");
     const loader = createRequire(library)("@grpc/proto-loader") as Loader;
     const file = join(dirname(library), "../proto/rpc.proto");

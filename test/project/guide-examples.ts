@@ -34,7 +34,7 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   return { checkout, added: [...files.map(({ path }) => path), fault] };
 }
 
-/** Adds the lines with a plus to a file, behind those without one. */
+/** Applies a diff: inserts the lines with a plus after those without. */
 function insert(path: string, lines: readonly string[]): void {
   const before = lines
     .filter((line) => line.startsWith(" "))

@@ -150,7 +150,7 @@ describe("the import-direction check", () => {
     });
   }
 
-  it("refuses to go past the door of a folder of clients, except to load a client on first use", () => {
+  it("refuses to bypass the door of a clients folder, except to load a client on first use", () => {
     const [violation] = check({ "runner/platform/identity.ts": `import { a } from './aws/api.ts';` });
     assert.match(violation ?? "nothing", /inside a folder of clients; import it by runner\/platform\/aws\/index\.ts/);
     assert.deepEqual(check({ "runner/platform/clients.ts": `await import('./aws/ec2.ts');` }), []);
@@ -190,7 +190,7 @@ describe("the import-direction check", () => {
     it(`allows ${what}`, () => assert.deepEqual(check({ [path]: source }), []));
   }
 
-  it("tells a cycle with all its files, once", () => {
+  it("reports a cycle once, with all its files", () => {
     const violations = check({
       "runner/core/a.ts": `import { b } from './b.ts';`,
       "runner/core/b.ts": `import { c } from './c.ts';`,
@@ -203,7 +203,7 @@ describe("the import-direction check", () => {
     );
   });
 
-  it("tells one of types, too", () => {
+  it("reports a cycle of type imports too", () => {
     const [violation, ...more] = check({
       "runner/core/a.ts": `import type { B } from './b.ts';`,
       "runner/core/b.ts": `import { a } from './a.ts';`,
@@ -223,7 +223,7 @@ describe("the import-direction check", () => {
     ]);
   });
 
-  it("ends with exit code 1 and the reason when run on a checkout that breaks a rule", () => {
+  it("exits with 1 and the reason for a checkout that breaks a rule", () => {
     const checkout = mkdtempSync(join(tmpdir(), "firedrill-imports-"));
     try {
       const write = (path: string, text: string): void => {

@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 
-/** A line that must not pass, where it stands, and the rule that has to say so. */
+/** A line that must fail, its file, and the rule that must catch it. */
 const bad: [what: string, path: string, code: string, rule: string][] = [
   [
     "a promise nobody waits for",
@@ -109,7 +109,7 @@ const bad: [what: string, path: string, code: string, rule: string][] = [
   ["a skipped test", "test/skip.test.ts", `it.skip('a', () => {});`, "jest(no-disabled-tests)"],
 ];
 
-/** The same code where it is right. */
+/** The same code where it is allowed. */
 const good: [what: string, path: string, code: string][] = [
   [
     "the clock, read by the clock",

@@ -11,14 +11,14 @@ import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
 import { shippedSchema } from "../shipped-schema.ts";
 
 type Schema = Record<string, unknown>;
-/** A key, and a file that has nothing but a value there, and the kinds that lead to it. */
+/** A key, a file with a value only there, and the kinds that lead to it. */
 interface Place {
   readonly key: string;
   readonly file: (value: string) => unknown;
 }
 
 const marked = "marked7788";
-/** Longer than what a refusal shows of a value. */
+/** Longer than the part of a value that a refusal shows. */
 const inAddresses = [
   `https://user:${marked}${"x".repeat(60)}@host.example/`,
   `https://host.example/hook?a=b&api_key=${marked}`,
@@ -82,7 +82,7 @@ const loaders: Readonly<Record<string, (text: string, mask: Mask) => unknown>> =
   gameday: (text) => loadGameday(text, "file.yaml"),
 };
 
-/** The refusal of a file, as a library's caller gets it, and the file as a journal would have it. */
+/** A file's refusal as a library caller gets it, and the file as a journal would store it. */
 async function written(name: string, file: unknown): Promise<string> {
   const mask = createMask();
   let refusal = "";
@@ -109,7 +109,7 @@ describe("a marked secret", function () {
     });
   }
 
-  it("is hidden as it is at each key of an environment that is called as secrets are", async () => {
+  it("is masked at every environment key that is named like a secret", async () => {
     // The path of a file.
     const places = (await placesIn("environment")).filter(
       ({ key }) => isSecretName(key.split(".").at(-1)!) && !/(credentials|accessKeyId)$/.test(key),
@@ -118,7 +118,7 @@ describe("a marked secret", function () {
     for (const { key, file } of places) assert.ok(!(await written("environment", file(marked))).includes(marked), key);
   });
 
-  it("is refused in every address of an environment, and in commands, with what to do", async () => {
+  it("is refused in every URL and command of an environment, with advice", async () => {
     const url = `https://user:${marked}@host.example/`;
     assert.match(
       await written("environment", { name: "x", reportUrl: url }),
@@ -137,7 +137,7 @@ describe("a marked secret", function () {
     );
   });
 
-  it("is not seen in what only looks like one", () => {
+  it("is not found in lookalikes", () => {
     const texts = [
       "http://host:8080/a@b",
       "http://[::1]:80/a@b",

@@ -29,12 +29,12 @@ describe("what npm runs after an install", () => {
     return existsSync(join(folder, "called"));
   };
 
-  it("builds nothing in a checkout, which runs as it is", () => {
+  it("builds nothing in a checkout, which runs from source", () => {
     assert.equal(builds("checkout"), false);
     assert.equal(builds("checkout/docs"), false);
   });
 
-  it("builds for somebody who installs from the git address", () => assert.ok(builds("elsewhere")));
-  it("builds for somebody who installs the checkout itself", () =>
+  it("builds when installed from a git URL", () => assert.ok(builds("elsewhere")));
+  it("builds when the checkout itself is installed", () =>
     assert.ok(builds("checkout", { npm_config_global: "true" })));
 });

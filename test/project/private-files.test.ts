@@ -5,7 +5,7 @@ import { join } from "node:path";
 const root = join(import.meta.dirname, "../..");
 const makes =
   /(?<!async )\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*"r")[^)]/;
-/** What makes no files, or none of a run. */
+/** Calls that create no files, or none for a run. */
 const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = [
   [/^cli\/emit\/emit\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
   [/^cli\/import\/import\.ts$/, /mkdir|writeFile/, "drills to be committed"],
@@ -27,7 +27,7 @@ const found = globSync("{cli,runner}/**/*.ts", { cwd: root }).flatMap((file) => 
 });
 
 describe("what a run writes", () => {
-  it("is given a mode that keeps others out, wherever a file or a folder is made", () => {
+  it("gets a private mode wherever a file or folder is created", () => {
     assert.ok(found.length > 20, "what makes files is found");
     const open = found.filter(
       ({ file, line }) =>
@@ -39,7 +39,7 @@ describe("what a run writes", () => {
     );
   });
 
-  it("never goes where a link leads: a file is new, added to in place, or written by replaceFile or writeNamedFile", () => {
+  it("never follows a link: a file is new, appended to, or written by replaceFile or writeNamedFile", () => {
     const inOwnFolder =
       /^(runner\/(core\/own-files|journal\/receipts|platform\/machines\/commands)|cli\/(recover\/watchdog|evidence\/folder|approval\/ssh-signature))\.ts$/;
     const isSafe = /mkdir|"wx"|appendHere|O_RDONLY|open\(name\)|file\.appendFile\(|\(summary/;

@@ -25,7 +25,7 @@ describe("the software bill of materials", () => {
   const text = softwareBill(root, parts);
   const named = (path: string): string => `${path.slice("node_modules/".length)}@${packages[path]!.version}`;
 
-  it("names every package that is in the published one, by version and checksum", () => {
+  it("names every bundled package, with version and checksum", () => {
     const bom = JSON.parse(text) as Bom;
     assert.equal(bom.bomFormat, "CycloneDX");
     assert.equal(bom.metadata.component.name, "firedrill");
@@ -41,7 +41,7 @@ describe("the software bill of materials", () => {
     }
   });
 
-  it("tells which asks for which", () => {
+  it("lists what depends on what", () => {
     const { dependencies } = JSON.parse(text) as Bom;
     const [sts, core, zod] = parts.map(named);
     assert.deepEqual(dependencies.map(({ ref, dependsOn }) => [ref, dependsOn]).slice(1), [
@@ -52,7 +52,7 @@ describe("the software bill of materials", () => {
     assert.deepEqual(dependencies[0]!.dependsOn, [sts, core, zod]);
   });
 
-  it("is the same wherever it is made, and tells nothing of the machine", () => {
+  it("is reproducible, and reveals nothing about the machine", () => {
     const folder = mkdtempSync(join(tmpdir(), "elsewhere-"));
     try {
       mkdirSync(join(folder, "node_modules"));

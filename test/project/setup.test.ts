@@ -33,7 +33,7 @@ const testCommands = [
   "kubectl",
 ];
 
-/** A checkout with the set-up script alone, on a machine that has the commands we give it and no others. */
+/** A checkout with only the set-up script, on a machine with only the commands that a test gives it. */
 interface Machine {
   setUp(purpose?: string): { status: number | null; said: string };
   /** Puts a shell script on the machine's PATH. */
@@ -84,7 +84,7 @@ describe("the set-up script", () => {
     );
   });
 
-  it("installs as root with apt what is missing, and only that", () => {
+  it("installs only what is missing with apt, as root", () => {
     machine.has("id", "echo 0");
     labCommands.filter((command) => command !== "etcd").forEach((command) => machine.has(command));
     machine.has("apt-get", installs("etcd"));
@@ -95,7 +95,7 @@ describe("the set-up script", () => {
     assert.match(machine.calls()[0]!, /^apt-get .*install -y .*--no-install-recommends etcd-server$/);
   });
 
-  it("fetches the package lists when the ones at hand are too old", () => {
+  it("updates the package lists if they are too old", () => {
     machine.has("id", "echo 0");
     labCommands.filter((command) => command !== "etcd").forEach((command) => machine.has(command));
     machine.has(
@@ -118,7 +118,7 @@ describe("the set-up script", () => {
   });
 
   describe("with the newer programs of the tests", () => {
-    /** An apt whose lists are in the folder that it is told, and a package that is one program. */
+    /** A fake apt that keeps its lists in the given folder, and whose packages are one program each. */
     const apt = `case "$*" in
       indextargets*) echo 'jammy main http://other.test/x/debian/'; echo 'bookworm main http://mirror.test/debian/' ;;
       *update*) cat "$2" "\${2%apt.conf}sources.list" >>updated ;;
@@ -130,7 +130,7 @@ describe("the set-up script", () => {
       rmSync(join(machine.checkout, "test/programs/sid"), { recursive: true });
     });
 
-    it("unpacks what is missing into a folder of its own, from the mirror that apt uses, and installs nothing", () => {
+    it("unpacks what is missing into its own folder, from apt's mirror, and installs nothing", () => {
       machine.has("apt-get", apt);
       machine.has("dpkg-deb", 'touch "$3/${2##*/}"');
       assert.deepEqual(machine.setUp("test"), {
@@ -151,7 +151,7 @@ describe("the set-up script", () => {
       assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
     });
 
-    it("says what is not tested where there is no apt, or none of Debian", () => {
+    it("says what goes untested without Debian's apt", () => {
       const without = machine.setUp("test");
       assert.equal(without.status, 0);
       assert.match(
@@ -163,7 +163,7 @@ describe("the set-up script", () => {
       assert.match(machine.setUp("test").said, /^setup: apt's sources name no mirror of Debian: /);
     });
 
-    it("shows what apt said when they cannot be fetched, and leaves no half of them", () => {
+    it("shows apt's output if the download fails, and leaves no partial files", () => {
       machine.has(
         "apt-get",
         `case "$*" in indextargets*) echo 'bookworm main http://mirror.test/debian/' ;; *update*) ;; *) echo 'E: no such package'; exit 100 ;; esac`,
@@ -188,7 +188,7 @@ describe("the set-up script", () => {
     assert.deepEqual(machine.setUp(), { status: 0, said: "" });
   });
 
-  it("leaves what only development needs to npm test", () => {
+  it("leaves development-only packages to npm test", () => {
     [...labCommands, ...testCommands].forEach((command) => machine.has(command));
     machine.has(
       "npm",
@@ -306,7 +306,7 @@ function makeMachine(): Machine {
     writeFileSync(join(bin, command), `#!/bin/sh\n${record}${script}\n`);
     chmodSync(join(bin, command), 0o755);
   };
-  // Where the tests run as root with systemd, the script talks to it: not to the real one.
+  // As root with systemd the script calls systemctl, which must not be the real one.
   has("systemctl");
   has("node");
   return {

@@ -23,7 +23,7 @@ const actions = (text: string): string[] =>
 describe("what templates and manifests fetch", () => {
   const all = files.map((path) => ({ path: path.slice(root.length + 1), text: readFileSync(path, "utf8") }));
 
-  it("are images of an exact version, official ones, or firedrill by a name that nobody can own; where the digest is still to be pinned, the first line says so", () => {
+  it("are official images of an exact version, or firedrill under an unclaimable name, with a note if unpinned", () => {
     const found = all.flatMap(({ path, text }) =>
       images(text).map((image) => ({ path, image, first: text.split("\n")[0]! })),
     );
@@ -40,7 +40,7 @@ describe("what templates and manifests fetch", () => {
     }
   });
 
-  it("is never firedrill by a public name, nor in what the command line writes or the docs say", () => {
+  it("is never firedrill by a public name, nor is it in generated files or the docs", () => {
     const texts = [
       ...files,
       ...globSync(["{cli,runner}/**/*.ts", "docs/*.md", "*.md"], { cwd: root, exclude: ["CHANGELOG.md"] }),
@@ -63,13 +63,13 @@ describe("what templates and manifests fetch", () => {
     );
   });
 
-  it("are actions of others by the commit", () => {
+  it("are third-party actions pinned to a commit", () => {
     const found = all.flatMap(({ text }) => actions(text));
     assert.ok(found.length >= 3);
     for (const action of found) assert.match(action, /@[0-9a-f]{40}$/);
   });
 
-  it("is firedrill itself by a commit that the reader names, as the first line says", () => {
+  it("is firedrill itself at a commit that the reader fills in, as the first line says", () => {
     const installing = all.filter(({ text }) => text.includes("npm install --global"));
     assert.deepEqual(installing.map(({ path }) => path).sort(), [
       "deploy/ci/Jenkinsfile",

@@ -1,5 +1,4 @@
-// What the released version offered, as it wrote it: the files beside this one were recorded from it and are never
-// written anew.
+// The released version's interface. The files next to this one were recorded from it, and are never regenerated.
 import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -27,14 +26,14 @@ describe("the command line of the released version", () => {
     const path = basename(file, ".txt")
       .split("-")
       .filter((name) => name !== "firedrill");
-    it(`is still there: firedrill ${path.join(" ")}`, () => {
+    it(`still has: firedrill ${path.join(" ")}`, () => {
       const command = path.reduce<Command>(
         (parent, name) => find(parent, name),
         makeProgram(() => {}),
       );
       const help = read(`commands/${file}`);
       const [, then] = /^Usage: firedrill ?(.*)$/m.exec(help)!;
-      // One that got another name is called by both: `health|whole`.
+      // A renamed command answers to both names: `health|whole`.
       const usage = command
         .createHelp()
         .commandUsage(command)
@@ -78,7 +77,7 @@ function find(parent: Command, name: string): Command {
   return found;
 }
 
-/** An argument that had to be given may be left out now; never the other way round. */
+/** A required argument may have become optional, but never the other way round. */
 const allGiven = (usage: string): string => usage.replaceAll(/\[([^\]]+)\]/g, "<$1>");
 const shape = ({ flags }: Option): string => shapeOf(flags);
 /** What a value is called in the help may change; whether there is one may not. */
@@ -106,7 +105,7 @@ describe("files of the released version", () => {
     }
   });
 
-  it("have namesakes in the catalogue of today, with the same parameters", async () => {
+  it("still exist in today's catalogue, with the same parameters", async () => {
     const kinds = await loadKinds();
     for (const file of readdirSync(join(here, "catalogue"))) {
       const then = await chooseDrill(join(here, "catalogue", file), kinds, {});
@@ -129,7 +128,7 @@ describe("files of the released version", () => {
   });
 
   for (const name of ["lab", "production"]) {
-    it(`are read as then: the environment ${name}`, async () => {
+    it(`load as they did: the environment ${name}`, async () => {
       const file = join(here, `environments/${name}.yaml`);
       const environment = await readEnvironment(file, { variables: {}, mask: createMask() });
       // What is relative to the file is made absolute.
@@ -167,7 +166,7 @@ describe("a stored run of the released version", () => {
     assert.match(stdout, /291 operations/);
   });
 
-  it("is called unsigned, and never wrong", async () => {
+  it("is called unsigned, never tampered with", async () => {
     for (const run of runs) {
       const { stdout } = await expectExit(0, "verify", join(folder, run));
       assert.match(stdout, /: no signature and no hashes: it can't be verified/);
@@ -180,7 +179,7 @@ describe("a stored run of the released version", () => {
   });
 });
 
-/** Their times may be known better by now, and with them their order. */
+/** Their times may be more precise by now, which can change their order. */
 const stepsOf = ({ target, steps }: Recovery): unknown => [
   target,
   steps.map(({ step, source }) => `${step}, told by ${source}`).toSorted(),
@@ -198,14 +197,14 @@ function entriesOf(run: string): Line[] {
     .map((line) => JSON.parse(line) as Line);
 }
 
-/** Whatever was said then is said now; more may be said besides. */
+/** Everything reported then is still reported; more may have been added. */
 function assertKept(then: unknown, now: unknown, where: string): void {
   if (!isObject(then)) return assert.deepEqual(now, then, where);
   assert.ok(isObject(now), `${where} is ${JSON.stringify(now)}`);
   for (const [key, value] of Object.entries(then)) assertKept(value, now[key], `${where}.${key}`);
 }
 
-/** A value may be another one, where a wrong result was put right; its key and type may not. */
+/** A value may differ where a wrong result was corrected; its key and type may not. */
 function assertSameKeys(then: unknown, now: unknown, where: string): void {
   assert.equal(typeof now, typeof then, where);
   if (!isObject(then) || !isObject(now)) return;

@@ -21,7 +21,7 @@ export const hostileTexts = [
   "",
 ] as const;
 
-/** None that reads like a value that was never there: that is what reports are searched for. */
+/** None that looks like a missing value, as the tests search reports for those. */
 const text = fc
   .oneof(fc.constantFrom(...hostileTexts), fc.string({ maxLength: 30 }), fc.string({ unit: "binary", maxLength: 12 }))
   .filter((one) => !/NaN|undefined|\[object/.test(one));
@@ -307,7 +307,7 @@ export const anyRun: fc.Arbitrary<JudgedRun> = fc.record({
   ),
 });
 
-/** A run whose every text is this one, where its author or the platform could have put it. */
+/** A run with this text wherever its author or the platform could have put it. */
 export function runFullOf(hostile: string, run = heldRun): JudgedRun {
   const replaced = (value: unknown, key: string): unknown => {
     if (typeof value === "string") return fixed.has(key) ? value : hostile;
@@ -318,7 +318,7 @@ export function runFullOf(hostile: string, run = heldRun): JudgedRun {
   return replaced(run, "") as JudgedRun;
 }
 
-/** Words of our own, which nobody outside can choose. */
+/** Our own words, which no outsider can choose. */
 const fixed = new Set([
   "startedAt",
   "endedAt",

@@ -16,18 +16,18 @@ const run: JudgedRun = {
 
 describe("the cause of a broken SLO", () => {
   for (const [name, format] of Object.entries({ text, html, markdown, junit })) {
-    it(`stands beside the symptom in ${name}`, () => {
+    it(`appears next to the symptom in ${name}`, () => {
       assert.doesNotMatch(format.render(brokenRun), /We currently do not have sufficient/);
       assert.match(format.render(run), /We currently do not have sufficient/);
     });
   }
 
-  it("stands in the annotation that GitHub shows beside a change", () => {
+  it("appears in the GitHub annotation", () => {
     const [first] = annotations(gateResult({ runs: [endedRun(gateDrill("leader"), 1, { judged: run })] }));
     assert.match(first!, /^::error .*; no new machine could be launched for peer-5: “We currently/);
   });
 
-  it("is the message of the failure for those who read no more", () => {
+  it("is the JUnit failure message", () => {
     assert.match(
       junit.render(run),
       /<failure message="[^"]*; no new machine could be launched for peer-5: “We currently/,

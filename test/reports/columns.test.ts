@@ -6,7 +6,7 @@ import { tableLines, wrapped } from "../../reports/words/columns.ts";
 import { heldRun } from "./sample-runs.ts";
 
 describe("a table that has to fit a terminal", () => {
-  it("goes on in the next line, within the column", () => {
+  it("wraps within the column", () => {
     assert.deepEqual(
       wrapped(
         [
@@ -24,7 +24,7 @@ describe("a table that has to fit a terminal", () => {
     );
   });
 
-  it("loses no letter, and is as narrow as was asked where each column has ten characters", () => {
+  it("loses no letter, and fits the width if each column gets ten characters", () => {
     const cell = fc.string({ unit: fc.constantFrom("a", "b", " "), maxLength: 60 });
     fc.assert(
       fc.property(
@@ -47,7 +47,7 @@ describe("a table that has to fit a terminal", () => {
     );
   });
 
-  it("has columns below the others that it has no room for, each with what it is", () => {
+  it("moves columns that don't fit below the others, with labels", () => {
     const table = {
       heads: ["drill", "verdict", "run"],
       rows: [
@@ -68,7 +68,7 @@ describe("a table that has to fit a terminal", () => {
     assert.deepEqual(tableLines(table, undefined), tableLines(table, 60));
   });
 
-  it("is what a run ends with, whatever its width", () => {
+  it("ends a run's output at any width", () => {
     for (const columns of [60, 100]) {
       const [, ...lines] = text
         .render(heldRun, { ...plainStyle, columns })

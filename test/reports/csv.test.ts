@@ -8,7 +8,7 @@ import { answers, JournalBuilder } from "../runner/journal-builder.ts";
 import { hostileTexts } from "./any-run.ts";
 import { heldRun } from "./sample-runs.ts";
 
-/** Reads CSV after RFC 4180, and nothing else. */
+/** A strict RFC 4180 parser. */
 function read(text: string): Record<string, string>[] {
   const rows: string[][] = [];
   const cell = /(?:"((?:[^"]|"")*)"|([^",\r\n]*))(,|\r\n)/y;
@@ -36,7 +36,7 @@ const one: JudgedObservation = {
 };
 
 describe("the CSV report", () => {
-  it("has a line for each observation of a journal, in the order of time", () => {
+  it("has a line per observation, in time order", () => {
     const entries = readFileSync(
       new URL("../released/stored/etcd-zone-plus-one/journal.ndjson", import.meta.url),
       "utf8",
@@ -59,7 +59,7 @@ describe("the CSV report", () => {
       );
   });
 
-  it("tells the phase and the faults that were in place", () => {
+  it("gives the phase and the active faults", () => {
     const journal = new JournalBuilder()
       .fault(0, "zone", [], { original: "x" })
       .observe("writes", answers(-100, 3_000, "g", { everyMs: 500 }));
@@ -79,7 +79,7 @@ describe("the CSV report", () => {
     );
   });
 
-  it("rounds to the microsecond, and tells the requests of a window", () => {
+  it("rounds to the microsecond, and gives a window's requests", () => {
     const [row] = read(
       csv.render({ ...heldRun, observations: [{ ...one, requests: { ok: 7, failed: 2, unknown: 1 } }] }),
     );
@@ -99,7 +99,7 @@ describe("the CSV report", () => {
     });
   });
 
-  it("is no formula to a spreadsheet, and keeps each text in its cell", () => {
+  it("starts no spreadsheet formula, and keeps each text in its cell", () => {
     for (const why of [...hostileTexts, "=1+1", "+1", "-1", "@x", "\t=1", " =1", "＝1", "a,b", 'a"b', '"=1"']) {
       const rows = read(csv.render({ ...heldRun, observations: [{ ...one, probe: why, stream: why, why }] }));
       assert.equal(rows.length, 1);
@@ -108,7 +108,7 @@ describe("the CSV report", () => {
     assert.equal(read(csv.render({ ...heldRun, observations: [{ ...one, why: 'a,"b"' }] }))[0]!["why"], 'a,"b"');
   });
 
-  it("is the head line alone for a run whose observations were not kept", () => {
+  it("is only the header for a run without observations", () => {
     assert.match(csv.render(heldRun), /^time,t_s,.*\r\n$/);
   });
 });

@@ -9,7 +9,7 @@ const period = { fromMs: Date.UTC(2026, 10, 1), untilMs: Date.UTC(2026, 11, 1) }
 const folderOf = (): string => "runs/x";
 
 describe("the evidence for an auditor", () => {
-  it("says who ran and approved each test, or plainly that nobody knows", () => {
+  it("says who ran and approved each test, or that it is unknown", () => {
     const known = evidencePage(evidenceOf([tested(1, "held")], [], period), folderOf);
     for (const said of [
       "ci on runner-4, GitLab job resilience",
@@ -32,7 +32,7 @@ describe("the evidence for an auditor", () => {
       assert.ok(unknown.includes(said), said);
   });
 
-  it("loads and runs nothing, whatever texts are in it, and CSV begins no formula", () => {
+  it("loads and runs nothing, whatever its texts, and starts no formula in CSV", () => {
     for (const text of hostileTexts) {
       const run = tested(1, "broken", {
         drill: text,

@@ -9,7 +9,7 @@ import { abortedRun, brokenRun, heldRun, requestsRun, sampleRuns, unfinishedRun 
 const formats = await loadFormats();
 const render = (format: string, run: JudgedRun, style?: Style): string => formats[format]!.render(run, style);
 
-/** A small report of each format for people and CI, to read whole. The others are checked by their facts. */
+/** A small golden report for each format that people or CI read. The others are checked by their facts. */
 const golden = { text: ["held", "aborted", "requests"], markdown: ["aborted", "requests"], junit: ["aborted"] };
 
 describe("reports of the sample runs", () => {
@@ -62,7 +62,7 @@ describe("reports of the sample runs", () => {
 
   for (const [format, names] of Object.entries(golden)) {
     for (const name of names) {
-      it(`are as before: ${name} as ${format} (UPDATE_GOLDEN=1 writes them anew)`, async () => {
+      it(`are unchanged: ${name} as ${format} (UPDATE_GOLDEN=1 rewrites them)`, async () => {
         const file = new URL(`./golden/${name}.${formats[format]!.extension ?? "txt"}`, import.meta.url);
         const text = render(format, sampleRuns[name]!);
         if (process.env["UPDATE_GOLDEN"] === "1") await writeFile(file, text);
@@ -72,7 +72,7 @@ describe("reports of the sample runs", () => {
   }
 });
 
-describe("a run with connections on which TLS was not verified", () => {
+describe("a run with unverified TLS connections", () => {
   const says = [
     "aws.endpoint is http://aws.example.com, without TLS",
     "the kubeconfig of context staging says insecure-skip-tls-verify: true",
@@ -87,19 +87,19 @@ describe("a run with connections on which TLS was not verified", () => {
         .filter((line) => !before.has(line))
         .join("\n");
       assert.match(more, /TLS not verified/);
-      // Markdown makes no link of an address.
+      // Markdown breaks up URLs, so that they don't become links.
       for (const part of ["aws.endpoint is", "insecure-skip-tls-verify"])
         assert.ok(more.replaceAll("<wbr/>", "").includes(part), more);
     });
   }
 
-  it("says so for programs: json", () => {
+  it("says so in json", () => {
     assert.deepEqual((JSON.parse(render("json", run)) as JudgedRun).run.unverified, says);
   });
 });
 
 describe("the JSON report", () => {
-  it("reads back as the judged run, with null for what has no end", () => {
+  it("reads back as the judged run, with null for infinity", () => {
     const read = JSON.parse(render("json", brokenRun));
     assert.deepEqual(read, JSON.parse(JSON.stringify(brokenRun)));
     assert.equal(read.schemaVersion, 1);
@@ -133,13 +133,13 @@ describe("the Markdown report", () => {
     }
   });
 
-  it("mentions nobody and links to nothing, and is read as it was meant", () => {
+  it("mentions nobody, links to nothing, and renders as intended", () => {
     const markdown = render("markdown", runFullOf("a|b @me http://x #1"));
     assert.match(markdown, /a&#124;b <code>@<\/code>me http&#58;\/\/x \\#1/);
     assert.doesNotMatch(markdown, /&\\#/);
   });
 
-  it("stays below what a comment may hold, however long the run", () => {
+  it("fits in a pull request comment, however long the run", () => {
     const many = <T>(items: readonly T[]): T[] =>
       Array.from({ length: 400 }, (_, index) => items[index % items.length]!);
     const long = "x<|".repeat(500);
@@ -188,7 +188,7 @@ describe("the text on the terminal", () => {
     assert.match(lines.at(-3)!, /✓ held\s+every group is whole again/);
   });
 
-  it("tells the requests of each stream and each load in a line, and where they are sent from", () => {
+  it("has a line for the requests of each stream and load, with their origin", () => {
     const lines = render("text", requestsRun)
       .split("\n")
       .filter((line) => /^ {2}(pay|load shop)/.test(line));
@@ -222,7 +222,7 @@ describe("the text on the terminal", () => {
     }
   });
 
-  it("says first thing in its verdict that something may still be broken, and what to type", () => {
+  it("opens its verdict with what may still be broken, and what to type", () => {
     const text = render("text", abortedRun);
     assert.match(text, /Something may still be broken: cut \(zone-partition\)/);
     assert.match(text, /firedrill recover 20261123T123000Z-zone-partition-91ee/);
@@ -232,7 +232,7 @@ describe("the text on the terminal", () => {
 
 describe("the HTML report", () => {
   it("lets no text become an element or leave its attribute", () => {
-    // The script is ours, and has comparisons in it.
+    // The script is our own, and contains < and >.
     const tags = (page: string): string[] =>
       [...page.replaceAll(/(<script[^>]*>)[^]*?(<\/script>)/g, "$1$2").matchAll(/<[^>]*>/g)].map((match) => match[0]);
     const shape = (page: string): string =>
@@ -246,7 +246,7 @@ describe("the HTML report", () => {
     }
   });
 
-  it("has one script of ours and one block of data, no inline style and nothing to load", () => {
+  it("has one script and one data block, no inline style and nothing to load", () => {
     for (const run of Object.values(sampleRuns)) {
       const page = render("html", run);
       assert.match(
@@ -298,7 +298,7 @@ describe("the HTML report", () => {
     assert.match(page, /and 382 more streams of many/);
   });
 
-  it("draws no failure too small to be seen", () => {
+  it("draws every failure large enough to see", () => {
     const [probe] = requestsRun.probes;
     const [stream] = probe!.streams;
     const quiet = stream!.requests!.slices.map((slice, index) => ({

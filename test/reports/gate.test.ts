@@ -102,7 +102,7 @@ function fullOf(hostile: string): GateResult {
 }
 
 describe("JUnit files", () => {
-  it("are what the common schema asks for, of every run and of whole gates, whatever their texts", () => {
+  it("match the common schema, for any run or gate, whatever their texts", () => {
     const runs = [
       ...Object.values(sampleRuns),
       ...hostileTexts.map((text) => runFullOf(text)),
@@ -116,12 +116,12 @@ describe("JUnit files", () => {
     ]);
   });
 
-  it("would be found out by that schema", () => {
+  it("are rejected by that schema if malformed", () => {
     assert.throws(() => assertValid([junit.render(heldRun).replace('hostname="localhost" ', "")]), /hostname/);
     assert.throws(() => assertValid([junit.render(heldRun).replace("</testsuites>", "")]), /parser error/);
   });
 
-  it("have a test case for each SLO: broken is a failure, what could not be told an error", () => {
+  it("have a test case per SLO: broken is a failure, inconclusive an error", () => {
     const text = junit.render(sampleRuns["aborted"]!);
     assert.match(text, /tests="3" failures="1" errors="2"/);
     assert.match(
@@ -133,7 +133,7 @@ describe("JUnit files", () => {
     assert.doesNotMatch(junit.render(heldRun), /<failure|<error/);
   });
 
-  it("of a gate have a suite for each run, what was not run as skipped, and what became slower as a failure", () => {
+  it("of a gate have a suite per run, with unrun drills skipped and slowdowns as failures", () => {
     const text = gateJunit(everything);
     assert.deepEqual(
       [...text.matchAll(/<testsuite name="([^"]+)"/g)].map((match) => match[1]),
@@ -185,7 +185,7 @@ describe("a gate on the terminal", () => {
     assert.equal(lines.at(-1), "✗ A human is needed: zone left the environment unhealthy (exit 6)");
   });
 
-  it("shows no unseen or reordering character", () => {
+  it("shows no invisible or bidirectional character", () => {
     for (const hostile of hostileTexts)
       assert.doesNotMatch(
         gateText(fullOf(hostile)) + stepSummary(fullOf(hostile)),
@@ -196,7 +196,7 @@ describe("a gate on the terminal", () => {
 });
 
 describe("a gate on GitHub", () => {
-  it("puts what broke beside the line of the SLO in its drill, and what has none beside the line of the suite", () => {
+  it("annotates the broken SLO's line in its drill, or else the suite's line", () => {
     const lines = annotations(everything);
     const index = brokenRun.slos.findIndex(({ verdict }) => verdict === "broken");
     const place = lines.find((line) => line.startsWith(`::error file=drills/leader.yaml,line=${20 + index},`));
@@ -212,7 +212,7 @@ describe("a gate on GitHub", () => {
     assert.ok(lines.some((line) => line.startsWith("::error title=the environment is not healthy::group peer-3")));
   });
 
-  it("says the same of repeated runs once, and never more than GitHub shows", () => {
+  it("annotates repeated runs once, and within GitHub's limit", () => {
     const runs = Array.from({ length: 30 }, (_, index) => endedRun(leader, 1, { round: index, judged: brokenRun }));
     const lines = annotations({ ...everything, runs, comparison: null, notWhole: [] });
     assert.equal(lines.length, brokenRun.slos.filter(({ verdict }) => verdict !== "held").length);
@@ -226,7 +226,7 @@ describe("a gate on GitHub", () => {
     }
   });
 
-  it("links to each report where the environment says where others can read it", () => {
+  it("links to each report if the environment says where reports are published", () => {
     const judged = {
       ...heldRun,
       run: { ...heldRun.run, reportUrl: `https://reports.example.com/firedrill(1)/${heldRun.run.id}/report.html` },
@@ -240,7 +240,7 @@ describe("a gate on GitHub", () => {
     );
   });
 
-  it("has a summary of the step, whose tables no text breaks", () => {
+  it("has a step summary, whose tables no text can break", () => {
     const text = stepSummary(everything);
     assert.match(text, /^## ✗ A human is needed: zone left the environment unhealthy\n/);
     assert.match(text, /\| – not run \| later \| 1 \|/);

@@ -10,7 +10,7 @@ import { answers, instance, JournalBuilder } from "../runner/journal-builder.ts"
 import { verdictJournals } from "./verdict-journals.ts";
 
 describe("headlines", () => {
-  it("are as before, for each way in which a verdict can come about (UPDATE_GOLDEN=1 writes them anew)", () => {
+  it("are unchanged for every kind of verdict (UPDATE_GOLDEN=1 rewrites them)", () => {
     const file = new URL("./golden/headlines.txt", import.meta.url);
     const text = Object.entries(verdictJournals)
       .map(([name, entries]) => `${name}\n    ${judge(entries).verdict.headline}\n`)
@@ -38,7 +38,7 @@ describe("headlines", () => {
     );
   });
 
-  it("stand above a tile that doesn't put a target from another zone into the zone that was lost", () => {
+  it("have a tile that doesn't count another zone's target as part of the lost zone", () => {
     const blastRadius = { instances: 2, zonesLost: ["eu-west-1b"], etcdMembersDown: 2 };
     for (const zone of ["eu-west-1b", "eu-west-1c"]) {
       const { entries } = new JournalBuilder()
@@ -50,7 +50,7 @@ describe("headlines", () => {
     }
   });
 
-  it("never round a bound to the wrong side", () => {
+  it("never round a bound the wrong way", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 80_000_000 }), (ms) => {
         assert.ok(parseDuration(roughTime(ms, "up"))! >= ms && parseDuration(roughTime(ms, "down"))! <= ms);

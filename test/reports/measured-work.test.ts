@@ -4,10 +4,10 @@ import markdown from "../../reports/markdown.ts";
 import text from "../../reports/text.ts";
 import { upgrade } from "../runner/upgrade-run.ts";
 
-describe("the report of a command that was measured", () => {
+describe("the report of a measured command", () => {
   const run = upgrade(1_200, { exitCode: 3 });
 
-  it("tells how it ended, what was down, and after which line of its output", () => {
+  it("says how it ended, what was down, and after which line of its output", () => {
     assert.match(
       text.render(run),
       /^The command failed with exit code 3 after 9(\.0+)? s\n  t\+2\.\d+ s {2}writes {2}1\.\d+ s.* {2}after: replacing peer-1$/m,
@@ -18,7 +18,7 @@ describe("the report of a command that was measured", () => {
     );
   });
 
-  it("has the command and its output on the time axis, and speaks of no fault", () => {
+  it("shows the command and its output on the timeline, and mentions no fault", () => {
     const page = html.render(run);
     assert.match(page, /<span>the command<\/span>/);
     assert.match(page, /<g class="output"><title>t\+1\.500 s: replacing peer-1<\/title>/);

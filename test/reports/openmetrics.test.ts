@@ -10,7 +10,7 @@ interface Read {
   readonly value: number;
 }
 
-/** Reads OpenMetrics text as strictly as both its own readers and those of the older Prometheus text would. */
+/** Parses OpenMetrics as strictly as its own parsers and Prometheus' older text parser together. */
 function read(text: string): Read[] {
   assert.ok(text.endsWith("# EOF\n"));
   const samples: Read[] = [];
@@ -58,7 +58,7 @@ function valuesOf(samples: readonly Read[], name: string, wanted: Record<string,
 }
 
 describe("the OpenMetrics report", () => {
-  it("can be read strictly, whatever the run", () => {
+  it("parses strictly, whatever the run", () => {
     for (const run of Object.values(sampleRuns)) assert.ok(read(openmetrics.render(run)).length > 10);
     fc.assert(
       fc.property(anyRun, (run) => void read(openmetrics.render(run))),
@@ -123,7 +123,7 @@ describe("the OpenMetrics report", () => {
     for (const [name, labels, value] of figures) assert.deepEqual(valuesOf(samples, name, labels), [value], name);
   });
 
-  it("has the verdict as a state: one for what it is, nought for the others", () => {
+  it("has the verdict as a state set: 1 for the actual verdict, 0 for the others", () => {
     const samples = read(openmetrics.render(brokenRun));
     assert.deepEqual(valuesOf(samples, "run_verdict", { verdict: "broken" }), [1]);
     assert.deepEqual(valuesOf(samples, "run_verdict", { verdict: "held" }), [0]);
@@ -131,7 +131,7 @@ describe("the OpenMetrics report", () => {
     assert.equal(valuesOf(samples, "slo_verdict").length, 3 * brokenRun.slos.length);
   });
 
-  it("tells margins as parts of the limit and times in seconds, with their error bars", () => {
+  it("gives margins as fractions of the limit and times in seconds, with error bars", () => {
     const samples = read(openmetrics.render(requestsRun));
     for (const slo of requestsRun.slos) {
       assert.ok(Math.abs(valuesOf(samples, "slo_margin_ratio", { slo: slo.name })[0]! - (1 - slo.used!)) < 1e-6);
@@ -150,7 +150,7 @@ describe("the OpenMetrics report", () => {
     }
   });
 
-  it("leaves out what is not known, and tells what did not end as infinite", () => {
+  it("omits unknown values, and gives unfinished times as infinite", () => {
     const samples = read(openmetrics.render(unfinishedRun));
     assert.deepEqual(valuesOf(samples, "run_score_ratio"), []);
     assert.deepEqual([...new Set(valuesOf(samples, "recovery_complete"))], [0]);
@@ -165,7 +165,7 @@ describe("the OpenMetrics report", () => {
     assert.deepEqual(valuesOf(read(openmetrics.render(abortedRun)), "fault_open", { fault: "cut" }), [1]);
   });
 
-  it("gives labels back as they were, but for characters that nobody sees", () => {
+  it("round-trips labels, except for invisible characters", () => {
     for (const hostile of hostileTexts) {
       const samples = read(openmetrics.render(runFullOf(hostile)));
       // oxlint-disable-next-line no-control-regex -- control characters are what this is about

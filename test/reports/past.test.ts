@@ -43,8 +43,8 @@ const texts = (runs: readonly RunSummary[]): string[] => [
   ...(runs.length > 0 ? [comparisonText(compareRuns([{ name: runs[0]!.run, runs }])[0]!)] : []),
 ];
 
-describe("what is told of many runs", () => {
-  it("lists a run a line, its score, the areas, and what could not be read", () => {
+describe("reports on many runs", () => {
+  it("list a run per line, its score, the areas, and what could not be read", () => {
     const text = historyText(
       listing(
         [summed(1), summed(2, { verdict: "broken", exitCode: 1, score: { value: -0.25, slo: "x", says: "" } })],
@@ -60,7 +60,7 @@ describe("what is told of many runs", () => {
     assert.equal(historyText(listing([])), "no runs found\n");
   });
 
-  it("shows runs side by side, for the terminal and for pull requests", () => {
+  it("show runs side by side, for the terminal and for pull requests", () => {
     const comparison = compareRuns([
       { name: "before", runs: repeats(6, 1) },
       { name: "after", runs: repeats(6, 1.5, 10) },
@@ -79,7 +79,7 @@ describe("what is told of many runs", () => {
     );
   });
 
-  it("draws a bar for each run, with the limit, and a point for each on the page", () => {
+  it("draw a bar for each run, with the limit, and a point for each on the page", () => {
     const trend = trendOf("x", [summed(1), summed(2, { factor: 3 })]);
     const [first, second] = trendText(trend)
       .split("\n")
@@ -100,7 +100,7 @@ describe("what is told of many runs", () => {
     assert.match(trendText(trendOf("x", [])), /no run of x has measured/);
   });
 
-  it("lists what is under way as running, without verdict or score, and gates and game days with their reports", () => {
+  it("list runs in progress without verdict or score, and gates and game days with their reports", () => {
     const runs = [
       summed(1),
       summed(2, { running: true, verdict: "inconclusive", score: { value: null, slo: null, says: "" } }),
@@ -124,13 +124,13 @@ describe("what is told of many runs", () => {
     );
   });
 
-  it("tells of times that did not end", () => {
+  it("show times that did not end", () => {
     const endless = summed(1, { factor: Infinity });
     for (const text of [...texts([endless]), ...pages([endless])]) assert.doesNotMatch(text, /NaN|Infinity|undefined/);
     assert.match(trendText(trendOf("x", [endless])), /not recovered/);
   });
 
-  it("needs no network and no script, and links only to what lies beside it", () => {
+  it("need no network and no script, and link only to files next to them", () => {
     for (const page of pages([summed(1), summed(2)], [{ folder: "a/../b", why: "<script>" }])) {
       assert.match(
         page,
@@ -147,7 +147,7 @@ describe("what is told of many runs", () => {
     );
   });
 
-  it("lets no text become an element, move the cursor or leave its cell", () => {
+  it("let no text become an element, move the cursor or leave its cell", () => {
     const shape = (page: string): string =>
       [...page.matchAll(/<[^>]*>/g)].map(([tag]) => tag.replaceAll(/"[^"]*"/g, '""')).join("\n");
     const plain = pages([full("plain")]).map(shape);

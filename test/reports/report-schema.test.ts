@@ -11,7 +11,7 @@ import { heldRun, sampleRuns } from "./sample-runs.ts";
 
 const shipped = await shippedSchema("report");
 
-/** The same schema, but for keys that it doesn't know, which it lets through: here each has to be described. */
+/** The same schema, but rejecting unknown keys, so that each must be described. */
 function strict(schema: unknown): unknown {
   if (Array.isArray(schema)) return schema.map(strict);
   if (typeof schema !== "object" || schema === null) return schema;
@@ -24,7 +24,7 @@ function strict(schema: unknown): unknown {
 const strictly = strict(shipped) as Record<string, unknown>;
 
 describe("the JSON Schema of report.json", () => {
-  it("is that of the version that reports name", () => {
+  it("has the version that reports name", () => {
     assert.match(shipped.title!, new RegExp(`version ${heldRun.schemaVersion}$`));
   });
 
@@ -51,7 +51,7 @@ describe("the JSON Schema of report.json", () => {
     );
   });
 
-  it("takes a key that a later version adds, and refuses another version, a missing key and an unknown verdict", () => {
+  it("accepts a new key, and refuses another version, a missing key and an unknown verdict", () => {
     const report = JSON.parse(json.render(heldRun)) as Record<string, unknown>;
     assert.deepEqual(violations(shipped, { ...report, weather: "fine" }), []);
     const { slos: _, ...without } = report;

@@ -25,7 +25,7 @@ function worth(
   return worthInWords(run);
 }
 
-describe("what responses are worth, in words", () => {
+describe("the wording of a response's benefit", () => {
   const quick = [well(4_000, 4_200)];
   const table: readonly (readonly [what: string, said: readonly string[], expected: readonly string[]])[] = [
     [
@@ -80,7 +80,7 @@ describe("what responses are worth, in words", () => {
   ];
   for (const [what, said, expected] of table) it(what, () => assert.deepEqual(said, expected));
 
-  it("tells of each probe that suffered, as a response may help only some", () => {
+  it("covers each affected probe, as a response may help only some", () => {
     const targets = { probe: "targets" };
     const said = worth(
       [...quick, well(41_000, 41_500, targets)],

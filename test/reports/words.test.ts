@@ -54,14 +54,14 @@ describe("words for times", () => {
     assert.equal(momentWithError({ min: 10, max: Infinity }), "after t+0.010 s");
   });
 
-  it("tells the length of an outage with what is not certain of it", () => {
+  it("gives an outage's length with its uncertainty", () => {
     assert.equal(measuredTime({ min: 0, max: 1_184 }, 1_162), "at most 1.19 s");
     assert.equal(measuredTime({ min: 300, max: 1_184 }, 1_162), "1.16 s (300 ms to 1.19 s)");
     assert.equal(measuredTime({ min: 1_220, max: 1_260 }, 1_241), "1.24 s ± 0.02 s");
     assert.equal(measuredTime({ min: 5_000, max: Infinity }, 5_000), "at least 5 s");
   });
 
-  it("tells how long a target was down in one way, in each report of its run and of many", () => {
+  it("gives a target's downtime the same way in every report", () => {
     const [[first], [slo], whole] = [heldRun.waterfall, heldRun.slos, { min: 0, max: 3_000 }];
     const run = {
       ...heldRun,
@@ -92,7 +92,7 @@ describe("words for times", () => {
     }
   });
 
-  it("tells UTC from the first fault, or from the start when there was none", () => {
+  it("derives UTC from the first fault, or from the start if there was none", () => {
     assert.equal(utc(heldRun, 1_488), "2026-11-23 10:21:40.000 UTC");
     assert.equal(clock(heldRun, heldRun.run.startMs), "10:21:33.298");
     assert.equal(clock(noBaselineRun, 0), "10:21:33.298");
@@ -103,7 +103,7 @@ describe("words for times", () => {
 describe("words for targets", () => {
   const target = { id: "", roles: [], group: undefined, etcdMember: undefined, zone: "eu-west-1a" };
 
-  it("tell machines of one name apart by the nodes that they are, and go by the zone", () => {
+  it("tell same-named machines apart by their nodes, and group by zone", () => {
     const workers = ["ip-10-0-1-9", "ip-10-0-1-10"].map((host): Target => ({
       ...target,
       kind: "instance",
@@ -135,7 +135,7 @@ describe("words for targets", () => {
     assert.equal(recoveryName(recovery), "worker ip-10-0-1-9");
   });
 
-  it("have no empty zone for what is in none, or in several", () => {
+  it("show no empty zone for a target in no zone or in several", () => {
     assert.equal(targetsByZone([{ ...target, kind: "workload", name: "web", zone: "" }]), "web");
   });
 });
@@ -149,13 +149,13 @@ describe("texts from the platform", () => {
 });
 
 describe("lists", () => {
-  it("are cut with a count", () => {
+  it("are truncated with a count", () => {
     assert.deepEqual(cut([1, 2, 3], 2), { shown: [1, 2], more: 1 });
     assert.equal(listed(["a", "b", "c", "d"], 2), "a, b and 2 more");
     assert.equal(listed([]), "none");
   });
 
-  it("of settings are flattened, and say none where there is nothing", () => {
+  it("of settings are flattened, and say none when empty", () => {
     assert.deepEqual(flattened({ a: { b: 1, gone: undefined, c: [] }, d: ["x", "y"], e: {}, f: [{ g: null }] }), [
       { path: "a.b", values: ["1"] },
       { path: "a.c", values: ["none"] },

@@ -15,12 +15,12 @@ describe("the catalogue", () => {
       drills.set(name, loadScenario((await findDrill(name)).text, { ...(await findDrill(name)), vocabulary: kinds }));
   });
 
-  it("has the drills of the main job", () => {
+  it("has the core drills", () => {
     for (const name of ["etcd-leader-loss", "etcd-member-loss", "etcd-zone-plus-one"])
       assert.ok(drills.has(name), name);
   });
 
-  it("holds drills that need nothing set, say how far they reach, and can be stopped", () => {
+  it("has drills that need no parameters set, declare their limits, and can be stopped", () => {
     for (const [name, { limits, abort, why }] of drills) {
       assert.ok(
         limits.zones !== undefined && limits.instances !== undefined && limits.etcdMembersDown !== undefined,
@@ -31,7 +31,7 @@ describe("the catalogue", () => {
     }
   });
 
-  it("holds drills that judge each probe they watch", () => {
+  it("has drills that judge each probe they watch", () => {
     for (const [name, { probes, slos }] of drills) {
       const judged = new Set(slos.map(({ probe }) => probe));
       assert.deepEqual(
@@ -42,7 +42,7 @@ describe("the catalogue", () => {
     }
   });
 
-  it("holds drills that can fail: each names a sabotage that the lab has", () => {
+  it("has drills that can fail: each names a sabotage that the lab has", () => {
     for (const [name, { failsWhen = [] }] of drills) {
       assert.ok(failsWhen.length > 0, `${name} has no failsWhen`);
       for (const { sabotage } of failsWhen)
@@ -50,7 +50,7 @@ describe("the catalogue", () => {
     }
   });
 
-  it("is written in words that the schema has for every kind", () => {
+  it("uses only keys that each kind's schema has", () => {
     for (const [name, kind] of [...Object.entries(kinds.faults), ...Object.entries(kinds.probes)]) {
       const unknown = kind.selects.filter((key) => !Object.hasOwn(selectSchema.shape, key));
       assert.deepEqual(unknown, [], `${name} selects by keys that select doesn't have`);

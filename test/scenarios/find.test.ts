@@ -5,19 +5,19 @@ import { join } from "node:path";
 import { findDrill } from "../../scenarios/find.ts";
 
 describe("finding a drill", () => {
-  it("finds a drill of the catalogue by its name", async () => {
+  it("finds a built-in drill by name", async () => {
     const { text, file, catalogueName } = await findDrill("etcd-zone-plus-one");
     assert.match(text, /^name: etcd-zone-plus-one$/m);
     assert.match(file, /scenarios\/catalogue\/etcd-zone-plus-one\.yaml$/);
     assert.equal(catalogueName, "etcd-zone-plus-one");
   });
 
-  it("knows a drill of the catalogue by its path, too", async () => {
+  it("recognizes a built-in drill by its path, too", async () => {
     const { file } = await findDrill("etcd-member-loss");
     assert.equal((await findDrill(file)).catalogueName, "etcd-member-loss");
   });
 
-  it("finds a file of one's own, whatever its name", async () => {
+  it("finds the user's own file, whatever its name", async () => {
     const folder = mkdtempSync(join(tmpdir(), "firedrill-find-"));
     try {
       const path = join(folder, "etcd-member-loss.yaml");
@@ -33,7 +33,7 @@ describe("finding a drill", () => {
     }
   });
 
-  it("says what there is when there is no such drill", async () => {
+  it("lists the available drills for an unknown name", async () => {
     await assert.rejects(findDrill("etcd-zone-plus-two"), {
       name: "ScenarioError",
       message: `there is no drill or file "etcd-zone-plus-two"; did you mean etcd-zone-plus-one?`,

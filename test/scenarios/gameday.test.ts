@@ -21,7 +21,7 @@ betweenKills: 24h
 `;
 
 describe("a game day", () => {
-  it("is read: durations in milliseconds, draws taken apart, what is left out filled in", () => {
+  it("is loaded with durations in milliseconds, draws parsed, and defaults filled in", () => {
     const { drills, schedule, tell, countdown, onBroken, onNoGo, betweenKills } = loadGameday(day, "gameday.yaml");
     assert.deepEqual(tell, [{ who: "Payments on-call", where: "#payments" }, { who: "Kim" }]);
     assert.deepEqual([countdown, onBroken, onNoGo, betweenKills], [10_000, "ask", "skip", 86_400_000]);
@@ -36,7 +36,7 @@ describe("a game day", () => {
     assert.deepEqual(schedule[0]?.jitter, 900_000);
   });
 
-  it("tells a draw as it was written", () => {
+  it("prints a draw as it was written", () => {
     for (const text of ["pick 2 of tag:zone", "pick 1 of a, b/c.yaml"]) {
       const { drills } = loadGameday(`name: a\ntitle: b\ndrills: [{ draw: '${text}' }]\n`, "f");
       assert.equal(drawText(drills![0]!.draw!), text);
@@ -126,7 +126,7 @@ describe("a game day", () => {
     assert.throws(() => loadGameday("name: a\ntitle: b\n", "f"), /give drills for a day, a schedule, or both/);
   });
 
-  it("names files from its own folder, and drills of the catalogue by their name", () => {
+  it("resolves files from its own folder, and built-in drills by name", () => {
     assert.equal(namedIn("days/spring.yaml", "etcd-leader-loss"), "etcd-leader-loss");
     assert.equal(namedIn("days/spring.yaml", "../drills/own.yaml"), "drills/own.yaml");
     assert.equal(namedIn("days/spring.yaml", "./own"), "days/own");

@@ -17,20 +17,20 @@ describe("globs of changed paths", () => {
     ["{a*,?c}/x", ["a/x", "abc/x", "bc/x"], ["b/x", "a/b/x", "c/x"]],
   ];
   for (const [glob, matches, not] of cases) {
-    it(`${glob} means what it says`, () => {
+    it(`${glob} matches the right paths`, () => {
       assert.ok(isGlob(glob));
       for (const path of matches) assert.ok(matchesGlob(path, glob), path);
       for (const path of not) assert.ok(!matchesGlob(path, glob), path);
     });
   }
 
-  it("are answered at once, however many stars they have", () => {
+  it("match quickly, however many stars they have", () => {
     assert.equal(matchesGlob(`${"a".repeat(200)}!`, `${"*a".repeat(60)}*b`), false);
     assert.equal(matchesGlob(`${"a/".repeat(200)}!`, `${"**/a/".repeat(60)}b`), false);
     assert.equal(matchesGlob(`${"a".repeat(200)}!`, `${"{a*,*a}".repeat(60)}b`), false);
   });
 
-  it("that begin elsewhere, or have more in them, are none", () => {
+  it("are refused if they point elsewhere or use other syntax", () => {
     for (const glob of ["", "/etc/**", "!a", "../x", "./x", "[ab]", "a\\b", "{a", "a}", "{}", "{a{b}}", "folder/"])
       assert.ok(!isGlob(glob), glob);
   });

@@ -22,7 +22,7 @@ describe("the JSON Schema of drills", () => {
     }
   });
 
-  it("tells an editor what each kind does, as it completes one", async () => {
+  it("describes each kind for an editor's completion", async () => {
     const { faults, probes } = await loadKinds();
     type Described = Record<
       string,
@@ -74,7 +74,7 @@ describe("the JSON Schema of game days", () => {
     assert.ok(loadGameday(example, "docs/gameday.yaml").drills!.length > 3);
   });
 
-  it("refuses an unknown key, a draw that is none and a missing unit", () => {
+  it("refuses an unknown key, an invalid draw and a missing unit", () => {
     for (const [from, to, where] of [
       ["title:", "titel: x\ntitle:", /^\/titel is not allowed/],
       ["pick 1 of", "one of", /^\/drills\/\d+\/draw/],

@@ -22,7 +22,7 @@ describe("the keys of a file", () => {
   ];
   for (const [schema, type] of types) it(`may be: ${type}`, () => assert.equal(typeOf(schema), type));
 
-  it("have their defaults as one writes them, and none that is empty", () => {
+  it("show their defaults as a user writes them, and omit empty ones", () => {
     const all = keys({
       wait: duration.default(30_000),
       names: z.array(z.string()).default(["a", "b"]),
@@ -40,7 +40,7 @@ describe("the keys of a file", () => {
     );
   });
 
-  it("are followed by those that stand under them", () => {
+  it("are followed by their nested keys", () => {
     const inner = z.strictObject({ url: z.url().describe("Where") });
     assert.deepEqual(
       keys({ one: inner, many: z.array(inner), named: z.record(z.string(), inner) }).map(({ name, description }) =>

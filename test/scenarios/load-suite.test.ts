@@ -60,7 +60,7 @@ describe("loading a suite", () => {
     assert.deepEqual(suite.drills[0]?.set, { "whole-again-within": "90s", zone: "eu-west-1a" });
   });
 
-  it("makes one of drills that are named, by name or path", () => {
+  it("builds one from drills given by name or path", () => {
     const { drills, repeat, slower } = suiteOf(["etcd-leader-loss", "./mine/zone.yaml"]);
     assert.deepEqual(
       drills.map(({ id, drill, line }) => [id, drill, line]),
@@ -72,7 +72,7 @@ describe("loading a suite", () => {
     assert.deepEqual([repeat, slower], [1, 0.1]);
   });
 
-  it("is told from a drill", () => {
+  it("tells a suite from a drill", () => {
     assert.equal(isSuite(good), true);
     assert.equal(isSuite("name: x\nfaults: []\n"), false);
     assert.equal(isSuite("- no\n"), false);
@@ -158,7 +158,7 @@ describe("loading a suite", () => {
     });
   }
 
-  it("refuses drills beside each other where neither says in which environment", () => {
+  it("refuses parallel drills unless they name an environment", () => {
     const text = "name: s\ndrills:\n  - { drill: a, beside: [b] }\n  - { drill: b }\n";
     assert.match(
       problemsOf(text)[0]!,
@@ -166,7 +166,7 @@ describe("loading a suite", () => {
     );
   });
 
-  it("refuses what is no suite in one line", () => {
+  it("refuses other files in one line", () => {
     assert.deepEqual(problemsOf("- a\n"), ["1:1 the suite is a list of 1; give a mapping with name and drills"]);
     assert.match(problemsOf("a: b: c\n")[0]!, /^1:\d+ the suite is not valid YAML/);
     assert.deepEqual(problemsOf(""), ["1:1 the file is empty; give a suite"]);
@@ -176,7 +176,7 @@ describe("loading a suite", () => {
 const shipped = await shippedSchema("suite");
 
 describe("the JSON Schema of suites", () => {
-  it("accepts a suite, and not what is no suite", () => {
+  it("accepts a suite, and nothing else", () => {
     assert.deepEqual(violations(shipped, parse(good)), []);
     assert.match(violations(shipped, parse(good.replace("repeat: 10", "repat: 10")))[0] ?? "", /repat is not allowed/);
     assert.notDeepEqual(violations(shipped, parse(good.replace("within: 2h", "within: 2"))), []);

@@ -63,7 +63,7 @@ describe("loading a drill", () => {
     assert.deepEqual(drill.probes.writes, { kind: "etcd-write", every: 20, hedge: 200, via: "any" });
   });
 
-  it("reads any as one zone wherever a parameter stands, and tells what it stands for", () => {
+  it("reads any as the same zone wherever its parameter is used, and says what it stands for", () => {
     const drill = load(goodDrill);
     assert.deepEqual(drill.faults[0]?.select?.zone, { any: "zone" });
     assert.deepEqual(drill.faults[1]?.select?.notZone, { any: "zone" });
@@ -76,13 +76,13 @@ describe("loading a drill", () => {
     });
   });
 
-  it("puts the zone that was set in place of its parameter", () => {
+  it("substitutes a zone that was set for its parameter", () => {
     const drill = load(goodDrill, { zone: "eu-west-1a" });
     assert.equal(drill.faults[0]?.select?.zone, "eu-west-1a");
     assert.equal(drill.parameters.zone?.value, "eu-west-1a");
   });
 
-  it("keeps an any without a parameter apart from all others", () => {
+  it("keeps a literal any independent of all others", () => {
     const drill = load(
       change("select: { role: etcd }", "select: { zone: any }").replace("notZone: $zone", "zone: any"),
     );
@@ -99,13 +99,13 @@ describe("loading a drill", () => {
     assert.equal(load(text, { count: "50%" }).faults[1]?.select?.pick, "50%");
   });
 
-  it("takes two dollars for one, and a dollar within a text for itself", () => {
+  it("reads $$ as one dollar, and a dollar inside a text literally", () => {
     assert.equal(load(change("title: Lose a zone", "title: $$zone")).title, "$zone");
     assert.equal(load(change("title: Lose a zone", "title: costs $zone dollars")).title, "costs $zone dollars");
     assert.equal(load(change("title: Lose a zone", "title: $ 5 lost")).title, "$ 5 lost");
   });
 
-  it("takes typographic quotes for quotes, and odd spaces at the end of values for none", () => {
+  it("accepts typographic quotes, and ignores odd trailing spaces", () => {
     const drill = load(
       change("Lose a zone", "“Lose a zone”")
         .replace("pick: 1", "pick: 1\u00a0")
@@ -116,7 +116,7 @@ describe("loading a drill", () => {
     assert.equal(load(change("Lose a zone", "'“Lose a zone”'")).title, "“Lose a zone”");
   });
 
-  it("gives objects that no key has poisoned", () => {
+  it("is safe from prototype pollution", () => {
     problemsOf(change("{ role: etcd }", "{ tags: { __proto__: x, constructor: y } }"));
     assert.equal(({} as Record<string, unknown>).x, undefined);
     assert.deepEqual(load(change("{ role: etcd }", "{ tags: { toString: x } }")).probes.groups?.select?.tags, {
@@ -124,7 +124,7 @@ describe("loading a drill", () => {
     });
   });
 
-  it("wants a drill of the catalogue to be named as its file", () => {
+  it("requires a built-in drill to be named after its file", () => {
     const options = { file: "d.yaml", vocabulary, catalogueName: "lose-two" };
     assert.throws(() => loadScenario(goodDrill, options), {
       name: "ScenarioError",
@@ -132,7 +132,7 @@ describe("loading a drill", () => {
     });
   });
 
-  it("tells all problems at once, in the order of the file", () => {
+  it("reports all problems at once, in file order", () => {
     const text = goodDrill
       .replace("title: Lose a zone\n", "")
       .replace("every: 20ms", "every: 20")
@@ -649,7 +649,7 @@ describe("a drill whose parameters are wrong", () => {
     ],
   ]);
 
-  it("takes a parameter without a default when it is set", () => {
+  it("accepts a parameter without a default once it is set", () => {
     assert.equal(load(change("default: any, ", ""), { zone: "b" }).faults[0]?.select?.zone, "b");
   });
 });

@@ -8,7 +8,7 @@ const options = { file: "d.yaml", vocabulary };
 describe("any drill", function () {
   this.timeout(60_000);
 
-  // The YAML parser makes an error for each slip, and mocha has every one of them carry its whole stack.
+  // The YAML parser creates an error for each slip, and mocha gives each one a full stack trace.
   const { stackTraceLimit } = Error;
   before(() => (Error.stackTraceLimit = 10));
   after(() => (Error.stackTraceLimit = stackTraceLimit));

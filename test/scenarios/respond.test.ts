@@ -23,7 +23,7 @@ function problemsOf(text: string): string[] {
   }
 }
 
-describe("what a drill does about its faults", () => {
+describe("a drill's response", () => {
   const good = withResponse("{ id: away, kind: shift, after: zone, at: 5s, select: { names: [edge], zone: $zone } }");
 
   it("is in the zone that the fault draws", () => {

@@ -44,11 +44,11 @@ describe("a duration", () => {
     ["", undefined],
   ];
   for (const [text, durationMs] of cases) {
-    it(`${JSON.stringify(text)} is ${durationMs === undefined ? "none" : `${durationMs} ms`}`, () =>
+    it(`${JSON.stringify(text)} is ${durationMs === undefined ? "invalid" : `${durationMs} ms`}`, () =>
       assert.equal(parseDuration(text), durationMs));
   }
 
-  it("that is none is told what to write", () => {
+  it("that is invalid gets an example of what to write", () => {
     const remedies = ["90", 1.5, "1,5h", "1H30M", "30s1m", null].map(durationRemedy);
     const usual = "give a duration with its unit, such as 250ms, 5s, 8m or 1h30m";
     assert.deepEqual(remedies, [
@@ -82,12 +82,12 @@ describe("a duration", () => {
 });
 
 describe("a percentage", () => {
-  it("is the ratio nearest to it", () => {
+  it("is read as the nearest ratio", () => {
     const ratios = ["0%", "100%", "99.95%", "99.999%", "12.5 %", "0.1%"].map((text) => percentage.parse(text));
     assert.deepEqual(ratios, [0, 1, 0.9995, 0.99999, 0.125, 0.001]);
   });
 
-  it("is nothing else", () => {
+  it("is refused in any other form", () => {
     for (const text of ["", "50", "0.5", "-1%", "101%", "100.1%", "1e1%", "%", 50, null])
       assert.equal(percentage.safeParse(text).success, false, String(text));
   });

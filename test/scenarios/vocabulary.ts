@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Vocabulary } from "../../scenarios/load.ts";
 import { duration, identifier } from "../../scenarios/schema.ts";
 
-/** Kinds for tests of the language alone: nothing of the runner. */
+/** Kinds for testing the language without the runner. */
 export const vocabulary: Vocabulary = {
   faults: {
     "instance-terminate": {
@@ -35,7 +35,7 @@ export const vocabulary: Vocabulary = {
   },
 };
 
-/** A drill with nothing wrong, to which tests do one thing each. */
+/** A valid drill, in which each test changes one thing. */
 export const goodDrill = `name: lose-a-zone
 title: Lose a zone
 why: to see what happens

@@ -3,10 +3,9 @@ import { expectReasons, sabotaged } from "../e2e/catalogue-drills.ts";
 import { drills, impatient, judged } from "./catalogue-runs.ts";
 import { catalogue } from "./catalogue.ts";
 
-// The lab's verdicts are those of test/alone/: each drill is held there, and fails under its sabotage for the reason
-// that it names.
-describe("a drill of the catalogue ends in simulated time as it does in the lab with the same seed", () => {
-  it("each of them", () =>
+// The same verdicts as in test/alone/: each drill holds, and fails under its sabotage for the reason that it names.
+describe("the catalogue in simulated time", () => {
+  it("gives every drill the verdict that it gets in the lab with the same seed", () =>
     assert.deepEqual(drills.flatMap(({ of }) => of.map(({ name }) => name)).sort(), [...catalogue.keys()].sort()));
 
   for (const { of, cluster: its } of drills) {

@@ -48,7 +48,7 @@ const hits = ({ faults }: JudgedRun): unknown[] =>
   faults.map(({ id, targets }) => [id, targets.map(({ name }) => name)]);
 
 describe("an imported experiment", () => {
-  it("takes the power of a zone: its network, its launches and its machines, of which each is hit by two faults", async () => {
+  it("cuts a zone's power: its network, its launches and its machines, each hit by two faults", async () => {
     const zoneB = ["peer-4", "peer-5", "peer-6"];
     const zone = { filters: [{ path: "Placement.AvailabilityZone", values: ["eu-west-1b"] }], selectionMode: "ALL" };
     const run = await judged({

@@ -29,9 +29,7 @@ const platform: DrawnPlatform = {
   },
 };
 
-/**
- * A drill of the catalogue of which nobody watches more than one probe, which is well again long before what was hit.
- */
+/** Runs a catalogue drill with only one probe, which recovers long before the targets do. */
 async function judged(name: string, probe: string, sabotage: readonly string[]): Promise<JudgedRun> {
   const { probes, slos, failsWhen: _tests, parameters = {}, ...drill } = catalogue.get(name)!;
   const one = {
@@ -54,7 +52,7 @@ async function judged(name: string, probe: string, sabotage: readonly string[]):
   return judge(parseJournal(journal, "journal"));
 }
 
-describe("what was hit and that no SLO is about", () => {
+describe("a target that no SLO covers", () => {
   for (const { name, probe, sabotage, says } of [
     {
       name: "etcd-member-loss",
@@ -65,7 +63,7 @@ describe("what was hit and that no SLO is about", () => {
     { name: "node-drain", probe: "served", sabotage: "no-reschedule", says: /\/\w+ in \w+ has \d of \d+ pods ready/ },
     { name: "node-loss", probe: "api", sabotage: "no-replacement", says: /has \d of \d machines? in service/ },
   ]) {
-    it(`is waited for, and keeps ${name} from being held where it never comes back`, async () => {
+    it(`is waited for, and keeps ${name} from holding if it never comes back`, async () => {
       const [well, ill] = [await judged(name, probe, []), await judged(name, probe, [sabotage])];
       assert.equal(well.verdict.value, "held", well.verdict.headline);
       assert.equal(ill.verdict.value, "inconclusive", ill.verdict.headline);

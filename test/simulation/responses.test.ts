@@ -47,7 +47,7 @@ async function judged(its: DrawnDrill, sabotage: readonly string[] = []): Promis
 }
 
 describe("a drill with a response", () => {
-  it("is well long before one in which nobody does anything, and each finds the other", async () => {
+  it("recovers long before one without it, and the two runs find each other", async () => {
     const [quick, slow] = [await judged(drill), await judged(left)];
     const [response] = quick.responses!.given;
     assert.deepEqual(
@@ -72,7 +72,7 @@ describe("a drill with a response", () => {
     );
   });
 
-  it("leaves no shift behind, whatever becomes of the harness, of AWS and of the platform", async function () {
+  it("leaves no shift behind, whatever happens to the harness, AWS or the platform", async function () {
     this.timeout("3m");
     const impatient: DrawnDrill = { ...drill, recovery: { timeout: "60s", stableFor: "2s" } };
     const drawn = Array.from({ length: 20 }, (_, seed) => drawLife(seed, kinds)).filter(
@@ -94,7 +94,7 @@ describe("a drill with a response", () => {
     assert.ok(responded > 1, `only ${responded} came so far`);
   });
 
-  it("hits nothing that counts, and times go on counting from the fault", async () => {
+  it("doesn't count as a hit, and times still count from the fault", async () => {
     const { plan, faults, milestones: _milestones, run } = await judged(drill);
     assert.deepEqual(
       [faults.map(({ id }) => id), plan!.faults.map(({ id }) => id), plan!.responses!.map(({ id }) => id)],

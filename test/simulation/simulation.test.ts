@@ -16,11 +16,11 @@ import { Scene } from "./scene.ts";
 
 const kinds = await loadKinds();
 
-/** Nothing happens besides: two groups lose a process each, one after the other. */
+/** A quiet case: two groups lose a process each, one after the other. */
 const { life: calm } = foundLives()[0]!;
 
 describe("a drill in simulated time", () => {
-  it("is the same to the byte for the same seed", async function () {
+  it("is byte-identical for the same seed", async function () {
     // The real clients take their time.
     this.timeout("3m");
     const drawn = Array.from({ length: 12 }, (_, seed) => ({ ...drawLife(seed, kinds), hasRealClients: false }));
@@ -44,7 +44,7 @@ describe("a drill in simulated time", () => {
     );
   });
 
-  it("breaks what must be true when the platform is not as it was, or a verdict is not", async () => {
+  it("violates an invariant if the platform isn't restored, or a verdict is wrong", async () => {
     const lived = await live({ ...calm, drill: { ...calm.drill, faults: calm.drill.faults.slice(0, 1) } }, kinds);
     assert.deepEqual(violationsOf(lived), []);
     const says = (changed: Partial<Lived>): string[] =>
@@ -64,7 +64,7 @@ describe("a drill in simulated time", () => {
     assert.deepEqual(says({ heldBytes: 50_000_000 }), ["the run held 50.0 MB of memory"]);
   });
 
-  it("breaks what must be true when a call hits what the environment does not allow, whoever makes it", async () => {
+  it("violates an invariant if any call hits what the environment doesn't allow", async () => {
     const policy: DrawnPolicy = {
       deny: { names: ["peer-1"], tags: somebodys },
       optIn: { tags: { team: "ours" } },
@@ -103,7 +103,7 @@ describe("a drill in simulated time", () => {
     );
   });
 
-  it("knows how much memory is held, and not how much was used", async () => {
+  it("measures retained memory, not peak usage", async () => {
     const clock = simulatedClock();
     const [few, many] = [watchHeld(clock), watchHeld(clock)];
     const numbers = (): object[] => Array.from({ length: 500_000 }, (_, index) => ({ index }));
@@ -113,7 +113,7 @@ describe("a drill in simulated time", () => {
     assert.ok(many() > 10_000_000, `${held.length} objects are held`);
   });
 
-  it("breaks what must be true when events were neither lost nor came again, and the verdict says so", async () => {
+  it("violates an invariant if the verdict wrongly reports lost or repeated events", async () => {
     const says = async (slo: string): Promise<string> => {
       const { life } = foundLives().find((one) => JSON.stringify(one.life.drill).includes(slo))!;
       return violationsOf({ ...(await live(life, kinds)), events: new Map() })
@@ -127,7 +127,7 @@ describe("a drill in simulated time", () => {
     assert.match(await says('"duplicates":2'), /0 to 0 events came again, and the verdict on that is broken/);
   });
 
-  it("ends before a second fault of the run marks what the first has marked, although AWS does not tell of that yet", async () => {
+  it("stops before a second fault tags the first one's target, even if AWS doesn't show the tag yet", async () => {
     const { journal } = await live(calm, kinds);
     const ended = parseJournal(journal, "journal").find((entry) => entry.type === "run.ended");
     assert.match(
@@ -136,14 +136,14 @@ describe("a drill in simulated time", () => {
     );
   });
 
-  it("can have each mistake of mutants.ts put into it", () => {
+  it("accepts each planted mistake in mutants.ts", () => {
     for (const mutant of mutants)
       assert.doesNotThrow(() =>
         mutated(readFileSync(new URL(`../../${mutant.file}`, import.meta.url), "utf8"), mutant),
       );
   });
 
-  it("keeps only what can be drawn: a name that was changed since would be a wish that nobody reads", () => {
+  it("saves only keys that can still be drawn, so a renamed key isn't silently ignored", () => {
     const drawn = new Set(
       Array.from({ length: 2_000 }, (_, seed) => drawNewLife(seed, kinds)).flatMap((life) => keysOf(life)),
     );
@@ -162,7 +162,7 @@ describe("a drill in simulated time", () => {
   }
 });
 
-/** Of a life, with their places; what a drill says is checked when it is read. */
+/** The keys of a life, with their paths; a drill's own are checked when it is loaded. */
 function keysOf(value: unknown, place = ""): string[] {
   if (Array.isArray(value)) return value.flatMap((one) => keysOf(one, place));
   if (typeof value !== "object" || value === null) return [];

@@ -25,7 +25,7 @@ async function connected<T>(work: (world: World, scene: Scene) => Promise<T>, we
 }
 
 describe("the simulated platform, reached through the SDKs", () => {
-  it("is the one that clients in memory are told of, page by page", () =>
+  it("matches what the in-memory clients see, page by page", () =>
     connected(async (world, { platform: { aws } }) => {
       const [ec2, autoScaling, kubernetes] = await Promise.all([world.ec2(), world.autoScaling(), world.kubernetes()]);
       const fakes = aws.world();
@@ -58,7 +58,7 @@ describe("the simulated platform, reached through the SDKs", () => {
       assert.deepEqual(cluster, fakeCluster);
     }));
 
-  it("refuses with the codes of AWS and the reasons of Kubernetes, and does nothing that it is only asked about", () =>
+  it("refuses with AWS's codes and Kubernetes' reasons, and changes nothing in a dry run", () =>
     connected(async (world, scene) => {
       const [ec2, kubernetes] = await Promise.all([world.ec2(), world.kubernetes()]);
       await assert.rejects(
@@ -79,7 +79,7 @@ describe("the simulated platform, reached through the SDKs", () => {
       assert.equal(scene.changes(), 1, "the ACL that is not there");
     }));
 
-  it("does once what is asked for again, as the answer was lost", () =>
+  it("applies a retried call only once", () =>
     connected(
       async (world, { platform: { aws } }) => {
         const ec2 = await world.ec2();

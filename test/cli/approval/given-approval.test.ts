@@ -21,14 +21,14 @@ const words = { approves: `plan ${plan}`, drill: "quick", environment: "staging"
 const hourMs = 3_600_000;
 const scenario = sampleScenario();
 
-describe("an approval that a run is given", () => {
+describe("an approval", () => {
   let folder: string;
   let second: SshKey;
   let signers: string;
   const usual = { HOME: process.env["HOME"], SSH_AUTH_SOCK: process.env["SSH_AUTH_SOCK"] };
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-approval-"));
-    // Whose keys are one's own is told by these.
+    // These decide which keys count as the user's own.
     process.env["HOME"] = join(folder, "home");
     delete process.env["SSH_AUTH_SOCK"];
     second = makeKey(join(folder, "elsewhere"), "second");
@@ -54,7 +54,7 @@ describe("an approval that a run is given", () => {
   const forApprovals = { namespace: "firedrill-approval" };
   const given = (text: string, environment: Environment) =>
     givenApproval({ plan, approval: write(text), out: folder }, environment, scenario);
-  /** What the guard says to it, so many hours after it was given. */
+  /** The guard's refusals, this many hours after the approval. */
   const refusalsIn = async (environment: Environment, text: string, hours = 1): Promise<string> => {
     const [approval, nowMs] = [await given(text, environment), Date.parse(at) + hours * hourMs];
     return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs }).join("\n");
@@ -62,7 +62,7 @@ describe("an approval that a run is given", () => {
   const refusals = (text: string, requireApproval: unknown, hours?: number): Promise<string> =>
     refusalsIn(sampleEnvironment({ requireApproval }), text, hours);
 
-  it("is taken when somebody else gave it, and verified when a key that is allowed has signed it", async () => {
+  it("is accepted from another person, and verified when an allowed key signed it", async () => {
     assert.equal(await refusals(approvalText(words), true), "");
     assert.equal(await refusals(await signed(), { signers }), "");
     const approval = await given(await signed(), sampleEnvironment({ requireApproval: { signers } }));
@@ -70,11 +70,11 @@ describe("an approval that a run is given", () => {
     assert.match(approval?.key ?? "", /^SHA256:/);
   });
 
-  it("is taken as mail leaves it, with the line ends of Windows", async () => {
+  it("is accepted with Windows line endings, as email leaves them", async () => {
     assert.equal(await refusals((await signed()).replaceAll("\n", "\r\n"), { signers }), "");
   });
 
-  it("is found beside the runs, under the name of its plan", async () => {
+  it("is found next to the runs, under its plan's name", async () => {
     writeFileSync(join(folder, `${plan}.approval`), approvalText(words));
     const found = async (requireApproval?: unknown) =>
       (await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval }), scenario))?.by;
@@ -89,7 +89,7 @@ describe("an approval that a run is given", () => {
       `drill ${drillFingerprint({ ...scenario, ...changes }, environment)}`;
     const days = { drillDays: 30 };
 
-    it("counts for every plan of it, where the environment takes that, and for as many days", async () => {
+    it("covers every plan of the drill for as many days as the environment allows", async () => {
       const text = approvalText({ ...words, approves: ofDrill(sampleEnvironment()) });
       assert.equal(await refusals(text, days, 29 * 24), "");
       assert.match(await refusals(text, days, 31 * 24), /is only valid for 30 days/);
@@ -99,14 +99,14 @@ describe("an approval that a run is given", () => {
       );
     });
 
-    it("is found where approvals are kept, without a plan", async () => {
+    it("is found in the approvals folder, without a plan", async () => {
       const environment = sampleEnvironment({ requireApproval: { ...days, folder } });
       const approves = ofDrill(environment);
       writeFileSync(join(folder, `${approves.slice("drill ".length)}.approval`), approvalText({ ...words, approves }));
       assert.equal((await givenApproval({ out: "elsewhere" }, environment, scenario))?.by, words.by);
     });
 
-    it("is none of the drill with another fault or limit, or elsewhere; what is said of it may change", async () => {
+    it("survives a new description, but not another fault, limit or environment", async () => {
       const environment = sampleEnvironment();
       const hash = ofDrill(environment);
       assert.equal(ofDrill(environment, { title: "Another", why: "another" }), hash);
@@ -193,7 +193,7 @@ describe("an approval that a run is given", () => {
     const said = (text: string, signingKey: string): Promise<string> =>
       refusalsIn(sampleEnvironment({ requireApproval: { signers }, signingKey }), text);
 
-    it("is never one by the key that signs them, whatever the file of signers allows", async () => {
+    it("is never accepted from the journal's signing key, even if the signers file allows it", async () => {
       allowSigners(signers, `drills@example.com ${second.publicKey}`);
       assert.match(
         await said(await signed(second, {}, forApprovals), second.file),
@@ -201,7 +201,7 @@ describe("an approval that a run is given", () => {
       );
     });
 
-    it("needs a key that may approve, and not one that may sign journals", async () => {
+    it("needs a key that may approve, not one that may only sign journals", async () => {
       const { file: own } = makeKey(join(folder, "elsewhere"), "journals");
       assert.match(await said(await signed(), own), /it is signed for journals/);
       const signature = await signed(second, {}, forApprovals);
@@ -237,7 +237,7 @@ describe("an approval that a run is given", () => {
     const said = async (texts: readonly Promise<string>[], environment = guarded()): Promise<string> =>
       refusalsIn(environment, (await Promise.all(texts)).join(""));
 
-    it("doesn't let an approver run their own plan from a machine without their key, and names the line that would", async () => {
+    it("refuses an approver's own run from a machine without their key, and names the missing line", async () => {
       assert.match(
         await said([by("second")]),
         /^only second@example\.com has signed plan \S+, and environment staging requires two signers.*set requireApproval\.signatures: 1\)$/,
@@ -245,7 +245,7 @@ describe("an approval that a run is given", () => {
       assert.equal(await said([by("second")], guarded({ signatures: 1 })), "");
     });
 
-    it("takes two signers, of whom the runner may be one, and records both", async () => {
+    it("needs two signers, one of whom may be the runner, and records both", async () => {
       assert.match(await said([by("first")]), /^only first@example\.com has signed/);
       assert.equal(
         await said([by("first", { by: userAtHost() }), by("stranger"), by("second", { by: userAtHost() })]),
@@ -285,12 +285,12 @@ describe("an approval that a run is given", () => {
       await assert.rejects(adding(keys.stranger), /this approval would not count/);
     });
 
-    it("can't be asked for without a list of signers", () => {
+    it("can't be required without a list of signers", () => {
       assert.throws(() => sampleEnvironment({ requireApproval: { signatures: 2 } }), /needs requireApproval\.signers/);
     });
   });
 
-  it("is the runner's own, whoever a variable says they are", async () => {
+  it("is recognized as the runner's own, whatever name a variable gives", async () => {
     const text = approvalText({ ...words, by: userAtHost() });
     process.env[userMarker] = "somebody-else";
     try {

@@ -2,9 +2,9 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** A new SSH key without a passphrase. */
+/** An SSH key without a passphrase. */
 export interface SshKey {
-  /** The private one; the public one is beside it. */
+  /** The private key; the public one is next to it. */
   readonly file: string;
   /** `ssh-ed25519 AAAA…` */
   readonly publicKey: string;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readCheckCall } from "../../../cli/check/check-at-once.ts";
 import { makeProgram } from "../../../cli/program.ts";
 
-/** What the command is given when the whole program reads its call. */
+/** What the command receives when the full program parses these arguments. */
 async function asProgram(words: readonly string[]): Promise<unknown> {
   const program = makeProgram(() => {}, ["check"]);
   let call: unknown;
@@ -22,7 +22,7 @@ describe("a call of firedrill check", () => {
     "--json --svg out.svg a.log --within 5s",
     "a.log --memory 2GB --format jepsen --json",
   ]) {
-    it(`is understood without the program as with it: ${call}`, async () => {
+    it(`is parsed the same without the full program: ${call}`, async () => {
       const words = call.split(" ");
       assert.deepEqual(readCheckCall(words), await asProgram(words));
     });
@@ -39,7 +39,7 @@ describe("a call of firedrill check", () => {
     "-- a",
     "a --strange",
   ]) {
-    it(`is left to the program where there is more to say: "${call}"`, () =>
+    it(`is left to the full program: "${call}"`, () =>
       assert.equal(readCheckCall(call.split(" ").filter((word) => word !== "")), undefined));
   }
 });

@@ -26,14 +26,14 @@ describe("firedrill check", () => {
     recordLine({ c: 1, t: [4, 5], op: "get", k: "a", kv: ["<script>&", 2, 2, 1], r: 2 }),
   ];
 
-  it("ends with 0 when a history is linearizable", () => {
+  it("exits with 0 for a linearizable history", () => {
     const { status, stdout } = check(head + stale[0]! + stale[1]!);
     assert.equal(status, 0);
     assert.match(stdout, /^held +linearizability: linearizable: 2 of 2 operations/m);
     assert.match(stdout, /^linearizable$/m);
   });
 
-  it("ends with 1 when it is not, says why, and draws it", () => {
+  it("exits with 1 otherwise, says why, and draws it", () => {
     const svg = join(folder, "out.svg");
     const { status, stdout } = check(head + stale.join(""), "--svg", svg);
     assert.equal(status, 1);
@@ -46,7 +46,7 @@ describe("firedrill check", () => {
     assert.ok(drawn.includes("&lt;script&gt;&amp;") && !drawn.includes("<script>"));
   });
 
-  it("takes what a register had at first from its user, as the log does not tell", () => {
+  it("takes a register's initial value from the user, as the log lacks it", () => {
     const log = "INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.util - 0\t:ok\t:read\t0\n";
     assert.equal(check(log).status, 1);
     assert.equal(check(log, "--initial", "0").status, 0);
@@ -70,7 +70,7 @@ describe("firedrill check", () => {
     );
   });
 
-  it("ends with 4 when the time is over", () => {
+  it("exits with 4 on timeout", () => {
     const { status, stdout } = check(
       "INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\n".repeat(3_000),
       "--within",
@@ -80,7 +80,7 @@ describe("firedrill check", () => {
     assert.match(stdout, /unknown/);
   });
 
-  it("ends with 2 for a bad file, a bad option and a model that does not fit", () => {
+  it("exits with 2 for a bad file, a bad option or the wrong model", () => {
     for (const [text, options, message] of [
       ["what is this\n", [], /give --format/],
       [`${head}{"op":"put"}\n{}\n`, [], /history:2 "c" is/],

@@ -11,14 +11,14 @@ const onlyEtcd = environmentSchema.parse({
 const chosen = async (names: readonly string[]): Promise<string[]> =>
   (await drillsFor(names, onlyEtcd, kinds, { set: [] })).map(({ name }) => name);
 
-describe("the drills that permissions and doctor are about", () => {
-  it("are those of the catalogue that the environment can run", async () => {
+describe("the drills that permissions and doctor cover", () => {
+  it("default to the catalogue's drills that the environment can run", async () => {
     const names = await chosen([]);
     assert.ok(names.includes("etcd-out-of-space"));
     assert.ok(!names.includes("pod-kill") && !names.includes("backlog"));
   });
 
-  it("are those that are named, whether it can run them or not", async () => {
+  it("are the named ones, whether it can run them or not", async () => {
     assert.deepEqual(await chosen(["pod-kill"]), ["pod-kill"]);
   });
 });

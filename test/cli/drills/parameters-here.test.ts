@@ -31,7 +31,7 @@ const here: ThingsHere = {
   namespaces: undefined,
 };
 
-describe("what a drill is about on a platform", () => {
+describe("a drill's default target on a platform", () => {
   const set = (defaults: Readonly<Record<string, string>>, things = here): string[] =>
     parametersHere(
       {
@@ -47,7 +47,7 @@ describe("what a drill is about on a platform", () => {
     assert.deepEqual(set(lacking), ["namespace=store", "workload=deployment/api", "service=api"]));
   it("is a group with a machine to spare", () =>
     assert.deepEqual(set({ "auto-scaling-group": "*" }), ["auto-scaling-group=web"]));
-  it("is a workload without a Service where nothing else is there, so that its plan says what is missing", () => {
+  it("falls back to a workload without a Service, so that the plan says what is missing", () => {
     const workloads = [
       { namespace: "kube-system", name: "dns", ref: "deployment/dns", ready: 2 },
       { namespace: "default", name: "api", ref: "deployment/api", ready: 3 },
@@ -58,10 +58,9 @@ describe("what a drill is about on a platform", () => {
       "service=api",
     ]);
   });
-  it("is what it names by itself, where that is there", () =>
-    assert.deepEqual(set({ ...lacking, namespace: "shop" }), []));
-  it("is left open where drills may hit nothing of its kind", () =>
+  it("is the drill's own default, if that exists", () => assert.deepEqual(set({ ...lacking, namespace: "shop" }), []));
+  it("is left unset if drills may hit nothing of that kind", () =>
     assert.deepEqual(set(lacking, { ...here, namespaces: ["shop"] }), []));
-  it("is left alone where it names something else", () =>
+  it("is left alone if the drill names something else", () =>
     assert.deepEqual(set({ namespace: "lab", daemon: "daemonset/agent" }), []));
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { commandName } from "../../../cli/during/followed-command.ts";
 import { createMask, maskForProgram } from "../../../runner/core/mask.ts";
 
-describe("what is recorded of a command", () => {
+describe("a recorded command", () => {
   const named: [words: string[], name: string][] = [
     [["helm", "upgrade", "--set", "db.password=hunter"], "helm upgrade …"],
     [["terraform", "-chdir=a", "apply"], "terraform apply …"],
@@ -15,10 +15,10 @@ describe("what is recorded of a command", () => {
     [["/bin/bash", "-e", "-c", "TOKEN=hunter deploy"], "/bin/bash …"],
   ];
   for (const [words, name] of named)
-    it(`is ${name} of ${words.join(" ")}`, () =>
+    it(`is named ${name} for ${words.join(" ")}`, () =>
       assert.equal(commandName(words, { PW: "from-a-variable" }, createMask()), name));
 
-  it("has none of the secrets that it was given in the lines that it prints", () => {
+  it("has its secret arguments masked in its output", () => {
     const mask = maskForProgram(
       ["--set", "a=open,db.password=first", "--token", "second", "--set=apiKey=third", 'X_SECRET="four th" deploy'],
       { GITHUB_TOKEN: "fifth", HOME: "open" },

@@ -29,7 +29,7 @@ const of = (
   );
 
 describe("the drill around a command", () => {
-  it("watches what suits the environment, and lets each be down for ten minutes", () => {
+  it("watches what suits the environment, and allows each ten minutes of downtime", () => {
     const { name, probes, slos } = of({ etcd, kubernetes });
     assert.equal(name, "during-terraform-apply");
     assert.deepEqual(
@@ -45,7 +45,7 @@ describe("the drill around a command", () => {
     assert.ok(slos.every(({ longestOutage }) => longestOutage === 600_000));
   });
 
-  it("watches the URLs that the environment lists, and the groups that have a role there", () => {
+  it("watches the environment's URLs, and its groups that have a role", () => {
     const traffic = {
       hosts: ["*.example.com"],
       maxRate: "50/s",
@@ -76,7 +76,7 @@ describe("the drill around a command", () => {
     );
   });
 
-  it("asks an objective of what clients see, and of all where nothing of that kind is watched", () => {
+  it("applies an objective to client-facing probes, or to all if there are none", () => {
     const asked = (environment: object, probes: string[] = []) =>
       of(environment, { probes, objectives: ["longestOutage: 5s"] }).slos.flatMap(({ probe, longestOutage }) =>
         longestOutage === 5_000 ? [probe] : [],
@@ -86,7 +86,7 @@ describe("the drill around a command", () => {
     assert.deepEqual(asked({ etcd }, ["http https://shop.example.com/health", "etcd-members"]), ["shop-example-com"]);
   });
 
-  it("names what is asked after its host, also where that is an address", () => {
+  it("names a probe after its host, even an IP address", () => {
     const { probes } = of(
       {},
       {
@@ -100,12 +100,12 @@ describe("the drill around a command", () => {
     assert.deepEqual(Object.keys(probes), ["http-10-200-1-10", "http-2001-db8-1-2", "shop-example-com-3"]);
   });
 
-  it("has no fault where others work, for as long as was said", () => {
+  it("has no fault when it only observes, and lasts the given time", () => {
     const { name, faults, observe } = of({ etcd }, { work: { forMs: 7_200_000 } });
     assert.deepEqual({ name, faults, observe }, { name: "observe", faults: [], observe: 7_200_000 });
   });
 
-  it("calls an objective the same whatever its limit is, so that runs can be compared", () => {
+  it("keeps an objective's name when its limit changes, so that runs can be compared", () => {
     const names = (...objectives: string[]) =>
       of({ etcd }, { objectives })
         .slos.map(({ name }) => name)
@@ -115,7 +115,7 @@ describe("the drill around a command", () => {
     assert.ok(names("availability: 99%").includes("writes: downtime"));
   });
 
-  it("takes from a drill how long something may be down, not what counts from its faults", () => {
+  it("takes a drill's outage limits, but not those that count from a fault", () => {
     const scenario = {
       ...of({ etcd }),
       slos: [
@@ -129,7 +129,7 @@ describe("the drill around a command", () => {
     ]);
   });
 
-  it("says what is wrong with what was asked for", () => {
+  it("explains bad options", () => {
     assert.throws(() => of({}), /has nothing to watch.*--probe 'http/);
     assert.throws(() => of({ etcd }, { probes: ["http"] }), /--probe is "http"; give 'http <url>'/);
     assert.throws(() => of({ etcd }, { probes: ["etcd-rite"] }), /did you mean etcd-write/);

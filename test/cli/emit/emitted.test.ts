@@ -58,7 +58,7 @@ describe("a schedule for Kubernetes", () => {
   );
   const of = (kind: string): Any[] => objects.filter((object) => object.kind === kind);
 
-  it("is a folder of which Kustomize takes every file", () => {
+  it("is a folder whose files are all listed for Kustomize", () => {
     assert.deepEqual(
       files.map(({ path }) => path).filter((path) => path !== "kustomization.yaml"),
       resources,
@@ -79,7 +79,7 @@ describe("a schedule for Kubernetes", () => {
     );
   });
 
-  it("has a CronJob for each expression and zone, which never runs two at a time", () => {
+  it("has one CronJob per expression and time zone, without concurrent runs", () => {
     assert.deepEqual(
       of("CronJob").map(({ metadata, spec }) => [
         metadata.name,
@@ -96,7 +96,7 @@ describe("a schedule for Kubernetes", () => {
     assert.equal(of("CronJob")[0].spec.jobTemplate.spec.backoffLimit, 0);
   });
 
-  it("has the name of a zone where the game day has an offset", () => {
+  it("names a time zone where the game day gives an offset", () => {
     const zones = (timeZone: string): unknown =>
       parse(textOf(emitKubernetes({ ...input, recurring: [every("a", "0 2 * * *", timeZone)] }), "cron-jobs.yaml")).spec
         .timeZone;
@@ -104,7 +104,7 @@ describe("a schedule for Kubernetes", () => {
     assert.throws(() => zones("+05:30"), /timeZone is \+05:30, .*such as Asia\/Kolkata/);
   });
 
-  it("has no weekday in a CronJob that Kubernetes refuses", () => {
+  it("uses no weekday that Kubernetes refuses", () => {
     const recurring = [every("a", "0 2 * * 7"), every("b", "30 10 * * fri-sun"), every("c", "@weekly")];
     const written = parseAllDocuments(textOf(emitKubernetes({ ...input, recurring }), "cron-jobs.yaml")).map(
       (document): Any => document.toJSON().spec.schedule,
@@ -116,7 +116,7 @@ describe("a schedule for Kubernetes", () => {
   const pod = cronJob.spec.jobTemplate.spec.template.spec;
   const [container] = pod.containers;
 
-  it("runs what is due and ends, by an ordinary user on a disk that is not to be changed, with time to undo", () => {
+  it("runs what is due as an ordinary user, on a read-only disk, with time to undo", () => {
     assert.deepEqual(container.args, [
       "gameday",
       "schedule",
@@ -140,7 +140,7 @@ describe("a schedule for Kubernetes", () => {
     assert.ok(pod.terminationGracePeriodSeconds >= 600);
   });
 
-  it("tells the harness where it stands, and stands where no drill strikes", () => {
+  it("tells the harness where it runs, and runs where no drill strikes", () => {
     assert.deepEqual(
       container.env.map((one: Any) => [one.name, one.valueFrom.fieldRef.fieldPath]),
       [
@@ -159,7 +159,7 @@ describe("a schedule for Kubernetes", () => {
     assert.equal(anywhere.spec.jobTemplate.spec.template.spec.affinity, undefined);
   });
 
-  it("stays where it is while a cluster is tidied up, as the scheduler and the watchdog do", () => {
+  it("is not evicted when the cluster scales down, like the scheduler and the watchdog", () => {
     const scheduler: Any = parse(readFileSync("deploy/kubernetes/scheduler.yaml", "utf8"));
     const watchdog: Any = watchdogJob(
       { image: "x", namespace: "ops", serviceAccount: "x" },
@@ -174,7 +174,7 @@ describe("a schedule for Kubernetes", () => {
     }
   });
 
-  it("brings the game day, its drills and the environment by their own paths, and keeps runs on a volume", () => {
+  it("mounts the game day, drills and environment at their own paths, and keeps runs on a volume", () => {
     const { data, metadata } = of("ConfigMap")[0];
     const volume = pod.volumes.find((one: Any) => one.name === "config");
     assert.equal(volume.configMap.name, metadata.name);
@@ -193,7 +193,7 @@ describe("a schedule for Kubernetes", () => {
     assert.deepEqual(pod.volumes.map(({ name }: Any) => name).sort(), mounted.sort());
   });
 
-  it("binds what the drills need, and its own lock and watchdog, to one account, and nothing else", () => {
+  it("grants one account only what the drills, the lock and the watchdog need", () => {
     const bound = [...of("ClusterRole"), ...of("Role")].map(
       ({ metadata }) => `${metadata.namespace ?? "*"} ${metadata.name}`,
     );
@@ -221,7 +221,7 @@ describe("an environment file in the cluster", () => {
   const text =
     "name: staging # ours\nkubernetes: { kubeconfig: a.kubeconfig, context: staging, clusterUid: u }\nenter: { pid: 1, startTime: 2 }\n";
 
-  it("uses the service account, a lock that others see, and a watchdog that does not go with the pod", () => {
+  it("uses the service account, a shared lock, and a watchdog that outlives the pod", () => {
     const made = environmentInCluster(text, where);
     const { kubernetes, lock, watchdog, enter } = environmentSchema.parse(parse(made));
     assert.deepEqual(kubernetes, { kubeconfig: "in-cluster", context: "in-cluster", clusterUid: "u" });
@@ -231,7 +231,7 @@ describe("an environment file in the cluster", () => {
     assert.match(made, /# ours/);
   });
 
-  it("keeps a lock and a watchdog of its own, and says nothing of a cluster that it does not name", () => {
+  it("keeps its own lock and watchdog, and adds no cluster that it doesn't name", () => {
     const own = environmentInCluster(
       `${text}lock: { lease: { namespace: locks } }\nwatchdog: { job: { namespace: a, image: b, serviceAccount: c } }\n`,
       where,
@@ -246,7 +246,7 @@ describe("a schedule for systemd", () => {
   const files = emitSystemd(input);
   const unit = (path: string): Map<string, string[]> => readUnit(textOf(files, path));
 
-  it("is a service that runs what is due and ends, and may take as long as undoing takes", () => {
+  it("is a service that runs what is due and exits, with enough time to undo", () => {
     const service = unit("firedrill-weekly.service");
     assert.deepEqual(service.get("Service.Type"), ["oneshot"]);
     assert.match(
@@ -258,7 +258,7 @@ describe("a schedule for systemd", () => {
     assert.deepEqual(service.get("Service.User"), ["firedrill"]);
   });
 
-  it("has a timer for each expression and zone, which makes up for nothing by itself", () => {
+  it("has one timer per expression and time zone, which doesn't catch up on missed slots", () => {
     const timers = files.filter(({ path }) => path.endsWith(".timer"));
     assert.deepEqual(
       timers.map(({ path }) => path),
@@ -276,7 +276,7 @@ describe("a schedule for systemd", () => {
     );
   });
 
-  it("brings all files and says where they go", () => {
+  it("includes all files and says where they go", () => {
     assert.equal(textOf(files, "config/drills/own.yaml"), input.files[1]!.text);
     assert.match(
       textOf(files, "install.sh"),
@@ -313,7 +313,7 @@ describe("a schedule for GitHub", () => {
   };
   const [file] = emitGithub(github);
 
-  it("is a workflow in UTC, with a line for each offset of a zone that changes its clocks", () => {
+  it("is a workflow in UTC, with a line per offset of a zone with daylight saving", () => {
     const workflow: Any = parse(file!.text);
     assert.equal(file!.path, ".github/workflows/firedrill-weekly.yaml");
     assert.deepEqual(workflow.on.schedule, [
@@ -330,7 +330,7 @@ describe("a schedule for GitHub", () => {
     assert.deepEqual([workflow.concurrency["cancel-in-progress"], workflow.permissions], [false, { contents: "read" }]);
   });
 
-  it("runs what is due, with the records of which slots were run", () => {
+  it("runs what is due, and keeps the record of finished slots", () => {
     const { steps } = parse(file!.text).jobs.schedule;
     assert.ok(
       steps.some(
@@ -353,19 +353,19 @@ describe("a schedule for GitHub", () => {
     assert.equal(save.if, "always()");
   });
 
-  it("has one line where clocks are never changed", () => {
+  it("has one line for a zone without daylight saving", () => {
     assert.deepEqual(utcCrons("30 2 * * mon", "Asia/Kolkata", fromMs), [{ offsetMinutes: 330, crons: ["0 21 * * 0"] }]);
     assert.deepEqual(utcCrons("0 10 * * *", "UTC", fromMs), [{ offsetMinutes: 0, crons: ["0 10 * * *"] }]);
   });
 
-  it("refuses a day of the month that is another one in UTC", () => {
+  it("refuses a day of the month that differs in UTC", () => {
     assert.throws(
       () => utcCrons("30 2 1 * *", "Asia/Kolkata", fromMs),
       /"30 2 1 \* \*" in Asia\/Kolkata falls on another day in UTC/,
     );
   });
 
-  it("starts at every slot of the zone, whatever the expression and the time of the year", () => {
+  it("starts at every slot, for any expression and time of year", () => {
     const minute = fc.constantFrom("0", "30", "*/20", "7,37");
     const hour = fc.constantFrom("0", "2", "23", "0-5", "*/6", "*");
     const weekday = fc.constantFrom("*", "mon", "1-5", "sun");
@@ -385,7 +385,7 @@ describe("a schedule for GitHub", () => {
         const slots = slotsAfter(every("x", cron, timeZone), fromMs + afterHours * 3_600_000);
         for (let count = 0; count < 5; count += 1) {
           const slot = slots.next().value!;
-          // One that the clocks skip is due when nothing says so: the next start reports it, or runs it in time.
+          // A slot that daylight saving skips has no start of its own: the next start reports it, or runs it in time.
           if (slot.asked !== undefined) continue;
           const starts = utc.map((one) => slotsAfter({ ...every("x", one, "UTC") }, slot.atMs - 1).next().value!.atMs);
           assert.ok(
@@ -399,7 +399,7 @@ describe("a schedule for GitHub", () => {
   });
 });
 
-/** A unit of systemd: what stands behind each `Section.Key`. */
+/** Parses a systemd unit into the values of each `Section.Key`. */
 function readUnit(text: string): Map<string, string[]> {
   const values = new Map<string, string[]>();
   let section = "";

@@ -14,7 +14,7 @@ describe("a game day", () => {
   });
   afterEach(() => day.remove());
 
-  it("goes through all that is planned, and runs what people said go to", async () => {
+  it("follows its plan, and runs the drills that got a go", async () => {
     await day.begin(
       `${two}tell: [{ who: Payments on-call, where: '#payments' }]\nannouncement: Expect pages.\ntimeZone: Europe/London\n`,
     );
@@ -37,7 +37,7 @@ describe("a game day", () => {
     assert.ok(day.text().indexOf("it would hit one") < day.text().indexOf("Go or no-go for “Lose one”?"));
   });
 
-  it("writes down who said what and when, of all who answer", async () => {
+  it("records who answered what, and when", async () => {
     await day.begin(two);
     day.replies = [
       "",
@@ -73,16 +73,16 @@ describe("a game day", () => {
     assert.match(day.text(), /Somebody has to answer: type a key or a name[\s\S]*Type go or no-go/);
   });
 
-  it("takes no slip for a person", async () => {
+  it("doesn't take a typo for a person's name", async () => {
     await day.begin(two);
-    // Only who is named with an answer is somebody for certain.
+    // Only a name that comes with an answer is certainly a person.
     day.replies = ["goo", "sotp", "a", "dashbord", "", "Jo: go", "", ...go, ""];
     const { drills } = await day.lead();
     assert.deepEqual(drills[0]!.answers, [{ who: "Jo", go: true, why: "" }]);
     assert.match(day.text(), /“goo” is not a key here, but looks like “go”\. For a person of that name: goo: go/);
   });
 
-  it("is ended by a no-go where the file says so, and tells what was not run", async () => {
+  it("ends on a no-go if the file says so, and lists what was not run", async () => {
     await day.begin(`onNoGo: end\n${two}`);
     day.replies = ["kim: no", ""];
     const judged = await day.lead();
@@ -97,7 +97,7 @@ describe("a game day", () => {
     );
   });
 
-  it("is ended by a no-go to a question that stands alone", async () => {
+  it("ends on a no-go to a standalone question", async () => {
     await day.begin("drills: [{ ask: Is everybody back? }, { drill: one }]\n");
     day.replies = ["kim: no", ""];
     const judged = await day.lead();
@@ -118,7 +118,7 @@ describe("a game day", () => {
     );
   });
 
-  it("keeps what is typed during a drill, with its time and the t of the drill; during a pause with its time", async () => {
+  it("keeps notes with their time, and during a drill also with its t", async () => {
     await day.begin("countdown: 0s\ndrills: [{ drill: one }, { pause: 10m }]\n");
     day.replies = [...go];
     day.drills.set("one", {
@@ -165,7 +165,7 @@ describe("a game day", () => {
     });
   }
 
-  it("asks after a drill that is inconclusive, whatever the file says", async () => {
+  it("asks whether to continue after an inconclusive drill, whatever the file says", async () => {
     await day.begin(`onBroken: go-on\n${two}`);
     day.replies = [...go, "sam: no", ""];
     day.drills.set("one", { end: { code: 4 } });
@@ -190,7 +190,7 @@ describe("a game day", () => {
     assert.match(day.text(), /Something may still be broken\. Undo it, and check by hand: firedrill recover run-1/);
   });
 
-  it("says no longer that something may be broken once the run’s own journal says that it is restored", async () => {
+  it("stops warning that something may be broken once the run’s journal shows it restored", async () => {
     await day.begin(two);
     day.replies = [...go];
     const verdict = { value: "inconclusive", exitCode: 6, headline: "Not undone, a human is needed." } as const;
@@ -239,7 +239,7 @@ describe("a game day", () => {
     assert.match(judged.drills[0]!.why, /its process was killed by SIGKILL/);
   });
 
-  it("does not ask go or no-go for a drill that the guard refuses, and asks whether to go on", async () => {
+  it("skips go/no-go for a drill that the guard refuses, and asks whether to continue", async () => {
     await day.begin(two);
     day.replies = [...go, ...go];
     day.drills.set("one", { look: { code: 3, said: ["etcd would lose its quorum: 9 - 2 - 3 < 5"] } });
@@ -251,10 +251,10 @@ describe("a game day", () => {
     );
   });
 
-  describe("in an environment that demands an approval", () => {
+  describe("in an environment that requires approval", () => {
     const lacks = ["nobody has approved plan hash-of-one"];
 
-    it("tells the lead what the second person types, and asks for a go once they have approved the plan", async () => {
+    it("shows what the second person must type, and asks for a go once they have approved", async () => {
       await day.begin("countdown: 0s\ndrills: [{ drill: one }]\n");
       const beganMs = day.clock.now();
       day.drills.set("one", {
@@ -270,7 +270,7 @@ describe("a game day", () => {
       assert.ok(timeline.some(({ who, text }) => who === "sam@ops-2" && text === "approved the plan of “Lose one”"));
     });
 
-    it("looks at the platform again when that has changed meanwhile, and leaves the drill out when the lead wants that", async () => {
+    it("plans again if the platform has changed, and skips the drill if the lead says so", async () => {
       await day.begin(two);
       day.drills.set("one", { approval: () => ({ lacks }) });
       let told = 0;
@@ -283,7 +283,7 @@ describe("a game day", () => {
       assert.equal(drills[0]!.why, "left out by Kim: Sam is ill");
     });
 
-    it("does not wait where nobody is asked", async () => {
+    it("doesn't wait when it runs unattended", async () => {
       day.unattended = true;
       await day.begin("drills: [{ drill: one }]\n");
       day.drills.set("one", { approval: () => ({ lacks }) });
@@ -292,7 +292,7 @@ describe("a game day", () => {
     });
   });
 
-  it("asks whether to go on when the plan that people said go to is refused, as the platform has changed", async () => {
+  it("asks whether to continue when the agreed plan is refused because the platform changed", async () => {
     await day.begin(two);
     day.replies = [...go, "kim: no", ""];
     day.drills.set("one", {
@@ -306,7 +306,7 @@ describe("a game day", () => {
     assert.match(judged.drills[0]!.why, /it is 1-def now/);
   });
 
-  it("ends when a drill was ended from elsewhere, by firedrill stop", async () => {
+  it("ends when firedrill stop ends a drill", async () => {
     await day.begin(`onBroken: go-on\n${two}`);
     day.replies = [...go];
     day.drills.set("one", { end: { code: 130 } });
@@ -317,7 +317,7 @@ describe("a game day", () => {
   describe("with windows", () => {
     const windows = `timeZone: Europe/London\nwindows: [{ from: '10:00', to: '16:00' }]\n${two}`;
 
-    it("begins no drill that would not end within them", async () => {
+    it("starts no drill that would overrun them", async () => {
       day.remove();
       day = new ScriptedDay(Date.UTC(2026, 0, 2, 15, 45));
       await day.begin(windows);
@@ -332,7 +332,7 @@ describe("a game day", () => {
       );
     });
 
-    it("begins none when the question was talked over for too long", async () => {
+    it("starts no drill if the discussion took too long", async () => {
       day.remove();
       day = new ScriptedDay(Date.UTC(2026, 0, 2, 15, 45));
       await day.begin(windows.replace(", { drill: two }", ""));
@@ -348,14 +348,14 @@ describe("a game day", () => {
       assert.deepEqual([judged.drills[0]!.skippedFor, judged.exitCode], ["hours", 3]);
     });
 
-    it("begins none during a blackout", async () => {
+    it("starts no drill during a blackout", async () => {
       await day.begin(`timeZone: UTC\nblackouts: [{ from: 2026-01-01, to: 2026-01-03, why: the holidays }]\n${two}`);
       const judged = await day.lead();
       assert.match(judged.drills[1]!.why, /within the blackout from 2026-01-01 to 2026-01-03 \(the holidays\)/);
     });
   });
 
-  describe("is led by keys", () => {
+  describe("with single keys", () => {
     const leads = async (text: string, ...replies: ScriptedDay["replies"]) => {
       await day.begin(text);
       day.replies = replies;
@@ -364,7 +364,7 @@ describe("a game day", () => {
     const states = ({ drills }: Awaited<ReturnType<ScriptedDay["lead"]>>): string[] =>
       drills.map(({ state, skippedFor }) => skippedFor ?? state);
 
-    it("go and no-go speak for who leads, with a reason, and nobody else is asked", async () => {
+    it("takes go and no-go from the lead, with a reason, and asks nobody else", async () => {
       day.leader = "Ann";
       const judged = await leads(two, "n: the dashboards are red", "g", "");
       assert.deepEqual(
@@ -374,7 +374,7 @@ describe("a game day", () => {
       assert.deepEqual([judged.day.ledBy, judged.drills[0]!.why], [["Ann"], "no-go by Ann: the dashboards are red"]);
     });
 
-    it("names every key where it works", async () => {
+    it("lists the keys that work at each point", async () => {
       await leads("drills: [{ drill: one }, { pause: 5m }]\n", "g");
       assert.match(
         day.text(),
@@ -387,7 +387,7 @@ describe("a game day", () => {
       );
     });
 
-    it("a drill can be skipped at its question and in its countdown, with who wanted it and why", async () => {
+    it("skips a drill at its question or countdown, and records who and why", async () => {
       day.when(/^“Lose two” begins in 5 s/, () => day.note("s: lunch"));
       const judged = await leads(two, "s: did it last week", "g");
       assert.deepEqual(states(judged), ["left out", "left out"]);
@@ -398,7 +398,7 @@ describe("a game day", () => {
       assert.deepEqual([judged.exitCode, judged.day.isAnythingLeft], [4, false]);
     });
 
-    it("a pause at a question is as long as is said, then the question comes again; a note is kept", async () => {
+    it("pauses at a question for the given time, then asks again, and keeps a note", async () => {
       const began = day.clock.now();
       const judged = await leads(
         "countdown: 0s\ndrills: [{ drill: one }]\n",
@@ -415,7 +415,7 @@ describe("a game day", () => {
       assert.equal(day.text().match(/^Go or no-go for “Lose one”\?/gm)?.length, 2);
     });
 
-    it("a pause in a countdown begins that anew", async () => {
+    it("restarts a countdown after a pause", async () => {
       let pauses = 0;
       day.when(/^“Lose one” begins in 5 s/, () => {
         if (pauses++ === 0) day.note("pause 1m");
@@ -425,7 +425,7 @@ describe("a game day", () => {
       assert.equal(day.clock.now() - began, 5_000 + 60_000 + 10_000);
     });
 
-    it("a planned pause shows the time left and what comes next, and is ended by a key", async () => {
+    it("shows the time left and the next step in a planned pause, which a key ends", async () => {
       const began = day.clock.now();
       let status = "";
       day.when(/^\nPause of 15 min/, () =>
@@ -440,7 +440,7 @@ describe("a game day", () => {
       assert.equal(timeline.findLast(({ kind }) => kind === "pause")?.text, "Kim ended the pause early: all are back");
     });
 
-    it("stop ends the day at a question, in a pause, and during a drill, which undoes first; the record says who wanted it", async () => {
+    it("stops at a question, in a pause or during a drill, undoes first, and records who asked", async () => {
       const atQuestion = await leads(two, "x: an incident");
       assert.deepEqual(
         [atQuestion.day.outcome, atQuestion.day.outcomeReason, atQuestion.exitCode],
@@ -462,7 +462,7 @@ describe("a game day", () => {
       );
     });
 
-    it("a letter that begins a note presses no key", async () => {
+    it("doesn't take the first letter of a note for a key", async () => {
       day.drills.set("one", {
         async during({ note }) {
           for (const text of ["x-ray of the graphs", "stop sending traffic is what they said", "c", "p 5m"]) note(text);
@@ -477,8 +477,8 @@ describe("a game day", () => {
     });
   });
 
-  describe("takes up a no-go again", () => {
-    it("when all else is done, by its number", async () => {
+  describe("returns to a no-go", () => {
+    it("by its number, when all else is done", async () => {
       await day.begin(two);
       day.replies = ["n: the dashboards are red", "g", "2", "1", "g: green again"];
       const judged = await day.lead();
@@ -496,7 +496,7 @@ describe("a game day", () => {
       );
     });
 
-    it("when the day is resumed, before what came after it", async () => {
+    it("first, when the day is resumed", async () => {
       await day.begin(`onNoGo: end\n${two}`);
       day.replies = ["n"];
       assert.equal((await day.lead()).day.isAnythingLeft, true);
@@ -510,7 +510,7 @@ describe("a game day", () => {
     });
   });
 
-  it("that was interrupted in a pause goes on with what was left of it", async () => {
+  it("resumes an interrupted pause with the time that was left", async () => {
     await day.begin("drills: [{ pause: 10m }]\n");
     day.when(/^\nPause of 10 min/, () => day.clock.schedule(day.clock.now() + 240_000, () => day.note("x")));
     await day.lead();
@@ -545,7 +545,7 @@ describe("a game day", () => {
       assert.deepEqual(day.done, ["look one"]);
     });
 
-    it("at a countdown: the drill is not begun", async () => {
+    it("at a countdown: the drill doesn't start", async () => {
       await day.begin(`countdown: 60s\n${two}`);
       day.replies = [...go];
       day.when(/begins in 30 s/, press);
@@ -559,7 +559,7 @@ describe("a game day", () => {
       isOver(await day.lead(), ["not run"]);
     });
 
-    it("during a drill: that is waited for until it has undone, and the rest is not run", async () => {
+    it("during a drill: waits for its undo, and runs nothing more", async () => {
       await day.begin(two);
       day.replies = [...go];
       day.drills.set("one", {
@@ -573,7 +573,7 @@ describe("a game day", () => {
     });
   });
 
-  it("ends when nobody is there to answer any more, and says so", async () => {
+  it("ends when its input is closed, and says so", async () => {
     await day.begin(two);
     day.replies = ["kim", null];
     const judged = await day.lead();
@@ -584,7 +584,7 @@ describe("a game day", () => {
     assert.deepEqual(day.done, ["look one"]);
   });
 
-  it("with --yes asks nobody, and the record says so of each decision", async () => {
+  it("asks nobody with --yes, and records that for each decision", async () => {
     day.unattended = true;
     await day.begin(`${two}tell: [{ who: Kim }]\n`);
     day.drills.set("one", { end: { code: 1, run: brokenAs("run-1") } });
@@ -603,7 +603,7 @@ describe("a game day", () => {
   });
 
   describe("that was killed", () => {
-    it("is gone on with where it stopped: what was done is not done again", async () => {
+    it("resumes where it stopped, and repeats nothing", async () => {
       await day.begin("drills: [{ drill: one }, { ask: Back? }, { drill: two }]\n");
       day.replies = [
         ...go,
@@ -636,7 +636,7 @@ describe("a game day", () => {
       assert.equal(day.text().match(/Copy this for those who need to know/g)?.length, 1);
     });
 
-    it("during a drill does not run that one again, tells what its journal says, and asks", async () => {
+    it("during a drill doesn't rerun it, shows what its journal says, and asks", async () => {
       await day.begin(two);
       day.replies = [...go];
       day.drills.set("one", { during: async () => Promise.reject(new Error("killed")) });

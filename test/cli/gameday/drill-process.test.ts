@@ -22,7 +22,7 @@ const planned = (drill: string): PlannedDrill => ({
   onNoGo: "skip",
 });
 
-describe("a game day's drill is a process of its own", () => {
+describe("a game day's drill, in its own process", () => {
   let out: string;
   let drills: DrillRunner;
   let types: string[];
@@ -49,7 +49,7 @@ describe("a game day's drill is a process of its own", () => {
   });
   afterEach(() => rmSync(out, { recursive: true }));
 
-  it("that is looked at first: what would be hit, and how long it may take", async () => {
+  it("is planned first: what it would hit, and how long it may take", async () => {
     const look = await drills.look(planned("fine"), never);
     const { baseline, recovery } = sampleScenario();
     assert.deepEqual([look.code, look.said, look.hash], [0, [], `1-${"0".repeat(64)}`]);
@@ -57,14 +57,14 @@ describe("a game day's drill is a process of its own", () => {
     assert.match(look.text, /blast radius {3}1 instance/);
   });
 
-  it("that the guard refuses, with its reasons, or that cannot be looked at, with what went wrong", async () => {
+  it("gives the guard's reasons when refused, and the error when planning fails", async () => {
     const refused = await drills.look(planned("refused"), never);
     assert.deepEqual([refused.code, refused.said], [3, ["zones: 2 would be lost, 1 may be"]]);
     const blind = await drills.look(planned("no-platform"), never);
     assert.deepEqual([blind.code, blind.said, blind.text], [4, ["the platform could not be read: no answer"], ""]);
   });
 
-  it("that is run as firedrill run, with the plan that was shown, and judged from its own journal", async () => {
+  it("runs as firedrill run with the plan that was shown, and is judged from its journal", async () => {
     const end = await drills.run(planned("fine"), "1-abc", events, never);
     assert.deepEqual(lines, [
       `run fine --json --seed 7 --set zone=a b --env e.yaml --allow-protected staging --yes --plan 1-abc --out ${out}`,
@@ -73,12 +73,12 @@ describe("a game day's drill is a process of its own", () => {
     assert.ok(types.includes("run.started") && types.includes("fault.injected") && types.includes("run.ended"));
   });
 
-  it("that never starts has no run, and its last words are kept", async () => {
+  it("has no run if it never starts, and keeps its last output", async () => {
     const end = await drills.run(planned("never-starts"), "1-abc", events, never);
     assert.deepEqual([end.code, end.run, end.said.at(-1)], [3, null, "refused: another run holds the lock"]);
   });
 
-  it("that is told of Ctrl-C, and waited for until it has undone", async () => {
+  it("gets Ctrl-C passed on, and time to undo", async () => {
     const stop = new AbortController();
     const onEntry = ({ type }: { type: string }): void => {
       types.push(type);
@@ -88,7 +88,7 @@ describe("a game day's drill is a process of its own", () => {
     assert.deepEqual([end.code, end.run?.verdict.exitCode, end.run?.ended], [130, 130, true]);
   });
 
-  it("whose SIGKILL is told apart from every exit code, with what its journal says until then", async () => {
+  it("is reported as killed after SIGKILL, with its journal so far", async () => {
     const end = await drills.run(planned("killed"), "1-abc", events, never);
     assert.deepEqual([end.code, end.signal, end.run?.ended, end.run?.open], [null, "SIGKILL", false, ["zone"]]);
     assert.deepEqual(await drills.judged(run), end.run);

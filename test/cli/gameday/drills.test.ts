@@ -4,7 +4,7 @@ import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 
 describe("the drills that a game day may draw", () => {
-  it("are those that the environment has all for", async () => {
+  it("are those that the environment can run", async () => {
     const kinds = await loadKinds();
     const asked = ["etcd-leader-loss", "pod-kill", "etcd-clock-skew", "etcd-power-cut"];
     const among = async (more: Record<string, unknown>): Promise<string[]> =>

@@ -16,36 +16,36 @@ import { simulatedClock, type SimulatedClock } from "../../runner/simulated-cloc
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
 
-/** What a drill of the script does: how it ends, and what happens while it runs. */
+/** A scripted drill: how it ends, and what happens while it runs. */
 export interface ScriptedDrill {
   readonly look?: Partial<Look>;
-  /** Asked again and again. */
+  /** Polled. */
   readonly approval?: () => Pick<ApprovalState, "by" | "lacks">;
   readonly end?: Partial<DrillEnd>;
   during?(day: ScriptedDay, events: DrillEvents): Promise<void>;
 }
 
-/** A line that is answered to the next question; a function does something else in its place. */
+/** The answer to the next question; a function can do something else instead. */
 export type Reply = string | null | ((day: ScriptedDay) => Promise<string | null> | string | null);
 
-/** A day with people and drills of a script, on a clock that stands still until it is moved. */
+/** A day with scripted people and drills, on a manual clock. */
 export class ScriptedDay {
   readonly clock: SimulatedClock;
   readonly folder = mkdtempSync(join(tmpdir(), "firedrill-day-"));
   readonly said: string[] = [];
   readonly asked: string[] = [];
-  /** Which drills were looked at and run, in order. */
+  /** The drills that were planned and run, in order. */
   readonly done: string[] = [];
   readonly interrupt = new AbortController();
   readonly drills = new Map<string, ScriptedDrill>();
-  /** What the journals of runs say by now. */
+  /** What each run's journal says by now. */
   readonly since = new Map<string, DayRun>();
   replies: Reply[] = [];
-  /** What is typed when it is asked who leads. */
+  /** The answer to the question of who leads. */
   leader = "Kim";
-  /** What stood before the line that is typed, one after another. */
+  /** The prompts shown so far. */
   readonly prompts: string[] = [];
-  /** The line that is kept on the screen. */
+  /** The status line. */
   status: () => string = () => "";
   unattended = false;
   note: (line: string) => void = () => {};
@@ -56,7 +56,7 @@ export class ScriptedDay {
     this.clock = simulatedClock(1_000, wallMs);
   }
 
-  /** @param text of the game day behind its name and title */
+  /** @param text the game day, without its name and title */
   async begin(text: string, seed = 7): Promise<void> {
     const gameday = loadGameday(`name: day\ntitle: A day\n${text}`, "day.yaml");
     const steps = planDay(
@@ -83,7 +83,7 @@ export class ScriptedDay {
     await journal.close();
   }
 
-  /** Leads through what is left of the day, and tells what came of it. */
+  /** Conducts the rest of the day, and judges it. */
   async lead(): Promise<JudgedDay> {
     const journal = await openDay({ folder: this.folder, clock: this.clock, mask: createMask(), again: true });
     try {
@@ -106,15 +106,12 @@ export class ScriptedDay {
     return judgeDay(await readDay(this.folder));
   }
 
-  /** An entry of the journal of the run that is under way. */
+  /** Makes a journal entry for the run in progress. */
   entry<T extends EntryType>(type: T, body: Partial<EntryBodies[T]>): Entry {
     return { seq: 0, at: new Date(this.clock.wall()).toISOString(), t: 0, type, ...body } as unknown as Entry;
   }
 
-  /**
-   * Does something once these words are shown: time passes while files are written, so nothing is set by the clock
-   * before.
-   */
+  /** Runs a task once this text is shown. Time passes while files are written, so a timer would be unreliable. */
   when(says: RegExp, task: () => void): void {
     this.#when.push({ says, task });
   }
@@ -186,7 +183,7 @@ export class ScriptedDay {
   }
 }
 
-/** What a day keeps of a run that held. */
+/** A day's record of a run that held. */
 export function ranAs(id: string, changes: Partial<DayRun> = {}): DayRun {
   return {
     id,

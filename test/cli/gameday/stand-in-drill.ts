@@ -1,5 +1,4 @@
-// Stands in for firedrill itself: plans and runs as its real self would tell, by the name of the drill, without a
-// platform.
+// A stand-in for firedrill that needs no platform: the drill's name decides what it plans and how it ends.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -28,7 +28,7 @@ describe("runs that were judged before", () => {
   let out: string;
   const kept = (): string => join(out, ".firedrill-judged");
   const journalOf = (run: string): string => join(out, run, "journal.ndjson");
-  /** What a firedrill says that has never seen these runs. */
+  /** Reads the runs without a cache. */
   const anew = async (): ReturnType<typeof readRuns> => {
     rmSync(kept(), { recursive: true, force: true });
     return readRuns(out);
@@ -43,7 +43,7 @@ describe("runs that were judged before", () => {
     }
     for (const path of globSync("released/stored/*/journal.ndjson", { cwd: stored }))
       cpSync(join(stored, dirname(path)), join(out, `released-${basename(dirname(path))}`), { recursive: true });
-    // One that was killed, one that is damaged, and one of which nothing can be told.
+    // One killed, one damaged and one unreadable.
     const [whole] = globSync("journals/*.ndjson", { cwd: stored }).map((path) =>
       readFileSync(join(stored, path), "utf8"),
     );
@@ -58,7 +58,7 @@ describe("runs that were judged before", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("are told of as if they were judged anew, also those that changed, came or went meanwhile", async () => {
+  it("read as if judged afresh, even after some changed, appeared or were deleted", async () => {
     const first = await readRuns(out);
     assert.ok(
       first.runs.length > 6 && first.odd.length === 1 && first.runs.some(({ problems }) => problems.length > 0),
@@ -78,7 +78,7 @@ describe("runs that were judged before", () => {
     assert.doesNotMatch(readFileSync(kept(), "utf8"), /"damaged"/);
   });
 
-  it("are judged each time where nothing can be kept, and no link is followed", async () => {
+  it("are judged each time if the cache can't be written, and no link is followed", async () => {
     const first = await readRuns(out);
     rmSync(kept());
     mkdirSync(kept());
@@ -96,7 +96,7 @@ describe("runs that were judged before", () => {
     assert.equal(readFileSync(elsewhere, "utf8"), "of others");
   });
 
-  it("survive two at once, and half a file", async () => {
+  it("survive two readers at once, and a truncated cache", async () => {
     const both = await Promise.all([readRuns(out), readRuns(out)]);
     assert.deepEqual(both[0], both[1]);
     const whole = readFileSync(kept(), "utf8");
@@ -107,7 +107,7 @@ describe("runs that were judged before", () => {
     }
   });
 
-  it("are read again only when their journal or a history beside it is another", async () => {
+  it("are read again only when their journal or history has changed", async () => {
     const run = "released-etcd-zone-plus-one";
     const journal = journalOf(run);
     const readAgain = async (): Promise<boolean> => {
@@ -145,7 +145,7 @@ describe("runs that were judged before", () => {
     }
   });
 
-  it("say after how long all was well as their reports do", async () => {
+  it("show the same recovery time as their reports", async () => {
     const { runs } = await readRuns(out);
     const held = runs.find(({ summary }) => summary.drill === "node-loss")!;
     const { slos } = (await reportOf(join(out, basename(held.folder)))).run;

@@ -15,7 +15,7 @@ interface Imported {
   readonly remarks: readonly string[];
 }
 
-/** The drills of a file, loaded as `firedrill validate` loads them, and what was left, with and without its reasons. */
+/** Imports a file: its drills, loaded as by `firedrill validate`, and what was left out, with and without reasons. */
 function imported(text: string): Imported {
   const { experiments, left } = convert(text, "given.yaml");
   const drills = experiments
@@ -29,11 +29,11 @@ function imported(text: string): Imported {
   };
 }
 
-/** Faults as people say them: kind, selection, and when. */
+/** Each fault's kind, selection and time. */
 const faultsOf = ({ faults }: Scenario): unknown[] =>
   faults.map(({ kind, select, at = 0, for: lasts }) => [kind, select, at, ...(lasts === undefined ? [] : [lasts])]);
 
-/** What one step becomes: its fault without a name, or why there is none. */
+/** The fault that a single step becomes, without its name, or why it was left out. */
 function only({ drills, reasons }: Imported): unknown {
   if (drills.length === 0) return reasons[0];
   const { id: _id, ...fault } = drills[0]!.faults[0]!;
@@ -50,8 +50,8 @@ const toolkit = (module: string, func: string, given: object): Imported =>
   );
 
 describe("firedrill import", () => {
-  describe("of the Chaos Toolkit", () => {
-    it("takes the actions in their order, and the hypothesis", () => {
+  describe("from the Chaos Toolkit", () => {
+    it("keeps the order of the actions, and the hypothesis", () => {
       const { drills, left } = imported(`{
   "version": "1.0.0", "title": "A basket survives", "description": "Pods die.", "configuration": { "shop": "shop", "wait": 20, "secret": { "type": "vault", "path": "x" } },
   "steady-state-hypothesis": { "title": "ok", "probes": [
@@ -110,7 +110,7 @@ describe("firedrill import", () => {
       );
     });
 
-    it("makes parameters of what the toolkit takes from its environment", () => {
+    it("turns environment variables into parameters", () => {
       const configuration = {
         zone: { type: "env", key: "ZONE" },
         shop: { type: "env", key: "NS" },
@@ -148,7 +148,7 @@ describe("firedrill import", () => {
       );
     });
 
-    it("ends what an action takes back at that time, and what nothing ends after 5 minutes, with a word", () => {
+    it("ends a fault when an action reverts it, or else after 5 minutes, with a note", () => {
       const step = (func: string, after: number): object => ({
         type: "action",
         name: func,
@@ -170,7 +170,7 @@ describe("firedrill import", () => {
     });
   });
 
-  describe("of LitmusChaos", () => {
+  describe("from LitmusChaos", () => {
     const engine = (spec: object): Imported =>
       imported(
         JSON.stringify({
@@ -218,7 +218,7 @@ spec:
       assert.deepEqual(left, ["15 spec.experiments[0].spec.components.env[4]", "21 spec.experiments[1]"]);
     });
 
-    it("lets experiments without times last as long as their charts say, one after the other", () => {
+    it("runs experiments one after another, for their charts' default durations", () => {
       const { drills } = engine({
         appinfo,
         experiments: [
@@ -238,7 +238,7 @@ spec:
       ]);
     });
 
-    it("knows the application as Litmus 2 and 3 name it, and no pods of other workloads", () => {
+    it("selects the application as Litmus 2 and 3 name it, and no other workload's pods", () => {
       const hits = (spec: object): unknown => {
         const found = only(engine({ ...spec, experiments: [experiment("pod-delete", { PODS_AFFECTED_PERC: "100" })] }));
         return typeof found === "string" ? found : (found as { select: unknown }).select;
@@ -263,7 +263,7 @@ spec:
       assert.match(String(hits({})), /names no application/);
     });
 
-    it("has Chaos Mesh do to packets what Litmus did, and says that it needs it", () => {
+    it("hands packet faults to Chaos Mesh, and says that it is needed", () => {
       const { drills, remarks } = engine({
         appinfo,
         experiments: [
@@ -288,7 +288,7 @@ spec:
       assert.match(remarks.join(), /must be installed in the cluster/);
     });
 
-    it("says of each experiment that it can't do why that is", () => {
+    it("says why for each experiment that it can't import", () => {
       const why = (name: string, given?: Readonly<Record<string, string>>): unknown =>
         only(engine({ appinfo, experiments: [experiment(name, given)] }));
       assert.match(String(why("pod-http-latency")), /through Chaos Mesh/);
@@ -300,7 +300,7 @@ spec:
     });
   });
 
-  describe("of Chaos Mesh", () => {
+  describe("from Chaos Mesh", () => {
     const chaos = (kind: string, spec: object): Imported =>
       imported(
         JSON.stringify({
@@ -311,7 +311,7 @@ spec:
         }),
       );
 
-    it("walks through a workflow, one step after another, and leaves what never comes", () => {
+    it("follows a workflow step by step, and leaves out unreachable steps", () => {
       const { drills, left } = imported(`apiVersion: chaos-mesh.org/v1alpha1
 kind: Workflow
 metadata: { name: day, namespace: shop }
@@ -339,7 +339,7 @@ spec:
       assert.deepEqual(left, ["14 spec.templates[7]", "15 spec.templates[8]"]);
     });
 
-    it("has Chaos Mesh do what it did, to the same pods", () => {
+    it("hands the same fault on the same pods to Chaos Mesh", () => {
       const delay = { action: "delay", delay: { latency: "200ms" }, externalTargets: ["10.0.0.0/8"] };
       const target = { mode: "one", selector: { labelSelectors: { app: "db" } } };
       assert.deepEqual(
@@ -386,7 +386,7 @@ spec:
       );
     });
 
-    it("leaves out a fault that would hit others, as its selection can be said in part only", () => {
+    it("leaves out a fault whose selection it can't fully express", () => {
       const kill = (selector: object, mode = "one"): Imported =>
         chaos("PodChaos", { action: "pod-kill", mode, value: "50", selector });
       for (const selector of [
@@ -401,8 +401,8 @@ spec:
     });
   });
 
-  describe("of AWS FIS", () => {
-    it("reads templates, also those of CloudFormation", () => {
+  describe("from AWS FIS", () => {
+    it("reads templates, including CloudFormation's", () => {
       const api =
         imported(`{ "description": "A zone", "roleArn": "arn:aws:iam::1:role/fis", "stopConditions": [{ "source": "aws:cloudwatch:alarm", "value": "arn" }],
   "targets": { "some": { "resourceType": "aws:ec2:instance", "resourceTags": { "role": "web" }, "selectionMode": "COUNT(2)", "filters": [{ "path": "Placement.AvailabilityZone", "values": ["eu-west-1a"] }] } },
@@ -436,7 +436,7 @@ spec:
       assert.deepEqual(formation.drills.map(faultsOf), [[["instance-reboot", { tags: { role: "web" }, pick: 1 }, 0]]]);
     });
 
-    it("does once what two actions do to the same machines, after what needs them, and asks for what a stack fills in", () => {
+    it("merges two actions on the same machines, keeps dependencies, and asks for a stack's parameters", () => {
       const stop = {
         actionId: "aws:ec2:stop-instances",
         parameters: { startInstancesAfterDuration: "PT5M" },
@@ -511,7 +511,7 @@ spec:
     });
   });
 
-  it("has no experiment of what is none, and says where a file is broken", () => {
+  it("finds no experiment in other files, and says where a file is malformed", () => {
     const none = [
       "kind: Deployment\napiVersion: apps/v1\n",
       "kind: RemoteCluster\napiVersion: chaos-mesh.org/v1alpha1\nspec: { namespace: x }\n",
@@ -524,7 +524,7 @@ spec:
     assert.throws(() => convert("a: 1\nb: [", "x.yaml"), /^ExpectedError: x\.yaml:\d: /);
   });
 
-  it("knows lengths of time as each tool writes them", () => {
+  it("reads each tool's duration format", () => {
     const known = { "30": 30_000, "1m30s": 90_000, PT5M: 300_000, PT1H30S: 3_630_000, "250ms": 250 };
     for (const [text, ms] of Object.entries(known)) assert.equal(lengthMs(text), ms, text);
     for (const text of ["soon", "", "P", "5 moons"]) assert.equal(lengthMs(text), undefined, text);

@@ -10,8 +10,8 @@ const printed = `firedrill permissions instance-loss --env 'my env.yaml' --only 
 const iam = (what: string, name: string): string =>
   `aws iam put-${what}-policy --${what}-name ${name} --policy-name firedrill-instance-loss --policy-document "$(${printed})"`;
 
-describe("what grants missing rights at AWS", () => {
-  /** By the ARN that AWS knows the credentials by. */
+describe("the command that grants missing AWS permissions", () => {
+  /** Keyed by the caller's ARN. */
   const table: Readonly<Record<string, string>> = {
     "arn:aws:iam::123456789012:user/dev": iam("user", "dev"),
     "arn:aws:iam::123456789012:user/teams/web/dev": iam("user", "dev"),

@@ -12,8 +12,8 @@ const statement = (Sid: string): Statement => ({
 });
 const policy: Policy = { Version: "2012-10-17", Statement: [statement("One")] };
 
-describe("an IAM policy as it is applied", () => {
-  it("is laid out as terraform fmt does, and nothing in its texts is filled in by Terraform", () => {
+describe("a printed IAM policy", () => {
+  it("is formatted like terraform fmt, with nothing that Terraform would interpolate", () => {
     assert.equal(
       asTerraform([policy], "my staging"),
       `resource "aws_iam_policy" "firedrill" {
@@ -44,7 +44,7 @@ describe("an IAM policy as it is applied", () => {
     );
   });
 
-  it("is a template of CloudFormation that tells the ARN of each policy", () => {
+  it("is a CloudFormation template that outputs each policy's ARN", () => {
     const { Resources, Outputs } = parse(asCloudFormation([policy, policy])) as {
       Resources: Record<string, { Properties: object }>;
       Outputs: object;
@@ -59,7 +59,7 @@ describe("an IAM policy as it is applied", () => {
     });
   });
 
-  it("is split where it would be longer than AWS allows, and loses nothing", () => {
+  it("is split at AWS's size limit, and loses nothing", () => {
     const many = Array.from({ length: 60 }, (_, index) => statement(`S${index}`));
     const policies = inPolicies(many);
     assert.ok(policies.length > 1);

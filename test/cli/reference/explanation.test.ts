@@ -14,26 +14,26 @@ describe("the explanation of a kind", () => {
       assert.match(explained(kind), /Not undone: the platform has to recover by itself\./);
   });
 
-  it("has each key with its type and its default, those of the kind before those of all", () => {
+  it("lists each key with type and default, the kind's own before the common ones", () => {
     const text = explained("node-drain");
     assert.match(text, /^ {2}within \(duration; default 30s\)\n {6}How long to retry an eviction/m);
     assert.ok(text.indexOf("deleteEmptyDirData (boolean; default true)") < text.indexOf("at (duration)"));
     assert.match(explained("http"), /^ {2}url \(URL; required\)$/m);
   });
 
-  it("has the pace of a probe as the default of its keys", () => {
+  it("shows a probe's interval and timeout as defaults", () => {
     assert.match(explained("etcd-members"), /^ {2}every \(duration; default 200ms\)$/m);
     assert.match(explained("etcd-members"), /^ {2}timeout \(duration; default 500ms\)$/m);
   });
 
-  it("leaves out what a kind cannot do: a kill is not undone after a time, and only kills are rolling", () => {
+  it("omits keys that don't apply: kills have no duration, and only kills are rolling", () => {
     assert.match(explained("pod-kill"), /^ {2}rolling /m);
     assert.doesNotMatch(explained("pod-kill"), /^ {2}for /m);
     assert.match(explained("network-deny"), /^ {2}for /m);
     assert.doesNotMatch(explained("network-deny"), /^ {2}rolling /m);
   });
 
-  it("has the keys of select that the kind takes, and no others", () => {
+  it("lists only the select keys that the kind accepts", () => {
     const [, selects = ""] = /^Keys of select\n(.*?)\n\n/ms.exec(explained("node-loss")) ?? [];
     assert.deepEqual(
       [...selects.matchAll(/^ {2}(\w+)/gm)].map(([, key]) => key),
@@ -42,7 +42,7 @@ describe("the explanation of a kind", () => {
     assert.doesNotMatch(explained("etcd-write"), /^Keys of select/m);
   });
 
-  it("has the permissions of AWS and of Kubernetes, what is optional apart", () => {
+  it("lists AWS and Kubernetes permissions, with optional ones apart", () => {
     assert.match(explained("instance-terminate"), /^ {2}AWS {2}ec2:DescribeInstances,/m);
     assert.match(explained("etcd-member-kill"), /^ {2}or Kubernetes {2}get, list: namespaces$/m);
     assert.match(
@@ -52,7 +52,7 @@ describe("the explanation of a kind", () => {
     assert.match(explained("etcd-write"), /^Permissions .*\n {2}none$/m);
   });
 
-  it("is one of each where a fault and a probe have the same name, and none where nothing has it", () => {
+  it("covers both a fault and a probe of the same name, and nothing for an unknown name", () => {
     const both = { ...kinds, faults: { ...kinds.faults, http: kinds.faults["pod-kill"]! } };
     assert.deepEqual(
       explanationsOf(both, "http", 80).map((page) => page.split("\n")[0]),
@@ -69,7 +69,7 @@ describe("the explanation of a kind", () => {
       const texts = [...Object.keys(kinds.faults), ...Object.keys(kinds.probes)].map((name) =>
         explained(name, columns),
       );
-      // The example is to be pasted, so it is never broken.
+      // The example is for pasting, so it is never wrapped.
       const lines = texts.flatMap((text) => text.split(/^Permissions/m)[0]!.split("\n"));
       assert.deepEqual(
         lines.filter((line) => line.length > columns),
@@ -87,7 +87,7 @@ describe("the explanation of a file", () => {
     ["gameday", /^ {2}schedule\[\]\.cron \(/m],
     ["report", /^ {2}verdict$[^]*^Codes: /m],
   ] as const) {
-    it(`has the keys of a ${kind} in words, within 80 columns`, async () => {
+    it(`describes the keys of a ${kind} in 80 columns`, async () => {
       const text = await explainFile(kind, 80);
       assert.match(text, key);
       assert.doesNotMatch(text, /^.{81}|\(undefined|\[object/m);

@@ -11,7 +11,7 @@ describe("a report.json that is read again", () => {
     });
   }
 
-  it("has the infinite ends that it had", () => {
+  it("keeps its infinite bounds", () => {
     const [slo] = parseReport(
       json.render({
         ...brokenRun,

@@ -45,7 +45,7 @@ describe("where a drill is from", () => {
     assert.equal((await origin()).changed, false, "other line ends are no change");
   });
 
-  it("is told of a file that the commit has otherwise, or not at all", async () => {
+  it("is marked as changed if the commit has another version of the file, or none", async () => {
     const head = commit();
     writeFileSync(drill, "name: other\n");
     assert.deepEqual(await origin(), {
@@ -59,18 +59,18 @@ describe("where a drill is from", () => {
     assert.deepEqual([(await origin(added)).commit, (await origin(added)).changed], [head, true]);
   });
 
-  it("is no commit outside of a repository, or before its first commit", async () => {
+  it("has no commit outside a repository, or before the first commit", async () => {
     assert.deepEqual(await origin(), { path: drill, sha256: sha256("name: mine\n") });
     git("init", "-q");
     assert.deepEqual(await origin(), { path: drill, sha256: sha256("name: mine\n") });
   });
 
-  it("is the version of firedrill for a drill that ships", async () => {
+  it("is firedrill's version for a built-in drill", async () => {
     const { path, commit: from, changed } = await origin("etcd-member-loss");
     assert.deepEqual([path, from, changed], ["etcd-member-loss", `firedrill ${version()}`, undefined]);
   });
 
-  it("is told without running what the settings of the repository name", async () => {
+  it("is found without running programs from the repository's configuration", async () => {
     commit();
     const ran = join(folder, "ran");
     const program = join(folder, "program");

@@ -9,7 +9,7 @@ import type { Prepared } from "../../../runner/planning/prepare.ts";
 import { heldRun } from "../../reports/sample-runs.ts";
 import { samplePlatform } from "../../runner/sample-platform.ts";
 
-describe("what a drill should come to, by the folder of runs", () => {
+describe("a drill's expected result", () => {
   const { scenario, environment, plan } = heldRun;
   let out: string;
   beforeEach(() => (out = mkdtempSync(join(tmpdir(), "expected-"))));
@@ -26,7 +26,7 @@ describe("what a drill should come to, by the folder of runs", () => {
     return expected.map((one) => one.says);
   };
 
-  it("reads the reports of its earlier runs, and passes over what is none", async () => {
+  it("comes from its earlier reports, ignoring other files", async () => {
     for (const index of [1, 2, 3]) keep(index, json.render(heldRun));
     keep(4, json.render(heldRun).slice(0, 5_000));
     keep(5, "[]");
@@ -38,7 +38,7 @@ describe("what a drill should come to, by the folder of runs", () => {
     );
   });
 
-  it("goes by the plan where no run is kept", async () => {
+  it("comes from the plan if there are no earlier runs", async () => {
     assert.match((await says(join(out, "none"))).join("; "), /\d of 9 voters are left, and 5 are needed/);
   });
 });

@@ -19,14 +19,14 @@ describe("the report in the summary of a CI job", () => {
     return log;
   };
 
-  it("is appended to that of a step of GitHub", async () => {
+  it("is appended to a GitHub step summary", async () => {
     const GITHUB_STEP_SUMMARY = join(folder, "summary.md");
     assert.equal(await written({ GITHUB_STEP_SUMMARY }), "");
     await written({ GITHUB_STEP_SUMMARY });
     assert.equal((await readFile(GITHUB_STEP_SUMMARY, "utf8")).split("Lose a whole zone").length > 2, true);
   });
 
-  it("is a folded section in the log of a job of GitLab", async () => {
+  it("is a collapsed section in a GitLab job log", async () => {
     const log = await written({ GITLAB_CI: "true" });
     const visible = log.replaceAll("\u001b[0K", "<clear>").replaceAll("\r", "<return>");
     assert.match(
@@ -35,7 +35,7 @@ describe("the report in the summary of a CI job", () => {
     );
   });
 
-  it("changes nothing where it cannot be written, is not wanted, or there is none", async () => {
+  it("is skipped if it can't be written, is switched off, or has nowhere to go", async () => {
     await written({ GITHUB_STEP_SUMMARY: join(folder, "not/there") });
     assert.equal(await written({ GITLAB_CI: "true" }, { summary: false }), "");
     assert.equal(await written({ GITLAB_CI: "true" }, null), "");

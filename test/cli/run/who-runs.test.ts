@@ -55,6 +55,6 @@ describe("the CI job that runs a drill", () => {
     [{ CI: "true", GITHUB_ACTIONS: "", JENKINS_URL: "" }, undefined],
   ];
   for (const [variables, job] of jobs) {
-    it(`is told by ${Object.keys(variables).join(", ")}`, () => assert.deepEqual(ciJob(variables), job));
+    it(`is read from ${Object.keys(variables).join(", ")}`, () => assert.deepEqual(ciJob(variables), job));
   }
 });

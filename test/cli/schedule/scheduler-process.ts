@@ -1,5 +1,5 @@
-// A scheduler as a process of its own, with a stand-in for firedrill, and a clock on the wall on which a minute takes a
-// second. `node scheduler-process.ts <state folder> <folder of runs> <when the clock began, real>`
+// A scheduler process with a stand-in for firedrill, and a wall clock on which a minute takes a second. `node
+// scheduler-process.ts <state folder> <runs folder> <real time at which the clock started>`
 import { realClock, type Clock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
 import { platformKey } from "../../../runner/environment/environment.ts";
@@ -15,7 +15,7 @@ import { join } from "node:path";
 
 const [folder = "", out = "", began = "0"] = process.argv.slice(2);
 const quick = 60;
-// Time on the wall goes 60 times as fast; so does the time that sleeps are told in.
+// The wall clock and sleeps both run 60 times as fast.
 const clock: Clock = {
   now: () => realClock.now() * quick,
   wall: () => Number(began) + (realClock.wall() - Number(began)) * quick,

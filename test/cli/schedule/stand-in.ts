@@ -1,5 +1,5 @@
-// Stands in for `firedrill` as a scheduler starts it: `plan` says a plan, `run` leaves a journal and ends after a
-// while, or when it is told to.
+// A stand-in for `firedrill` under a scheduler: `plan` prints a plan, `run` writes a journal and exits after a while or
+// on SIGTERM.
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
@@ -34,10 +34,10 @@ if (command === "plan") {
   );
   process.exitCode = refusals.length > 0 ? 3 : 0;
 } else {
-  // First: whoever sees that it was started may tell it to end.
+  // This comes first: a test may send SIGTERM as soon as it sees the start.
   process.on("SIGTERM", () => setTimeout(() => end(130), 100));
   const out = option("--out");
-  // What it was really started for, whatever becomes of it.
+  // Records what it was started for, however it ends.
   appendFileSync(join(out, "started.log"), `${seed} ${drill} ${option("--plan")}\n`);
   const now = new Date().toISOString();
   const run = `${now.replaceAll(/[-:]|\.\d+/g, "")}-${drill}-${(process.pid % 65_536).toString(16).padStart(4, "0")}`;

@@ -14,26 +14,26 @@ describe("firedrill stop without a name", () => {
   const meant = (folder: string, ...all: ReturnType<typeof held>[]): string =>
     theOneMeant(all, ({ record }) => isBelow(record, folder)).record.run;
 
-  it("means the run of the folder that it is called in, whatever else runs on this machine", () => {
+  it("picks the current folder's run, whatever else runs on this machine", () => {
     assert.equal(meant("/home/a", held("a", "/home/a"), held("b", "/home/b"), held("c", "/home/ab")), "a");
   });
 
-  it("means the only run there is, from any folder", () => {
+  it("picks the only run, from any folder", () => {
     assert.equal(meant("/somewhere", held("a", "/home/a")), "a");
   });
 
-  it("does not take the same folder of another machine for this one", () => {
+  it("doesn't confuse this folder with the same path on another machine", () => {
     assert.equal(meant("/home/a", held("a", "/home/a", "another"), held("b", "/home/a")), "b");
   });
 
-  it("is told of the runs of others, and ends none of them, where there are several and none belongs to this folder", () => {
+  it("lists other folders' runs, and stops none, if there are several and none from here", () => {
     assert.throws(
       () => meant("/home/c", held("a", "/home/a"), held("b", "/home/b")),
       /^ExpectedError: several runs are under way, and none belongs to this folder or its environment; choose one/,
     );
   });
 
-  it("asks which one where it cannot be told, and lists those that it may mean", () => {
+  it("lists the candidates and asks when it is ambiguous", () => {
     assert.throws(
       () => meant("/home/a", held("a", "/home/a"), held("b", "/home/a"), held("c", "/home/c")),
       (error: Error) => {
@@ -51,7 +51,7 @@ describe("firedrill stop", () => {
   const folder = join(import.meta.dirname, "../../released/stored/pod-kill");
   const record = { run: "a", host: hostname(), pid: 1, folder } as LockRecord;
 
-  /** @param locks what the lock holds at each look, until it is free */
+  /** @param locks what the lock holds at each poll, until it is free */
   async function printed(...locks: LockRecord[]): Promise<string> {
     const store = { change: async () => record, read: async () => locks.shift() } as unknown as LockStore;
     const write = mock.method(process.stdout, "write", () => true);

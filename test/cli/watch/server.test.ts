@@ -28,7 +28,7 @@ describe("the live page on loopback", () => {
     return { status: answer.statusCode!, text, headers: answer.headers };
   }
 
-  it("gives page, script and style, which may load nothing else and stand in no other page", async () => {
+  it("serves page, script and style, which can't load anything else or be framed", async () => {
     for (const [path, type] of [
       ["/", "text/html"],
       ["/wall.js", "text/javascript"],
@@ -49,7 +49,7 @@ describe("the live page on loopback", () => {
     assert.equal((await ask("PUT", "/")).status, 405);
   });
 
-  it("stops a run only for the token", async () => {
+  it("stops a run only with the token", async () => {
     for (const headers of [
       {},
       { "x-firedrill-token": "" },
@@ -63,7 +63,7 @@ describe("the live page on loopback", () => {
     assert.deepEqual([(await ask("POST", "/stop", { "x-firedrill-token": token })).text, stops], ["asked 1", 1]);
   });
 
-  it("answers to its own name alone, so that no other can be made to lead here", async () => {
+  it("answers only to its own host name, against DNS rebinding", async () => {
     for (const host of [
       "evil.example.com",
       `evil.example.com:${server.port}`,
@@ -78,7 +78,7 @@ describe("the live page on loopback", () => {
     assert.equal(stops, 0);
   });
 
-  it("answers no other page, whatever it knows", async () => {
+  it("refuses other origins, even with the token", async () => {
     const knowing = { "x-firedrill-token": token };
     for (const origin of [
       "https://evil.example.com",
@@ -103,7 +103,7 @@ describe("the live page on loopback", () => {
     );
   });
 
-  /** Watches, and gives what has come so far. */
+  /** Subscribes to the events. */
   async function watch(): Promise<{ heard(): string; until(pattern: RegExp): Promise<void>; end(): void }> {
     const asking = get({ port: server.port, host: "127.0.0.1", path: "/events", agent: false });
     const [answer] = (await once(asking, "response")) as [IncomingMessage];
@@ -119,7 +119,7 @@ describe("the live page on loopback", () => {
     };
   }
 
-  it("tells many the same, and who comes later the newest at once", async () => {
+  it("sends all watchers the same, and a late one the newest state at once", async () => {
     const early = await Promise.all([watch(), watch(), watch()]);
     server.send("now", '{"n":1}');
     server.send("now", '{"n":2}');
@@ -130,7 +130,7 @@ describe("the live page on loopback", () => {
     for (const one of [...early, late]) one.end();
   });
 
-  it("keeps one message for a watcher that reads nothing, and then gives it the newest", async () => {
+  it("buffers one message for a stalled watcher, then sends it the newest", async () => {
     const slow = connect(server.port, "127.0.0.1");
     slow.on("error", () => undefined);
     await once(slow, "connect");
@@ -158,7 +158,7 @@ describe("the live page on loopback", () => {
     quick.destroy();
   });
 
-  it("says so when its port is taken", async () => {
+  it("says when its port is taken", async () => {
     await assert.rejects(
       serveWall({ port: server.port, token, stop: () => "" }),
       /^ExpectedError: --serve \d+: listen EADDRINUSE.*; give another port, or 0 for any$/,

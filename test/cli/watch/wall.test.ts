@@ -42,7 +42,7 @@ describe("what the live page shows", () => {
     assert.match(seen.now, /bad: <bdi>&lt;b&gt;no leader&lt;\/b&gt;/);
   });
 
-  it("takes a kill for over when all that it hit is back", () => {
+  it("shows a kill as over when all its targets are back", () => {
     const back = {
       facet: "member",
       subject: "peer-3",
@@ -56,7 +56,7 @@ describe("what the live page shows", () => {
     assert.match(now().now, /nothing: all are back/);
   });
 
-  it("fills the wall with the verdict and the figure that counts at the end, and with neither before", () => {
+  it("shows the verdict and its key figure full screen, but only at the end", () => {
     const before = wallOf(builder().entries);
     before.picture();
     assert.deepEqual([before.now().phase, before.now().headline, before.now().figure], ["breaking", "", null]);
@@ -68,7 +68,7 @@ describe("what the live page shows", () => {
     assert.equal(now().figure!.of, "writes are back <soon>");
   });
 
-  it("names the next limit while something is bad, and what is waited for", () => {
+  it("shows the next limit while something is bad, and what the run is waiting for", () => {
     const { now, picture } = wallOf(builder().entries);
     assert.equal(now().limit, null);
     picture();
@@ -78,7 +78,7 @@ describe("what the live page shows", () => {
     assert.match(markup, /<bdi>peer-3<\/bdi><\/b> <span>next: <bdi>/);
   });
 
-  it("counts from the first fault, and goes on counting between entries", async () => {
+  it("counts from the first fault, and keeps counting between entries", async () => {
     const { clock, now } = wallOf(builder().entries);
     const first = now().clock;
     await clock.advance(2_000);
@@ -93,13 +93,13 @@ describe("what the live page shows", () => {
     assert.match(wallOf(before.entries).picture().slos, /(not known yet|fine so far)<\/span>/);
   });
 
-  it("draws the picture of the report, as far as the run has come", () => {
+  it("draws the report's chart so far", () => {
     const { charts } = wallOf(builder().entries).picture();
     assert.match(charts, /aria-label="writes: \d+ good, \d+ bad, 0 unknown; /);
     assert.match(charts, /aria-label="phases: baseline from /);
   });
 
-  it("says that nothing comes any more, until the run has ended", async () => {
+  it("warns when the journal goes silent before the run has ended", async () => {
     const { clock, now } = wallOf(builder().entries);
     assert.equal(now().silent, "");
     await clock.advance(11_000);
@@ -109,13 +109,13 @@ describe("what the live page shows", () => {
     assert.deepEqual([ended.now().silent, ended.now().phase, ended.now().clock.ended], ["", "ended", true]);
   });
 
-  it("forgets what was when the journal begins again", () => {
+  it("starts over when the journal does", () => {
     const { wall, now } = wallOf(builder().entries);
     wall.take({ entries: [], again: true });
     assert.deepEqual([now().phase, now().clock.runMs, wall.picture()], ["starting", null, undefined]);
   });
 
-  it("can be drawn for every beginning of a real journal", function () {
+  it("can be drawn for every prefix of a real journal", function () {
     this.timeout(60_000);
     const entries = parseJournal(
       readFileSync(new URL("../../journals/node-loss.ndjson", import.meta.url), "utf8"),

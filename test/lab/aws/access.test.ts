@@ -7,7 +7,7 @@ import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { accountId, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
-describe("who may do what, in the AWS of the lab", () => {
+describe("lab AWS: access", () => {
   let lab: AwsUnderTest;
   let world: World;
   beforeEach(async () => {
@@ -47,7 +47,7 @@ describe("who may do what, in the AWS of the lab", () => {
     Statement: [{ Effect: "Allow", Action: "s3:GetObject", Resource: "*" }],
   });
 
-  it("is told of the role of machines: its own and attached policies, and who may take it on", async () => {
+  it("describes the machines' role: inline and attached policies, and who may assume it", async () => {
     const client = await world.iam();
     const before = await client.machineRole("machine");
     assert.match(JSON.stringify(before?.trust), /ec2\.amazonaws\.com/);
@@ -63,7 +63,7 @@ describe("who may do what, in the AWS of the lab", () => {
     assert.equal(await client.machineRole("nosuch"), undefined);
   });
 
-  it("is told of buckets, which are closed to the public as S3 makes them", async () => {
+  it("describes buckets, which block public access as in S3", async () => {
     const client = await world.s3();
     await assert.rejects(client.access("backups"), (error) => codeOf(error) === "NoSuchBucket");
     assert.equal(await s3("PUT", "backups"), "200");
@@ -87,7 +87,7 @@ describe("who may do what, in the AWS of the lab", () => {
     assert.equal(await s3("GET", "backups/file"), "501 NotImplemented");
   });
 
-  it("is not told to who may not ask", async () => {
+  it("refuses callers without permission", async () => {
     await s3("PUT", "backups");
     for (const right of ["s3:GetBucketPublicAccessBlock", "iam:GetRolePolicy"]) lab.denied.add(right);
     await assert.rejects(

@@ -25,9 +25,9 @@ export interface AwsUnderTest {
   readonly changes: InstanceChange[];
   readonly troubles: string[];
   readonly sabotage: Set<Sabotage>;
-  /** The numbers of those that take one, where it isn't the usual. */
+  /** The amounts of sabotages that take one, if not the default. */
   readonly amounts: Map<Sabotage, number>;
-  /** The rights that callers lack. */
+  /** The permissions that callers lack. */
   readonly denied: Set<string>;
   close(): Promise<void>;
 }
@@ -48,7 +48,7 @@ export const accountId = "123456789012";
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"] as const;
 export const imageId = "ami-0123456789abcdef0";
 
-/** An AWS on a free port of the loopback, with the SDK's clients for it. */
+/** Starts the lab's AWS on a free loopback port, with SDK clients for it. */
 export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUnderTest> {
   const hypervisor = inMemoryHypervisor();
   const changes: InstanceChange[] = [];
@@ -124,7 +124,7 @@ export function instanceIn(lab: AwsUnderTest, id: string, state: string): Promis
   });
 }
 
-/** Asks until the answer is there; a generous deadline, since nothing is measured here. */
+/** Polls until there is an answer, with a generous deadline. */
 export async function eventually<T>(
   what: string,
   ask: () => Promise<T | undefined | false> | T | undefined | false,
@@ -138,7 +138,7 @@ export async function eventually<T>(
   }
 }
 
-/** A call as AWS's own tools make it: with all that the body says, known or not. */
+/** A raw call, so that the body may have keys that the SDK doesn't know. */
 export async function callWaf<T>(endpoint: string, action: string, body: object): Promise<T> {
   const headers = {
     "x-amz-target": `AWSWAF_20190729.${action}`,

@@ -66,20 +66,20 @@ describe("the firewall of a load balancer", () => {
       assert.equal(firewall([statement]).blocks(request()), isBlocked));
   }
 
-  it("goes by the first rule that decides, and counting decides nothing", () => {
+  it("applies the first terminating rule; Count is not one", () => {
     const [all, marked] = [{ NotStatement: { Statement: bytes("none", header) } }, bytes("Flood", header)];
     assert.equal(firewall([[marked, "Allow"], all]).blocks(request()), false);
     assert.equal(firewall([[marked, "Count"], all]).blocks(request()), true);
   });
 
-  it("blocks an address that comes too often, for as long as it does", () => {
+  it("blocks an address for as long as it exceeds the rate", () => {
     let nowMs = 0;
     const own = firewall(
       [{ RateBasedStatement: { Limit: 10, EvaluationWindowSec: 60, ScopeDownStatement: bytes("Flood", header) } }],
       () => nowMs,
     );
     const ask = (more: Partial<Judged> = {}): boolean => own.blocks(request(more));
-    // Half of all comes to this node.
+    // This node gets half of the traffic.
     assert.deepEqual(
       Array.from({ length: 6 }, () => ask()),
       [false, false, false, false, false, true],

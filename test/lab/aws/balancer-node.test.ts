@@ -9,15 +9,15 @@ import { eventually } from "./aws-under-test.ts";
 const host = "127.0.0.1";
 const group = "web";
 
-/** A target that says its name, and 503 to health checks while it isn't well. */
+/** A target that answers with its name, and fails health checks with 503 while unwell. */
 interface Web {
   readonly name: string;
   readonly server: Server;
   readonly target: TargetSettings;
   isWell: boolean;
-  /** Holds answers back until it is resolved. */
+  /** Delays answers until it resolves. */
   held: Promise<void> | undefined;
-  /** What customers have asked of it. */
+  /** The client requests that it received. */
   readonly asked: string[];
 }
 
@@ -103,14 +103,14 @@ describe("the node of a load balancer", () => {
       webs.every((web) => (stateOf(web) === "healthy") === names.includes(web.name)),
     );
 
-  it("sends to all healthy targets in turn, and says for whom", async () => {
+  it("sends to healthy targets in turn, with the client's address", async () => {
     await node.apply(settings());
     await wellAre("web-a", "web-b", "web-c");
     assert.deepEqual(await askAll(), ["web-a", "web-b", "web-c"]);
     assert.match(await (await fetch(`http://${host}:${port}/`)).text(), / 127\.0\.0\.1$/);
   });
 
-  it("sends nothing to a target that is not well, and to all when none is", async () => {
+  it("skips an unhealthy target, unless all are unhealthy", async () => {
     webs[1]!.isWell = false;
     await node.apply(settings());
     await wellAre("web-a", "web-c");
@@ -126,7 +126,7 @@ describe("the node of a load balancer", () => {
     assert.deepEqual(await askAll(), ["web-a", "web-b", "web-c"]);
   });
 
-  it("finishes what is under way at a target that drains, and begins nothing new there", async () => {
+  it("finishes requests to a draining target, and starts no new ones", async () => {
     await node.apply(settings({ targets: [webs[0]!.target] }));
     await eventually("a healthy target", () => stateOf(webs[0]!) === "healthy");
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -139,13 +139,13 @@ describe("the node of a load balancer", () => {
     assert.equal(await underWay, "web-a");
   });
 
-  it("stays in its zone where a target group says so", async () => {
+  it("stays in its zone if cross-zone balancing is off", async () => {
     await node.apply(settings({ crossesZones: false }));
     await wellAre("web-a", "web-b", "web-c");
     assert.deepEqual(await askAll(), ["web-a"]);
   });
 
-  it("answers 502 for a target that refuses, and goes on doing so with the sabotage", async () => {
+  it("answers 502 for a target that refuses, and keeps doing so under the sabotage", async () => {
     await node.apply(settings({ keepsDead: true }));
     await wellAre("web-a", "web-b", "web-c");
     webs[0]!.server.close();
@@ -157,7 +157,7 @@ describe("the node of a load balancer", () => {
     assert.deepEqual(await askAll(), ["web-b", "web-c"]);
   });
 
-  it("turns away what its firewall blocks before any target hears of it, and lets others through", async () => {
+  it("rejects what its firewall blocks before it reaches a target", async () => {
     const marked = {
       ByteMatchStatement: {
         SearchString: Buffer.from("flood").toString("base64"),
@@ -190,7 +190,7 @@ describe("the node of a load balancer", () => {
     assert.deepEqual(webs.flatMap(({ asked }) => asked).toSorted(), ["GET /1", "GET /2", "GET /3"]);
   });
 
-  it("answers by itself where it has nobody to send to, and where it is told to", async () => {
+  it("answers by itself without targets, and for a fixed response", async () => {
     await node.apply(settings({ targets: [] }));
     assert.equal(await ask(), "503");
     await node.apply({

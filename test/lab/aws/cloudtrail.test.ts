@@ -39,7 +39,7 @@ describe("lab AWS: CloudTrail", () => {
   const tag = (id: string, key = "a") =>
     lab.ec2.send(new CreateTagsCommand({ Resources: [id], Tags: [{ Key: key, Value: "1" }] }));
 
-  it("has each call in its own format: who, from where, what, and under which request id", async () => {
+  it("logs each call in CloudTrail's format: caller, source, action and request id", async () => {
     const id = await volume();
     const { $metadata } = await tag(id);
     const { eventTime, eventID, sourceIPAddress, userAgent, ...rest } = await recordOf("CreateTags");
@@ -74,7 +74,7 @@ describe("lab AWS: CloudTrail", () => {
     assert.match(sourceIPAddress, /127\.0\.0\.1/);
   });
 
-  it("has the calls of Auto Scaling, and those that failed with the reason", async () => {
+  it("logs Auto Scaling calls, and failed calls with their error", async () => {
     lab.aws.createGroup({ name: "group", zones: [zones[0]], userData: "true", tags: {} });
     await lab.autoScaling.send(
       new SuspendProcessesCommand({ AutoScalingGroupName: "group", ScalingProcesses: ["Launch"] }),
@@ -94,7 +94,7 @@ describe("lab AWS: CloudTrail", () => {
     );
   });
 
-  it("tells what only reads apart from what changes, and writes down the latter alone", async () => {
+  it("tells reads from writes, and stores only writes", async () => {
     await lab.ec2.send(new DescribeSubnetsCommand({}));
     await tag(await volume());
     await eventually("both", async () => (await lookup({})).length >= 2);
@@ -135,7 +135,7 @@ describe("lab AWS: CloudTrail", () => {
     assert.deepEqual(first.Events![0]!.Resources, [{ ResourceType: "AWS::EC2::Volume", ResourceName: id }]);
   });
 
-  it("refuses what CloudTrail refuses, in its words", async () => {
+  it("refuses with CloudTrail's errors", async () => {
     await assert.rejects(lookup({ MaxResults: 51 }), { name: "InvalidMaxResultsException" });
     await assert.rejects(lookup({ NextToken: "x" }), { name: "InvalidNextTokenException" });
     await assert.rejects(lookup({ StartTime: new Date(), EndTime: new Date(0) }), {
@@ -147,7 +147,7 @@ describe("lab AWS: CloudTrail", () => {
     );
   });
 
-  it("knows of a call only when it is delivered, which can be made to take longer", async () => {
+  it("shows a call only after a configurable delivery delay", async () => {
     lab.sabotage.add("audit-late");
     lab.amounts.set("audit-late", 3_600);
     const id = await volume();
@@ -159,7 +159,7 @@ describe("lab AWS: CloudTrail", () => {
     assert.equal((await named("CreateTags")).length, 1);
   });
 
-  it("has nothing of what was called while its log is lost", async () => {
+  it("misses calls made while its log is lost", async () => {
     lab.sabotage.add("audit-lost");
     const id = await volume();
     await tag(id, "lost");

@@ -6,7 +6,7 @@ import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-u
 const noInstance = "i-00000000000000000";
 const noVolume = "vol-00000000000000000";
 
-describe("lab AWS: errors are those of AWS", () => {
+describe("lab AWS: errors match those of AWS", () => {
   let lab: AwsUnderTest;
   let instanceId: string;
   let pendingId: string;
@@ -277,7 +277,7 @@ describe("lab AWS: errors are those of AWS", () => {
     });
   }
 
-  it("harmed nothing on the way", () => {
+  it("and none of them changed anything", () => {
     const instance = lab.aws.status().instances.find((each) => each.id === instanceId);
     assert.equal(instance?.state, "running");
     assert.deepEqual(lab.troubles, []);

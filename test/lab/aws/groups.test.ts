@@ -72,7 +72,7 @@ describe("lab Auto Scaling: groups", () => {
     return answer.Activities!;
   };
 
-  it("launches what is desired, tagged, in its zone, and says why", async () => {
+  it("launches the desired count, tagged, in its zone, and gives the cause", async () => {
     await create("peer-1");
     const [id] = await inService("peer-1");
     const answer = await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id!] }));
@@ -117,7 +117,7 @@ describe("lab Auto Scaling: groups", () => {
     assert.equal(addresses.size, 2);
   });
 
-  it("replaces in the orderly way ", async () => {
+  it("replaces an instance that is terminated through the group", async () => {
     await create("peer-1");
     const [first] = await inService("peer-1");
     const answer = await lab.autoScaling.send(
@@ -183,7 +183,7 @@ describe("lab Auto Scaling: groups", () => {
     await inService("peer-1", 1, old);
   });
 
-  it("fails every launch for want of capacity under the sabotage no-replacement", async () => {
+  it("fails every launch for lack of capacity under the sabotage no-replacement", async () => {
     await create("peer-1");
     const [old] = await inService("peer-1");
     lab.sabotage.add("no-replacement");

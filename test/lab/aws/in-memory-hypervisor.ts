@@ -1,6 +1,6 @@
 import type { Hypervisor, MachineExit, MachineSpec, NetworkRules } from "../../../lab/hypervisor.ts";
 
-/** A hypervisor that only remembers; tests read what it was told and make it fail. */
+/** A hypervisor that only records calls; tests can make it fail. */
 export interface InMemoryHypervisor extends Hypervisor {
   readonly running: Map<string, MachineSpec>;
   readonly killed: string[];
@@ -11,14 +11,13 @@ export interface InMemoryHypervisor extends Hypervisor {
   readonly volumes: Set<string>;
   /** The volumes that their machine has mounted. */
   readonly mounted: Set<string>;
-  /** The volumes that were emptied. */
   readonly erased: string[];
   readonly restored: string[];
-  /** Instance id to the addresses that it has on top of its own. */
+  /** Instance id to its secondary addresses. */
   readonly routed: Map<string, readonly string[]>;
-  /** The rules that packets go by. */
+  /** The current packet rules. */
   readonly network: () => NetworkRules;
-  /** The operations that reject while they are in here. */
+  /** Operations in this set reject. */
   readonly failing: Set<keyof Hypervisor>;
   exit(instanceId: string): void;
 }

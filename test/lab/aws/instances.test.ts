@@ -41,7 +41,7 @@ describe("lab EC2: instances", () => {
     assert.equal(machine.address, "10.200.1.5");
   });
 
-  it("kills at once what a terminated instance runs, and shows the states on the way", async () => {
+  it("kills a terminated instance's processes at once, and shows the intermediate states", async () => {
     const { InstanceId } = await run();
     await eventually("the machine to run", () => lab.hypervisor.running.has(InstanceId!));
     const answer = await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId!] }));
@@ -92,7 +92,7 @@ describe("lab EC2: instances", () => {
     assert.deepEqual(await found(["tag:Name", "peer.1.etcd3"]), [], "a dot is a dot");
   });
 
-  it("gives long lists page by page", async () => {
+  it("paginates long lists", async () => {
     const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 12, MaxCount: 12 }));
     const seen: string[] = [];
     let pages = 0;
@@ -114,7 +114,7 @@ describe("lab EC2: instances", () => {
     assert.equal((await instanceIn(lab, id, "stopped")).StateReason?.Code, "Client.InstanceInitiatedShutdown");
   });
 
-  it("goes on when the listener to its changes fails", async () => {
+  it("survives a failing change listener", async () => {
     await lab.close();
     lab = await startAws({
       onInstanceChange: () => {

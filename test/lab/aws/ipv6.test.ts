@@ -16,7 +16,7 @@ describe("lab EC2 with IPv6", () => {
 
   const subnets = async () => (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!;
 
-  it("has it in each subnet, of which one has nothing else", async () => {
+  it("gives each subnet a range, and has one IPv6-only subnet", async () => {
     const all = (await subnets()).map(({ CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet }) => [
       CidrBlock,
       Ipv6Native,
@@ -30,7 +30,7 @@ describe("lab EC2 with IPv6", () => {
     ]);
   });
 
-  it("gives each instance such an address, and launches none where there is nothing else", async () => {
+  it("gives each instance an address, and launches none in the IPv6-only subnet", async () => {
     const launch = (SubnetId?: string) =>
       lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, SubnetId }));
     const { InstanceId } = (await launch()).Instances![0]!;
@@ -41,7 +41,7 @@ describe("lab EC2 with IPv6", () => {
     await assert.rejects(launch((await subnets()).at(-1)!.SubnetId), { name: "InsufficientFreeAddressesInSubnet" });
   });
 
-  it("has rules of its own in network ACLs, one of which closes each, and counts", async () => {
+  it("has separate network ACL rules, whose final deny counts towards the limit", async () => {
     const [acl] = (await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls!;
     const incoming = acl!
       .Entries!.filter(({ Egress }) => !Egress)

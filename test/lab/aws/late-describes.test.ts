@@ -23,7 +23,7 @@ import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-u
 const foreverMs = 600_000;
 const tags = (ResourceType: "security-group" | "instance") => [{ ResourceType, Tags: [{ Key: "run", Value: "r1" }] }];
 
-describe("calls that describe the lab, right after a change", () => {
+describe("lab AWS: describe calls right after a change", () => {
   let lab: AwsUnderTest;
   afterEach(() => lab.close());
 
@@ -46,13 +46,13 @@ describe("calls that describe the lab, right after a change", () => {
       )
     ).GroupId!;
 
-  describe("when tags take longer than the rest", () => {
+  describe("when tags lag behind the rest", () => {
     beforeEach(async () => {
       lab = await startAws({ lag: { statesMs: 0, tagsMs: foreverMs } });
       lab.aws.markWhole();
     });
 
-    it("show a new thing with its tags, while no filter and no list of tags finds it by them", async () => {
+    it("show a new resource with its tags, but don't find it by them", async () => {
       const id = await newGroup();
       const found = (await groups()).find(({ GroupId }) => GroupId === id)!;
       assert.deepEqual(found.Tags, [{ Key: "run", Value: "r1" }]);
@@ -61,7 +61,7 @@ describe("calls that describe the lab, right after a change", () => {
       assert.deepEqual([(await groups(true)).length, (await listedTags()).length], [1, 1]);
     });
 
-    it("show tags that were given later not at all", async () => {
+    it("omit tags that were added later", async () => {
       const [first] = await groups();
       await lab.ec2.send(new CreateTagsCommand({ Resources: [first!.GroupId!], Tags: [{ Key: "run", Value: "r1" }] }));
       assert.deepEqual((await groups())[0]!.Tags, []);
@@ -69,7 +69,7 @@ describe("calls that describe the lab, right after a change", () => {
       assert.equal((await groups())[0]!.Tags!.length, 1);
     });
 
-    it("list the tags of what was deleted", async () => {
+    it("still list the tags of a deleted resource", async () => {
       const id = await newGroup();
       lab.aws.catchUp();
       await lab.ec2.send(new DeleteSecurityGroupCommand({ GroupId: id }));
@@ -80,7 +80,7 @@ describe("calls that describe the lab, right after a change", () => {
       assert.deepEqual(await groups(true), []);
     });
 
-    it("do so for groups of Auto Scaling as well", async () => {
+    it("do the same for Auto Scaling groups", async () => {
       lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
       lab.aws.catchUp();
       const tagged = async () =>
@@ -101,10 +101,10 @@ describe("calls that describe the lab, right after a change", () => {
     });
   });
 
-  describe("when all of it is late", () => {
+  describe("when everything lags", () => {
     beforeEach(async () => void (lab = await startAws({ lag: { statesMs: foreverMs, tagsMs: foreverMs } })));
 
-    it("show everything as it was, although the change has happened", async () => {
+    it("show the state before the change", async () => {
       lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
       const { id } = await eventually("an instance", () =>
         lab.aws.status().instances.find(({ state }) => state === "running"),
@@ -126,7 +126,7 @@ describe("calls that describe the lab, right after a change", () => {
       assert.deepEqual([await stateOf(), await suspended()], ["terminated", 1]);
     });
 
-    it("name an association that is no more, and a change that uses it is told so", async () => {
+    it("name a stale association, which a change then fails on", async () => {
       lab.aws.markWhole();
       const VpcId = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets![0]!.VpcId!;
       const association = async () =>
@@ -144,7 +144,7 @@ describe("calls that describe the lab, right after a change", () => {
       await assert.rejects(replace(), { name: "InvalidAssociationID.NotFound" });
     });
 
-    it("are up to date until the platform is whole", async () => {
+    it("are up to date until the platform has been set up", async () => {
       const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }));
       await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [Instances![0]!.InstanceId!] }));
     });

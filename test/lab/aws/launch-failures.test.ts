@@ -15,7 +15,7 @@ import {
 } from "@aws-sdk/client-ec2";
 import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
-describe("lab Auto Scaling: launches that fail, and processes that are suspended", () => {
+describe("lab Auto Scaling: failed and suspended launches", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => {
     lab = await startAws();
@@ -70,7 +70,7 @@ describe("lab Auto Scaling: launches that fail, and processes that are suspended
     await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
   });
 
-  it("are refused beforehand for a spot price that is none", async () => {
+  it("are refused up front for an invalid spot price", async () => {
     const hopeless = await template({
       ImageId: imageId,
       InstanceMarketOptions: { MarketType: "spot", SpotOptions: { MaxPrice: "0.001" } },
@@ -81,7 +81,7 @@ describe("lab Auto Scaling: launches that fail, and processes that are suspended
     });
   });
 
-  it("are refused beforehand for an image that does not exist", async () => {
+  it("are refused up front for an image that does not exist", async () => {
     const hopeless = await template({ ImageId: "ami-00000000000000000" });
     await assert.rejects(give(hopeless), {
       name: "ValidationError",
@@ -90,7 +90,7 @@ describe("lab Auto Scaling: launches that fail, and processes that are suspended
     });
   });
 
-  it("do not happen while Launch is suspended, and do once that very process is resumed", async () => {
+  it("wait while Launch is suspended, until that same process is resumed", async () => {
     const process = (...ScalingProcesses: string[]) => ({ AutoScalingGroupName: "peer-1", ScalingProcesses });
     await lab.autoScaling.send(new SuspendProcessesCommand(process("Launch", "AZRebalance")));
     const lost = await loseInstance();

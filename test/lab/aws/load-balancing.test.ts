@@ -11,7 +11,7 @@ describe("lab AWS: load balancers", () => {
   let client: elb.ElasticLoadBalancingV2Client;
   let group: string;
   let balancer: string;
-  /** By their ids: where nodes were started, what they were told, and whom they find dead. */
+  /** By node id: where it was started, its settings, and which targets it finds dead. */
   const nodes = new Map<
     string,
     { readonly zone: string; settings?: NodeSettings; dead: readonly string[]; isReached: boolean }
@@ -79,7 +79,7 @@ describe("lab AWS: load balancers", () => {
   const areAll = (state: string) => async (): Promise<boolean> =>
     Object.values(await states()).join() === targets.map(() => state).join();
 
-  it("says of targets what most of its nodes find", async () => {
+  it("reports target health by the majority of its nodes", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets)));
     await eventually("three healthy targets", areAll("healthy"));
     assert.deepEqual([...nodes.values()].map(({ zone }) => zone).sort(), ["eu-west-1a", "eu-west-1b", "eu-west-1c"]);
@@ -92,7 +92,7 @@ describe("lab AWS: load balancers", () => {
     });
   });
 
-  it("drains a target for as long as its group says, and then forgets it", async () => {
+  it("drains a target for the group's delay, then forgets it", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets)));
     await eventually("three healthy targets", areAll("healthy"));
     await client.send(new elb.DeregisterTargetsCommand(registered(targets.slice(0, 1))));
@@ -103,7 +103,7 @@ describe("lab AWS: load balancers", () => {
     await eventually("it to be forgotten", async () => !("10.200.1.50" in (await states())));
   });
 
-  it("leads only to nodes that are reached, and with a target where they stay in their zone; or to all", async () => {
+  it("resolves to reachable nodes, with a local target if cross-zone is off, or else to all", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets.slice(0, 2))));
     const addresses = (): number => lab.aws.balancerAddresses("web")!.length;
     await eventually("three addresses", () => addresses() === 3);
@@ -121,7 +121,7 @@ describe("lab AWS: load balancers", () => {
     assert.equal(addresses(), 3);
   });
 
-  it("refuses in the words of AWS", async () => {
+  it("refuses with AWS's errors", async () => {
     const refused = async (command: Promise<unknown>, name: string): Promise<void> =>
       assert.rejects(command, (error: Error) => error.name === name || assert.fail(`${error.name}: ${error.message}`));
     await refused(client.send(new elb.DeleteTargetGroupCommand({ TargetGroupArn: group })), "ResourceInUseException");
@@ -147,7 +147,7 @@ describe("lab AWS: load balancers", () => {
     );
   });
 
-  it("is as it was after a reset, with its targets, whatever was changed and deleted", async () => {
+  it("is restored by a reset, with its targets, after any change or deletion", async () => {
     await client.send(new elb.RegisterTargetsCommand(registered(targets)));
     lab.aws.markWhole();
     const before = lab.aws.normalForm();

@@ -53,7 +53,7 @@ describe("lab EC2: network ACLs", () => {
   } as const;
   const border = (zone: string) => lab.hypervisor.network().borders.find((each) => each.zone === zone)!;
 
-  it("begin with one that lets everything through, on all subnets", async () => {
+  it("start with one that allows everything, on all subnets", async () => {
     const [acl, ...others] = await acls();
     assert.deepEqual(others, []);
     assert.match(acl!.NetworkAclId!, /^acl-[0-9a-f]{17}$/);
@@ -71,7 +71,7 @@ describe("lab EC2: network ACLs", () => {
     );
   });
 
-  it("made anew deny everything, and are found by tag, by VPC and by not being the default", async () => {
+  it("deny everything when new, and are found by tag, VPC and default flag", async () => {
     const id = await newAcl();
     const [made] = await filtered("tag:firedrill:run", "r1");
     assert.equal(made!.NetworkAclId, id);
@@ -117,7 +117,7 @@ describe("lab EC2: network ACLs", () => {
     );
   });
 
-  it("can be deleted when no subnet has them, the default one never", async () => {
+  it("can be deleted when unused, except for the default", async () => {
     const id = await newAcl();
     const { acl, association } = await aclOf(subnets[0]!);
     const swapped = await swap(association, id);
@@ -135,7 +135,7 @@ describe("lab EC2: network ACLs", () => {
     await assert.rejects(remove(acl.NetworkAclId!), { name: "InvalidParameterValue" });
   });
 
-  it("have rules in the order of their numbers, which can be added and deleted", async () => {
+  it("keep rules in numeric order as they are added and deleted", async () => {
     const NetworkAclId = await newAcl();
     const { association } = await aclOf(subnets[2]!);
     await swap(association, NetworkAclId);
@@ -196,7 +196,7 @@ describe("lab EC2: network ACLs", () => {
     });
   }
 
-  it("stay in force under the sabotage acl-stays when they are put back, until a reset", async () => {
+  it("stay in force after being swapped back under the sabotage acl-stays, until a reset", async () => {
     lab.aws.markWhole();
     const id = await newAcl();
     const { acl, association } = await aclOf(subnets[0]!);
@@ -223,7 +223,7 @@ describe("lab EC2: network ACLs", () => {
     assert.equal(JSON.stringify(lab.aws.normalForm()), before);
   });
 
-  it("have room for 19 rules in each direction, as the closing one counts", async () => {
+  it("allow 19 rules per direction, as the final deny counts", async () => {
     const NetworkAclId = await newAcl();
     const add = (RuleNumber: number, Egress = false) =>
       lab.ec2.send(new CreateNetworkAclEntryCommand({ ...entry, NetworkAclId, RuleNumber, Egress }));

@@ -17,7 +17,7 @@ describe("lab EC2: protected instances", () => {
   const stateOf = async (id: string) => (await instanceOf(lab, id)).State!.Name;
   const terminate = (...InstanceIds: string[]) => lab.ec2.send(new TerminateInstancesCommand({ InstanceIds }));
 
-  it("keep the others of their zone alive, while those of other zones go although the call fails", async () => {
+  it("fail the call and spare their zone, while other zones' instances are terminated", async () => {
     const kept = await run(zones[0], { DisableApiTermination: true });
     const beside = await run(zones[0]);
     const elsewhere = await run(zones[1]);
@@ -29,7 +29,7 @@ describe("lab EC2: protected instances", () => {
     await eventually("the one elsewhere to be gone", async () => (await stateOf(elsewhere)) === "terminated");
   });
 
-  it("tell that they are, and can be given free", async () => {
+  it("report their protection, which can be removed", async () => {
     const id = await run(zones[0]);
     const isProtected = async () =>
       (await lab.ec2.send(new DescribeInstanceAttributeCommand({ InstanceId: id, Attribute: "disableApiTermination" })))
@@ -42,7 +42,7 @@ describe("lab EC2: protected instances", () => {
     await terminate(id);
   });
 
-  it("are not stopped when that is what they are protected from, and not terminated either", async () => {
+  it("can be neither stopped nor terminated with stop protection", async () => {
     const [kept, other] = [await run(zones[0], { DisableApiStop: true }), await run(zones[1])];
     const stop = () => lab.ec2.send(new StopInstancesCommand({ InstanceIds: [other, kept] }));
     await assert.rejects(stop(), {

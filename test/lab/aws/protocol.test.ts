@@ -16,7 +16,7 @@ import { accountId, eventually, startAws, zones, type AwsUnderTest } from "./aws
 const signed =
   "AWS4-HMAC-SHA256 Credential=someone/20260101/eu-west-1/autoscaling/aws4_request, SignedHeaders=host, Signature=0";
 
-describe("lab AWS: one address for all services", () => {
+describe("lab AWS: one endpoint for all services", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
@@ -30,14 +30,14 @@ describe("lab AWS: one address for all services", () => {
     };
   };
 
-  it("says who calls", async () => {
+  it("identifies the caller", async () => {
     const identity = await lab.sts.send(new GetCallerIdentityCommand({}));
     assert.equal(identity.Account, accountId);
     assert.equal(identity.Arn, `arn:aws:iam::${accountId}:user/tester`);
     assert.equal(identity.UserId, "tester");
   });
 
-  it("refuses a call that nobody signed, in the shape of each protocol", async () => {
+  it("refuses an unsigned call, in each protocol's format", async () => {
     const ec2 = await post({ Action: "DescribeInstances", Version: "2016-11-15" });
     assert.equal(ec2.status, 401);
     assert.match(
@@ -53,7 +53,7 @@ describe("lab AWS: one address for all services", () => {
     assert.ok(query.text.includes(query.requestId));
   });
 
-  it("finds the service by the scope of the signature when no version is given", async () => {
+  it("finds the service from the signature's scope when no version is given", async () => {
     const answer = await post({ Action: "DescribeAutoScalingGroups" }, { authorization: signed });
     assert.equal(answer.status, 200);
     assert.match(answer.text, /<AutoScalingGroups>/);
@@ -82,7 +82,7 @@ describe("lab AWS: one address for all services", () => {
     }
   });
 
-  it("is not troubled by a caller who hangs up in the middle", async () => {
+  it("survives a caller that hangs up halfway", async () => {
     const { hostname, port } = new URL(lab.endpoint);
     const socket = connect(Number(port), hostname);
     socket.write("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nAction=");
@@ -93,7 +93,7 @@ describe("lab AWS: one address for all services", () => {
     assert.deepEqual(lab.troubles, []);
   });
 
-  it("logs every call with who made it and what became of it", async () => {
+  it("logs every call with its caller and result", async () => {
     await lab.ec2.send(new DescribeSubnetsCommand({}));
     await assert.rejects(lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: ["i-1"] })));
     const [first, second] = lab.aws.calls();

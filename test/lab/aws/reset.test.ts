@@ -16,7 +16,7 @@ describe("lab AWS: reset, snapshot and close", () => {
   });
   afterEach(() => lab.close());
 
-  /** What a machine's own boot does in a real lab. */
+  /** Does what a machine's boot script does in a real lab. */
   async function attachToMember(): Promise<void> {
     const instance = await eventually("a booted machine", () =>
       lab.aws.status().instances.find((each) => each.booted && each.state === "running"),
@@ -27,7 +27,7 @@ describe("lab AWS: reset, snapshot and close", () => {
     await eventually("the lab to be whole", () => lab.aws.missing().length === 0);
   }
 
-  it("makes whole again what calls had changed", async () => {
+  it("restores what calls have changed", async () => {
     const [instance] = lab.aws.status().instances;
     await lab.autoScaling.send(
       new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", MinSize: 0, DesiredCapacity: 0 }),
@@ -51,7 +51,7 @@ describe("lab AWS: reset, snapshot and close", () => {
     );
   });
 
-  it("touches nothing before the platform was called whole", async () => {
+  it("touches nothing before the platform has been set up", async () => {
     const fresh = await startAws();
     try {
       await fresh.aws.createSecurityGroup({

@@ -24,12 +24,12 @@ import {
   type AwsUnderTest,
 } from "./aws-under-test.ts";
 
-describe("rights that users of the lab lack", () => {
+describe("lab AWS: missing permissions", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
 
-  it("are told by EC2 and by Auto Scaling, each in its words, and by a dry run", async () => {
+  it("are reported by EC2 and Auto Scaling in their own words, and by a dry run", async () => {
     lab.denied.add("ec2:TerminateInstances").add("autoscaling:SuspendProcesses");
     const id = await runInstance(lab);
     for (const DryRun of [false, true]) {
@@ -44,7 +44,7 @@ describe("rights that users of the lab lack", () => {
     await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id] }));
   });
 
-  it("keep them from giving a group a template with an instance profile, its own one included", async () => {
+  it("prevent giving a group a template with an instance profile, even its current one", async () => {
     lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
     const [group] = (await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}))).AutoScalingGroups!;
     const { LaunchTemplateId, Version } = group!.LaunchTemplate!;
@@ -60,7 +60,7 @@ describe("rights that users of the lab lack", () => {
       name: "AccessDenied",
       message: `You are not authorized to use launch template: ${LaunchTemplateId}`,
     });
-    // The group itself launches on, and what has no template in it is let through.
+    // The group keeps launching, and calls without a template succeed.
     await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
     await lab.autoScaling.send(
       new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", HealthCheckGracePeriod: 10 }),
@@ -69,7 +69,7 @@ describe("rights that users of the lab lack", () => {
     await give();
   });
 
-  it("keep them from launching with an instance profile, which a dry run tells as well", async () => {
+  it("prevent a launch with an instance profile, also in a dry run", async () => {
     lab.denied.add("iam:PassRole");
     const dryRun = (extra: object) =>
       lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, DryRun: true, ...extra }));
@@ -80,7 +80,7 @@ describe("rights that users of the lab lack", () => {
     await assert.rejects(dryRun({}), { name: "DryRunOperation" });
   });
 
-  it("keep a machine stopped whose volume is encrypted with a customer's key, although its start is accepted", async () => {
+  it("keep an instance with a KMS-encrypted volume stopped, although the start call succeeds", async () => {
     const id = await runInstance(lab);
     const { VolumeId } = await lab.ec2.send(
       new CreateVolumeCommand({ AvailabilityZone: zones[0], Size: 1, Encrypted: true, KmsKeyId: "alias/data" }),

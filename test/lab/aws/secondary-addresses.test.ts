@@ -37,7 +37,7 @@ describe("lab EC2: secondary addresses of an interface", () => {
     return NetworkInterfaces![0]!.PrivateIpAddresses!.map((each) => [each.PrivateIpAddress!, each.Primary!]);
   };
 
-  it("are chosen from the subnet, shown beside the primary one, guarded as it is and routed to the machine", async () => {
+  it("come from the subnet, and are listed, filtered and routed like the primary one", async () => {
     const { id, eni, address } = await runs();
     const { Subnets } = await lab.ec2.send(new DescribeSubnetsCommand({}));
     const free = Subnets!.find((each) => each.SubnetId)!.AvailableIpAddressCount!;
@@ -79,7 +79,7 @@ describe("lab EC2: secondary addresses of an interface", () => {
     assert.equal((await assign(eni, 5)).length, 5);
   });
 
-  it("need an interface that is there and addresses that it has", async () => {
+  it("need an existing interface, and addresses that it has", async () => {
     const { eni, address } = await runs();
     const unassign = (NetworkInterfaceId: string, ...PrivateIpAddresses: string[]) =>
       lab.ec2.send(new UnassignPrivateIpAddressesCommand({ NetworkInterfaceId, PrivateIpAddresses }));

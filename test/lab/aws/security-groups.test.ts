@@ -37,7 +37,7 @@ describe("lab EC2: security groups", () => {
   const runs = async () => instanceOf(lab, await runInstance(lab));
   const enforced = (id: string) => lab.hypervisor.network().groups.find((each) => each.id === id);
 
-  it("begin with a default one, whose members may talk to each other and to everybody", async () => {
+  it("start with a default group, whose members may reach each other and the outside", async () => {
     const { SecurityGroups } = await lab.ec2.send(new DescribeSecurityGroupsCommand({}));
     const [first] = SecurityGroups!;
     assert.equal(SecurityGroups!.length, 1);
@@ -59,7 +59,7 @@ describe("lab EC2: security groups", () => {
     assert.deepEqual(rules.ingress[0]!.peers, [one.PrivateIpAddress, other.PrivateIpAddress], "its own members");
   });
 
-  it("made anew let nothing in and everything out, and have a name of their own", async () => {
+  it("allow nothing in and everything out when new, and have unique names", async () => {
     const id = await newGroup("empty");
     const made = await group(id);
     assert.deepEqual(made.IpPermissions ?? [], []);
@@ -77,7 +77,7 @@ describe("lab EC2: security groups", () => {
     );
   });
 
-  it("let in what was authorised, once", async () => {
+  it("let in what was authorised, and refuse duplicates", async () => {
     const id = await newGroup("etcd");
     await lab.ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId: id, IpPermissions: [etcd] }));
     assert.deepEqual(enforced(id)!.ingress, [
@@ -140,7 +140,7 @@ describe("lab EC2: security groups", () => {
     await assert.rejects(swap("eni-00000000000000000", originals), { name: "InvalidNetworkInterfaceID.NotFound" });
   });
 
-  it("that another group speaks of stay", async () => {
+  it("can't be deleted while another group refers to them", async () => {
     const clients = await newGroup("clients");
     const servers = await newGroup("servers");
     await lab.ec2.send(
@@ -156,7 +156,7 @@ describe("lab EC2: security groups", () => {
     await lab.ec2.send(new DeleteSecurityGroupCommand({ GroupId: clients }));
   });
 
-  it("of an instance that is gone are free", async () => {
+  it("can be deleted once their instance is gone", async () => {
     const one = await runs();
     const id = await newGroup("mine");
     await lab.ec2.send(
@@ -174,7 +174,7 @@ describe("lab EC2: security groups", () => {
     assert.deepEqual((await instanceOf(lab, one.InstanceId!)).NetworkInterfaces ?? [], []);
   });
 
-  it("stay in force under the sabotage groups-stay when they are put back", async () => {
+  it("stay in force after being swapped back under the sabotage groups-stay", async () => {
     const one = await runs();
     const originals = one.SecurityGroups!.map((each) => each.GroupId!);
     const id = await newGroup("isolated");

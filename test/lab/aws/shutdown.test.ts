@@ -8,7 +8,7 @@ describe("the operating system of an instance in the lab", () => {
   beforeEach(async () => void (lab = await startAws({ shutdownMs: 1_000 })));
   afterEach(() => lab.close());
 
-  it("is asked to shut down when it is terminated or stopped, and not when the call skips that", async () => {
+  it("is shut down on terminate and stop, unless the call skips that", async () => {
     const [terminated, stopped, cut, cutToo] = [
       await runInstance(lab),
       await runInstance(lab),
@@ -27,7 +27,7 @@ describe("the operating system of an instance in the lab", () => {
     assert.equal(lab.hypervisor.running.size, 0);
   });
 
-  it("is asked as well when a group removes its instance, and loses its power when that fails", async () => {
+  it("is also shut down when a group removes the instance, and powered off if that fails", async () => {
     lab.hypervisor.failing.add("shutDown");
     lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
     const { id } = await eventually("an instance", () => lab.aws.status().instances.find(({ booted }) => booted));

@@ -52,7 +52,7 @@ describe("the lab's policy simulator", () => {
     context: { "aws:ResourceTag/role": "peer-1.etcd3" },
   };
 
-  it("goes by the policies of a user or role, and names what else any statement asks for", async () => {
+  it("evaluates a user's or role's policies, and names missing context keys", async () => {
     const client = await as("session");
     const missing = ["aws:SourceIp"];
     assert.deepEqual(
@@ -67,7 +67,7 @@ describe("the lab's policy simulator", () => {
     });
   });
 
-  it("allows all to who has no policies, but for a right that was removed", async () => {
+  it("allows a caller without policies everything but a removed permission", async () => {
     lab.denied.add("autoscaling:DeleteTags");
     const answers = await (await as("anybody")).simulate(`${iam}:user/anybody`, calls);
     assert.deepEqual(

@@ -19,7 +19,7 @@ import {
   type AwsUnderTest,
 } from "./aws-under-test.ts";
 
-describe("lab EC2: instances that are stopped, and disks that are pulled out", () => {
+describe("lab EC2: stopped instances and force-detached disks", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => void (lab = await startAws()));
   afterEach(() => lab.close());
@@ -37,7 +37,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     (await lab.ec2.send(new DescribeVolumesCommand({ VolumeIds: [id] }))).Volumes![0]!;
   const attachment = async (id: string) => (await volume(id)).Attachments?.[0];
 
-  it("stops what runs in it, keeps address and volumes, and starts again as new", async () => {
+  it("stops its processes, keeps address and volumes, and boots afresh", async () => {
     const { instanceId, volumeId } = await withVolume();
     const before = await instanceOf(lab, instanceId);
     const answer = await stop(instanceId);
@@ -61,7 +61,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     assert.ok(again.LaunchTime! > before.LaunchTime!);
   });
 
-  it("does nothing to an instance that is as it should be already", async () => {
+  it("does nothing to an instance that is already in that state", async () => {
     const id = await runInstance(lab);
     assert.equal((await start(id)).StartingInstances![0]!.CurrentState!.Name, "running");
     await stop(id);
@@ -85,7 +85,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     assert.equal((await instanceOf(lab, good)).State!.Name, "running");
   });
 
-  it("holds on to a mounted disk until it is pulled out by force", async () => {
+  it("keeps a mounted disk until it is detached by force", async () => {
     const { instanceId, volumeId } = await withVolume();
     lab.hypervisor.mounted.add(volumeId);
     await lab.ec2.send(new DetachVolumeCommand({ VolumeId: volumeId }));
@@ -97,7 +97,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     assert.equal(lab.hypervisor.attached.has(volumeId), false);
   });
 
-  it("lets go of a disk as soon as the machine has unmounted it", async () => {
+  it("releases a disk as soon as the machine has unmounted it", async () => {
     const { volumeId } = await withVolume();
     lab.hypervisor.mounted.add(volumeId);
     await lab.ec2.send(new DetachVolumeCommand({ VolumeId: volumeId }));
@@ -106,7 +106,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     await eventually("the disk to be free", async () => (await volume(volumeId)).State === "available");
   });
 
-  it("changes what becomes of a volume at the end of its instance", async () => {
+  it("changes a volume's DeleteOnTermination", async () => {
     const { instanceId, volumeId } = await withVolume();
     const change = (DeviceName: string) =>
       lab.ec2.send(
@@ -126,7 +126,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     );
   });
 
-  it("under volume-stays-detached never attaches again what was pulled out by force", async () => {
+  it("under volume-stays-detached never reattaches a force-detached volume", async () => {
     const { instanceId, volumeId } = await withVolume();
     lab.sabotage.add("volume-stays-detached");
     await lab.ec2.send(new DetachVolumeCommand({ VolumeId: volumeId, Force: true }));
@@ -148,7 +148,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     assert.notEqual(volumeId, before.volumeId);
   });
 
-  it("under data-lost gives a machine that reboots its volume back empty", async () => {
+  it("under data-lost empties the volume of a machine that reboots", async () => {
     const { instanceId, volumeId } = await withVolume();
     lab.sabotage.add("data-lost");
     await lab.ec2.send(new RebootInstancesCommand({ InstanceIds: [instanceId] }));
@@ -159,7 +159,7 @@ describe("lab EC2: instances that are stopped, and disks that are pulled out", (
     assert.deepEqual(lab.hypervisor.erased, [volumeId]);
   });
 
-  it("under etcd-lost-write attaches a volume as it was before", async () => {
+  it("under etcd-lost-write attaches an older state of a volume", async () => {
     await withVolume();
     assert.deepEqual(lab.hypervisor.restored, []);
     lab.sabotage.add("etcd-lost-write");

@@ -6,7 +6,7 @@ import { eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test
 
 const minuteMs = 60_000;
 
-/** The profile with every time divided, so that minutes pass in moments and the order of events stays. */
+/** The profile sped up, with the order of events kept. */
 function scaled(timing: Timing, divisor: number): Timing {
   const { name, ...times } = timing;
   return {
@@ -20,16 +20,15 @@ describe("lab AWS: the timing profile aws", () => {
   let lab: AwsUnderTest | undefined;
   afterEach(() => lab?.close());
 
-  it("takes as long as people measured it in the field", () => {
+  it("matches times measured on AWS", () => {
     assert.ok(aws.launchMs >= 31_000 && aws.launchMs <= 33_000, "a launch activity, to running");
     assert.ok(aws.terminateMs >= 3.5 * minuteMs && aws.terminateMs <= 4.2 * minuteMs, "a terminate activity");
-    // A group looks at its instances once in a period: half of one on average until it notices, one more until it
-    // launches.
+    // A group checks its instances once per period: on average half a period to notice, and one more to launch.
     const replacedMs = 1.5 * aws.groupPeriodMs + aws.launchMs;
     assert.ok(Math.abs(replacedMs - 2 * minuteMs) < 10_000, "a dead instance to its replacement");
   });
 
-  it("has a replacement running before the old instance is terminated, which fast has not", async () => {
+  it("has a replacement running before the old instance is terminated, unlike fast", async () => {
     const replacedFirst = async (timing: Timing): Promise<boolean> => {
       const own = (lab = await startAws({ timing }));
       own.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });

@@ -77,7 +77,7 @@ describe("lab EC2: volumes", () => {
 
   it("holds the volume until the dead instance is terminated, then gives it to the next", async () => {
     await lab.close();
-    // So long that a busy machine, too, asks before it is over.
+    // Long enough for a busy machine to ask in time.
     lab = await startAws({ timing: { ...quick, terminateMs: 3_000 } });
     const [old, fresh] = [await runInstance(lab), await runInstance(lab)];
     const id = await newVolume();
@@ -94,7 +94,7 @@ describe("lab EC2: volumes", () => {
     assert.equal(lab.hypervisor.attached.get(id), fresh);
   });
 
-  it("forgets on attaching that a volume goes with its instance, until it is told again", async () => {
+  it("resets DeleteOnTermination on attach", async () => {
     const instanceId = await runInstance(lab);
     const id = await newVolume();
     const goesWithIt = async () => (await attached(id)).Attachments![0]!.DeleteOnTermination;
@@ -116,7 +116,7 @@ describe("lab EC2: volumes", () => {
     assert.equal(await goesWithIt(), true);
   });
 
-  it("keeps the name of a device that was pulled out by force until a reboot, under the sabotage device-held", async () => {
+  it("under device-held keeps a force-detached device's name until a reboot", async () => {
     lab.sabotage.add("device-held");
     const instanceId = await runInstance(lab);
     const id = await newVolume();
@@ -163,7 +163,7 @@ describe("lab EC2: volumes", () => {
     await attach(id, instanceId);
   });
 
-  it("gives the volume back when the machinery cannot attach it", async () => {
+  it("frees the volume if the hypervisor can't attach it", async () => {
     const instanceId = await runInstance(lab);
     const id = await newVolume();
     lab.hypervisor.failing.add("attachVolume");

@@ -25,7 +25,7 @@ const block = {
 
 describe("lab AWS: WAF", () => {
   let lab: AwsUnderTest;
-  /** What nodes were told, by their ids. */
+  /** Each node's settings, by id. */
   const told = new Map<string, NodeSettings>();
   const fleet: BalancerFleet = {
     start: async () => {},
@@ -64,14 +64,14 @@ describe("lab AWS: WAF", () => {
     });
   const rulesAt = (): number[] => [...told.values()].map(({ firewall }) => firewall?.rules.length ?? -1);
 
-  it("has a changed web ACL hold at one node after the other", async () => {
+  it("applies a changed web ACL node by node", async () => {
     await eventually("both nodes to have the web ACL", () => rulesAt().join() === "0,0");
     await update(await acl(), [block]);
     await eventually("the first", () => rulesAt().join() === "1,0");
     await eventually("the second", () => rulesAt().join() === "1,1");
   });
 
-  it("has none hold with the sabotage", async () => {
+  it("applies none under the sabotage", async () => {
     await eventually("both nodes to have the web ACL", () => rulesAt().join() === "0,0");
     lab.sabotage.add("rule-lags");
     await update(await acl(), [block]);
@@ -79,7 +79,7 @@ describe("lab AWS: WAF", () => {
     assert.deepEqual(rulesAt(), [0, 0]);
   });
 
-  it("refuses a change by somebody who has not seen the last one, and what it would not do", async () => {
+  it("refuses a stale lock token, and unsupported rules", async () => {
     const before = await acl();
     await update(before, [block]);
     await assert.rejects(update(before, []), { name: "WAFOptimisticLockException" });
@@ -96,7 +96,7 @@ describe("lab AWS: WAF", () => {
     });
   });
 
-  it("keeps what a change says, forgets what it does not, and takes nothing that it only tells", async () => {
+  it("replaces the whole web ACL on update, and rejects read-only keys", async () => {
     const settings = async () => {
       const { WebACL } = await call<{ WebACL: Record<string, unknown> }>("GetWebACL", await acl());
       return [WebACL["Description"], WebACL["TokenDomains"], WebACL["VisibilityConfig"]];
@@ -109,7 +109,7 @@ describe("lab AWS: WAF", () => {
     await assert.rejects(update(await acl(), [], { Description: "" }), { name: "WAFInvalidParameterException" });
   });
 
-  it("blocks by sets of addresses, which can be changed as well, and gives all back in a reset", async () => {
+  it("blocks by IP sets, which can be changed too, and restores all on reset", async () => {
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
     const { Summary: set } = await call<{ Summary: Acl }>("CreateIPSet", {

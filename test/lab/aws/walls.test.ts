@@ -55,7 +55,7 @@ describe("lab EC2: a walled part", () => {
     return Reservations!.flatMap(({ Instances }) => Instances!)[0]!;
   };
 
-  it("has machines in a VPC of its own, which only one group reaches, on one port", async () => {
+  it("has machines in a separate VPC, which only one group reaches, on one port", async () => {
     const { PrivateIpAddress, SecurityGroups } = await living();
     assert.match(PrivateIpAddress!, /^10\.201\.2\./);
     const master = lab.aws.status().instances.find(({ group }) => group === "master")!.address;
@@ -89,7 +89,7 @@ describe("lab EC2: a walled part", () => {
     );
   });
 
-  it("is peered with the VPC of the zones: each knows the way to the other", async () => {
+  it("is peered with the main VPC, with routes both ways", async () => {
     const { RouteTables } = await lab.ec2.send(new DescribeRouteTablesCommand({}));
     const routes = RouteTables!.map(({ Routes }) =>
       Routes!.map((one) => `${one.DestinationCidrBlock} ${one.GatewayId ?? one.VpcPeeringConnectionId}`),
@@ -101,7 +101,7 @@ describe("lab EC2: a walled part", () => {
     ]);
   });
 
-  it("takes no machine with a security group of the other VPC", async () => {
+  it("refuses an instance with a security group from the other VPC", async () => {
     const { SubnetId, VpcId, ImageId } = await living();
     const launch = { ImageId: ImageId!, MinCount: 1, MaxCount: 1, SubnetId: SubnetId! };
     await assert.rejects(lab.ec2.send(new RunInstancesCommand({ ...launch, SecurityGroupIds: [masters] })), {

@@ -27,7 +27,7 @@ describe("the weather of the lab's API", () => {
   };
   const ask = () => lab.ec2.send(new DescribeSubnetsCommand({}));
 
-  it("refuses a share of the calls for being too many, in the words of each service", async () => {
+  it("throttles a share of the calls, with each service's own error", async () => {
     lab.sabotage.add("api-throttled");
     const ec2 = await refusals(40, ask);
     assert.ok(ec2.length > 4 && ec2.length < 24, `${ec2.length} of 40`);
@@ -39,7 +39,7 @@ describe("the weather of the lab's API", () => {
     assert.deepEqual(await refusals(20, ask), []);
   });
 
-  it("makes each call take a second and more", async () => {
+  it("makes each call take over a second", async () => {
     lab.sabotage.add("api-slow");
     const startedAt = performance.now();
     await ask();
@@ -55,7 +55,7 @@ describe("the weather of the lab's API", () => {
     await ask();
   });
 
-  it("hides what was just made from describes, for a moment", async () => {
+  it("briefly hides new resources from describe calls", async () => {
     lab.sabotage.add("api-stale");
     lab.amounts.set("api-stale", 60_000);
     const { GroupId } = await lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: "new", Description: "new" }));
@@ -73,7 +73,7 @@ describe("the weather of the lab's API", () => {
     await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId!] }));
   });
 
-  it("carries out what was only asked for as a dry run, where DryRun is not known", async () => {
+  it("really executes a dry run if the call has no DryRun", async () => {
     const dryRun = () =>
       lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: "dry", Description: "dry", DryRun: true }));
     await assert.rejects(dryRun(), { name: "DryRunOperation" });
@@ -116,7 +116,7 @@ describe("a sabotage with a number", () => {
     it(`is refused as ${text}`, () => assert.throws(() => readSabotage(text), says));
   }
 
-  it("goes by its usual number when none is given, and off by its name alone", () => {
+  it("uses its default without a number, and is switched off by name", () => {
     const sabotage = createSabotage();
     sabotage.set("api-throttled", true, readSabotage("api-throttled").amount);
     assert.deepEqual([sabotage.isOn("api-throttled"), sabotage.amount("api-throttled")], [true, 30]);
@@ -126,7 +126,7 @@ describe("a sabotage with a number", () => {
     assert.deepEqual(readSabotage("api-down", false), { name: "api-down", amount: undefined });
   });
 
-  it("may be a list of rights, which are there again when it is off", () => {
+  it("may be a list of permissions, which return when it is off", () => {
     const sabotage = createSabotage();
     const { name, amount } = readSabotage("right-denied:iam:PassRole,ec2:StartInstances");
     sabotage.set(name, true, amount);
@@ -137,7 +137,7 @@ describe("a sabotage with a number", () => {
     assert.deepEqual(asked(), [false, false, false]);
   });
 
-  it("ends by itself when it is a time", async () => {
+  it("expires if the number is a duration", async () => {
     const sabotage = createSabotage();
     sabotage.set("api-down", true, 0.05);
     assert.equal(sabotage.isOn("api-down"), true);

@@ -8,7 +8,7 @@ import type { ZonalShiftClient } from "../../../runner/platform/aws/zonal-shift.
 import type { World } from "../../../runner/platform/world.ts";
 import { accountId, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
-/** Through the SDK, as the product asks it. */
+/** Through the SDK, as the product calls it. */
 describe("lab AWS: zonal shifts", () => {
   let lab: AwsUnderTest;
   let world: World;
@@ -58,7 +58,7 @@ describe("lab AWS: zonal shifts", () => {
     client.start({ resource, awayFrom: "euw1-az2", comment: "a try", minutes: 5, ...more });
   const addresses = (): string[] => lab.aws.balancerAddresses("web")!;
 
-  it("takes the address of that zone out of the name, and its targets from the other nodes, until it is cancelled", async () => {
+  it("removes the zone's address from DNS, and its targets from other nodes, until cancelled", async () => {
     const nodes = await (await world.ec2()).balancerAddresses(resource);
     assert.deepEqual(nodes.map(({ zone }) => zone).sort(), ["eu-west-1a", "eu-west-1b", "eu-west-1c"]);
     const inZone = nodes.find(({ zone }) => zone === "eu-west-1b")!.address;
@@ -82,7 +82,7 @@ describe("lab AWS: zonal shifts", () => {
     assert.equal(await client.cancel(id), false, "it is not active any more");
   });
 
-  it("refuses in the words of AWS", async () => {
+  it("refuses with AWS's errors", async () => {
     await assert.rejects(begin({ minutes: 5_000 }), { name: "ValidationException" });
     await assert.rejects(begin({ awayFrom: "eu-west-1b" }), { name: "ValidationException" });
     await assert.rejects(client.cancel("4f13291479326662"), { name: "ResourceNotFoundException" });
@@ -93,7 +93,7 @@ describe("lab AWS: zonal shifts", () => {
     await assert.rejects(client.active(), /AWS ListZonalShifts is not allowed for these credentials/);
   });
 
-  it("has none after a reset, and none that does anything with the sabotage", async () => {
+  it("is cleared by a reset, and has no effect under the sabotage", async () => {
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
     lab.sabotage.add("shift-ignored");

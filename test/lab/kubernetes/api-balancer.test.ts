@@ -8,7 +8,7 @@ import { makeSecrets } from "../../../lab/kubernetes/make-secrets.ts";
 import { createSabotage, type SabotageRegistry } from "../../../lab/sabotage.ts";
 import { until } from "./fake-client.ts";
 
-describe("the way to the API servers", function () {
+describe("the balancer in front of the API servers", function () {
   this.timeout("30s");
   const host = "127.0.0.1";
   let server: ReturnType<typeof createSecureServer>;
@@ -55,7 +55,7 @@ describe("the way to the API servers", function () {
     server.close();
   });
 
-  /** Resolves when the head of the answer is there. */
+  /** Resolves when the response headers arrive. */
   const ask = (path: string, userAgent = "somebody"): Promise<{ text: string; closed: Promise<unknown> }> =>
     new Promise((resolve, reject) => {
       get({ host, port, path, agent, headers: { "user-agent": userAgent } }, (response) => {
@@ -71,14 +71,14 @@ describe("the way to the API servers", function () {
   };
   const tell = (text: string): void => watches.forEach((watch) => watch.write(text));
 
-  it("passes whole answers on, in the version of HTTP that the client speaks", async () => {
+  it("passes whole responses on, in the client's HTTP version", async () => {
     assert.equal((await list("/large")).length, 4_000_000);
     const session = connectHttp2(`https://${host}:${port}`, { ca });
     assert.equal(String((await once(session.request({ ":path": "/" }), "data"))[0]), "HTTP/2.0");
     session.destroy();
   });
 
-  it("closes the connections of a master that is gone, and takes another only when it is ready", async () => {
+  it("closes a lost master's connections, and uses another only once it is ready", async () => {
     const watch = await ask("/api/v1/pods?watch=true");
     [targets, isReady] = [[], false];
     await watch.closed;
@@ -90,7 +90,7 @@ describe("the way to the API servers", function () {
     assert.equal(await list(), "HTTP/1.1");
   });
 
-  it("holds back what old and new watches are told under stale-watch, while lists are answered", async () => {
+  it("stalls old and new watches under stale-watch, but answers lists", async () => {
     const old = await ask("/api/v1/pods?watch=true");
     sabotage.set("stale-watch", true);
     const young = await ask("/api/v1/pods?limit=1&watch=1");
@@ -101,7 +101,7 @@ describe("the way to the API servers", function () {
     await until(() => old.text === "news" && young.text === "news", "what was held back");
   });
 
-  it("holds back linkerd's watches of endpoints, and no others, under mesh-stale-endpoints", async () => {
+  it("stalls only linkerd's endpoint watches under mesh-stale-endpoints", async () => {
     sabotage.set("mesh-stale-endpoints", true);
     await list();
     const silent = await ask("/api/v1/endpoints?watch=1", "linkerd");

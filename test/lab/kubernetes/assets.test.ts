@@ -34,7 +34,7 @@ const controllerManager = controllerManagerFlags(clusterTimings.fast);
 const scheduler = schedulerFlags(clusterTimings.fast);
 
 describe("the flags of a master's programs", () => {
-  it("leave the WebSocket of an exec as it is where the API server would make SPDY of it", () => {
+  it("keep an exec on WebSocket where the API server would translate it to SPDY", () => {
     const gate = "--feature-gates=TranslateStreamCloseWebsocketRequests=false";
     const withGate = [26, 29, 30, 34, 36, 37, 38].filter((minor) => apiServerFlags({ ...facts, minor }).includes(gate));
     assert.deepEqual(withGate, [30, 34, 36, 37]);
@@ -64,7 +64,7 @@ describe("the files of a master's programs", () => {
     files = controlPlaneFiles(secrets, server);
   });
 
-  it("are all that a flag names, and no flag names another", () => {
+  it("are exactly those that the flags name", () => {
     const named = [...apiServer, ...controllerManager, ...scheduler].flatMap(
       (flag) => /=(\/.*)$/.exec(flag)?.[1] ?? [],
     );
@@ -72,7 +72,7 @@ describe("the files of a master's programs", () => {
     assert.deepEqual(Object.keys(files), Object.keys(filePaths));
   });
 
-  it("have a token for each of the lab's parts, and administrators in the group that may do everything", () => {
+  it("have a token for each part of the lab, and administrators in system:masters", () => {
     const lines = files.tokens.trimEnd().split("\n");
     assert.ok(
       lines.every((line) => /^[0-9a-f]{48},[^,]+,[^,]+,"[^"]+"$/.test(line)),
@@ -85,7 +85,7 @@ describe("the files of a master's programs", () => {
     );
   });
 
-  it("have kubeconfigs for the machine's own API server that the client of Kubernetes can read", () => {
+  it("have kubeconfigs for the local API server that the Kubernetes client can read", () => {
     for (const [text, user, token] of [
       [files.controllerManager, "system:kube-controller-manager", secrets.tokens.controllers],
       [files.scheduler, "system:kube-scheduler", secrets.tokens.scheduler],
@@ -98,7 +98,7 @@ describe("the files of a master's programs", () => {
     }
   });
 
-  it("have a certificate for that address by the authority, and one pair of keys for service accounts", () => {
+  it("have a CA-signed certificate for that address, and one key pair for service accounts", () => {
     const certificate = new X509Certificate(files.serverCertificate);
     assert.ok(certificate.checkPrivateKey(createPrivateKey(files.serverKey)));
     assert.ok(certificate.verify(new X509Certificate(files.ca).publicKey));
@@ -111,7 +111,7 @@ describe("a master", () => {
   const ended = (program: string, how: string, after = "0.2"): string =>
     `service: restarting=${program} uptime=${after}s exit=${how}\n`;
 
-  it("has no trouble while a program has ended less than three times, whatever others did", () => {
+  it("reports no trouble until one program has exited three times", () => {
     const console = [
       ended("kube-scheduler", "1"),
       ended("kube-apiserver", "1"),
@@ -122,12 +122,12 @@ describe("a master", () => {
     assert.equal(failureIn(""), undefined);
   });
 
-  it("has no trouble with a program that each time has run for a while", () => {
+  it("reports no trouble with a program that ran for a while each time", () => {
     assert.equal(failureIn(ended("kube-scheduler", "1", "15.0").repeat(5)), undefined);
     assert.equal(failureIn(ended("kube-scheduler", "1", "14.9").repeat(3))?.program, "kube-scheduler");
   });
 
-  it("names one of the lab's own that never gets up, and what the machine's console has of it", () => {
+  it("names a lab program that never starts, with its console output", () => {
     const once = `${startsNow}\necho "Error: Cannot find package"\n(exit 3)\n${saysEnd("control-plane")}\n`;
     const { stdout } = spawnSync("sh", ["-c", once.repeat(3)], { encoding: "utf8" });
     assert.deepEqual(failureIn(stdout), {
@@ -137,7 +137,7 @@ describe("a master", () => {
     });
   });
 
-  it("names the program that ends again and again, how, and what it alone has said", () => {
+  it("names a crash-looping program, how it exits, and only its own output", () => {
     const once = (how: string): string =>
       `kube-apiserver: I0101 starting\nkube-scheduler: waits\nkube-apiserver: Error: no\n${ended("kube-apiserver", how)}`;
     assert.deepEqual(failureIn(once("1") + once("1") + once("SIGSEGV")), {
@@ -154,13 +154,13 @@ describe("an audit log", () => {
   afterEach(() => rmSync(folder, { recursive: true }));
   const textOf = (file: string): string => readFileSync(join(folder, file), "utf8");
 
-  it("goes on with the file that is there", () => {
+  it("appends to an existing file", () => {
     writeFileSync(join(folder, "m.log"), "0\n");
     openAuditLog({ folder, name: "m", log: assert.fail })("1");
     assert.equal(textOf("m.log"), "0\n1\n");
   });
 
-  it("stays small: a full file is put aside, and only the newest of those is kept", () => {
+  it("rotates a full file, and keeps only the newest old one", () => {
     const write = openAuditLog({ folder, name: "m", maxBytes: 4, log: assert.fail });
     for (let n = 0; n < 7; n += 1) write(String(n));
     const [aside = "", ...more] = readdirSync(folder).filter((file) => file !== "m.log");
@@ -179,7 +179,7 @@ describe("a program that is kept running", function () {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("is started again when it ended, is heard under its name, and goes with its keeper, however that ends", async () => {
+  it("is restarted on exit, logs under its name, and always ends with its supervisor", async () => {
     const script = 'echo "pid $$"; [ -e seen ] || { touch seen; echo oh no >&2; exit 3; }; exec sleep 600';
     const code = `const { keepRunning } = await import(${JSON.stringify(keeper)}); await keepRunning({ name: 'kube-test', program: '/bin/sh', args: ['-c', ${JSON.stringify(script)}], log: console.log });`;
     const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {

@@ -50,7 +50,7 @@ describe("the lab’s Kubernetes client", () => {
   const reply = (response: ServerResponse, status: number, body: unknown): void =>
     void response.writeHead(status).end(JSON.stringify(body));
 
-  it("sends the token, the namespace and the kind, and puts the pages of a list together", async () => {
+  it("sends token, namespace and kind, and joins the pages of a list", async () => {
     const seen: string[] = [];
     answer = (request, response, body) => {
       seen.push(`${request.method} ${request.url} ${request.headers.authorization} ${body}`);
@@ -71,7 +71,7 @@ describe("the lab’s Kubernetes client", () => {
     ]);
   });
 
-  it("tells apart what the server refuses, and says so in one line", async () => {
+  it("distinguishes the server's refusals, each in one line", async () => {
     const refusal = (code: number, reason: string) => (response: ServerResponse) =>
       reply(response, code, { kind: "Status", code, reason, message: `no: ${reason}` });
     const get = (): Promise<unknown> => client.get(pods, { namespace: "shop", name: "web" });
@@ -102,7 +102,7 @@ describe("the lab’s Kubernetes client", () => {
     impatient.close();
   });
 
-  it("reads a watch line by line, however it is cut into pieces, and fails when it breaks", async () => {
+  it("reads a watch line by line, however it is chunked, and fails when it breaks", async () => {
     const lines = ["ä", "b"].map((name) => `${JSON.stringify({ type: "ADDED", object: named(name) })}\n`).join("");
     answer = (_request, response) => {
       response.writeHead(200);
@@ -155,7 +155,7 @@ describe("an informer", () => {
     return { told, informer };
   };
 
-  it("tells what is there and what changes, and resumes where it was after a broken watch", async () => {
+  it("reports existing objects and changes, and resumes after a broken watch", async () => {
     const client = createFakeClient();
     await client.create(configMaps, named("a", { v: 1 }));
     const { told, informer } = follow(client);
@@ -174,7 +174,7 @@ describe("an informer", () => {
     );
   });
 
-  it("lists again when its position is too old, and tells what it missed", async () => {
+  it("lists again when its position is too old, and reports what it missed", async () => {
     const client = createFakeClient();
     await client.create(configMaps, named("a"));
     await client.create(configMaps, named("b", { v: 1 }));
@@ -193,7 +193,7 @@ describe("an informer", () => {
 });
 
 describe("a work queue", () => {
-  it("works once on a key that was added many times, and again on one that was added meanwhile or failed", async () => {
+  it("handles a repeated key once, and again if it was re-added meanwhile or failed", async () => {
     const done: string[] = [];
     const logged: string[] = [];
     const work = async (key: string): Promise<void> => {

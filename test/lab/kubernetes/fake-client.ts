@@ -8,7 +8,7 @@ import {
 } from "../../../lab/kubernetes/client/index.ts";
 import type { KubeObject } from "../../../lab/kubernetes/objects.ts";
 
-/** A Kubernetes API in memory, as far as unit tests of the lab's parts need one: revisions, conflicts, watches. */
+/** An in-memory Kubernetes API for unit tests of the lab: revisions, conflicts, watches. */
 export interface FakeClient extends Client {
   /** Ends all watches; those that come back find their position too old. */
   compact(): void;
@@ -135,7 +135,7 @@ function merge(target: unknown, patch: unknown): unknown {
   return result;
 }
 
-/** Waits until it holds; not found is not yet. */
+/** Waits until it holds; "not found" counts as not yet. */
 export async function until(holds: () => boolean | Promise<boolean>, what: string, withinMs = 5_000): Promise<void> {
   const deadline = performance.now() + withinMs;
   for (;;) {

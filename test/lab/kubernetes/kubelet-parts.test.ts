@@ -20,7 +20,7 @@ const facts = { podIp: "10.200.1.20", hostIp: "10.200.1.9", node: "node-1", zone
 const none: DataSource = async () => undefined;
 
 describe("the images of a node", () => {
-  it("are found by the names that people give them, with any tag", () => {
+  it("are found by their usual names, with any tag", () => {
     const names = [
       "pause",
       "registry.k8s.io/pause:3.10.1",
@@ -74,7 +74,7 @@ describe("the environment of a container", () => {
     });
   });
 
-  it("is refused when a reference leads to nothing", async () => {
+  it("is refused if a reference can't be resolved", async () => {
     const of = (valueFrom: Record<string, unknown>) =>
       environmentOf(pod, { name: "app", env: [{ name: "A", valueFrom }] }, facts, none);
     await assert.rejects(
@@ -98,7 +98,7 @@ describe("the log of a container", () => {
     timestamps: false,
   };
 
-  it("is read back by lines, the last ones or all, with their times or without", () => {
+  it("is read whole or by its last lines, with or without timestamps", () => {
     const log = openContainerLog(join(folder, "a/0.log"));
     log.write("stdout", Buffer.from("one\ntw"));
     log.write("stderr", Buffer.from("trouble\n"));
@@ -129,8 +129,8 @@ describe("the log of a container", () => {
   });
 });
 
-describe("the ports of a node that lead to pods", () => {
-  it("are one table, for what comes from outside, from the node and from the pod itself", () => {
+describe("a node's host ports", () => {
+  it("are one table, for traffic from outside, from the node and from the pod itself", () => {
     const rules = renderPorts([
       { nodeAddress: "10.200.1.9", podAddress: "10.200.1.20", protocol: "tcp", hostPort: 4140, containerPort: 8080 },
     ]);
@@ -140,7 +140,7 @@ describe("the ports of a node that lead to pods", () => {
 });
 
 describe("the probes of a kubelet", () => {
-  it("tell what a server answers in the words of the real one", async () => {
+  it("report a server's answers in the real kubelet's words", async () => {
     const server = createServer(
       (request, response) => void response.writeHead(request.url === "/good" ? 204 : 503).end(),
     );
@@ -158,7 +158,7 @@ describe("the probes of a kubelet", () => {
     assert.match((await ask({ httpGet: { port: "nothing" } }))!, /Invalid URL/);
   });
 
-  it("change their mind after as many answers in a row as the pod says", async () => {
+  it("change state at the pod's thresholds", async () => {
     const answers = [true, false, false, true, false, false, false, false, true];
     const decisions: string[] = [];
     const over = new AbortController();
@@ -188,7 +188,7 @@ describe("volumes of a pod in the lab", () => {
     spec: { containers: [], volumes: [{ name: "data", ...volume }] },
   });
 
-  it("keep what is claimed from one pod to the next, on the node", async () => {
+  it("keep claimed data on the node from one pod to the next", async () => {
     const claim = pod({ persistentVolumeClaim: { claimName: "runs" } });
     const first = (await makeVolumes(claim, join(folder, "one"), facts, sources())).get("data")!;
     writeFileSync(join(first, "file"), "x");
@@ -200,7 +200,7 @@ describe("volumes of a pod in the lab", () => {
     assert.notEqual(other, second);
   });
 
-  it("begin empty where nothing is to be kept", async () => {
+  it("otherwise start empty", async () => {
     const first = (await makeVolumes(pod({ emptyDir: {} }), join(folder, "one"), facts, sources())).get("data")!;
     writeFileSync(join(first, "file"), "x");
     const second = (await makeVolumes(pod({ emptyDir: {} }), join(folder, "two"), facts, sources())).get("data")!;

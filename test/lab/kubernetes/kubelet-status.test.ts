@@ -77,7 +77,7 @@ describe("the status that a kubelet gives a pod", () => {
     assert.equal(status.podIP, undefined);
   });
 
-  it("is Running and ready with its address, and keeps the time of what has not changed", () => {
+  it("is Running and ready with its address, and keeps unchanged transition times", () => {
     const first = podStatus(pod, view(running), undefined, now);
     assert.equal(first.phase, "Running");
     assert.equal(condition(first, "Ready").status, "True");
@@ -96,7 +96,7 @@ describe("the status that a kubelet gives a pod", () => {
     assert.equal(podStatus(pod, view(waiting), undefined, now).phase, "Running");
   });
 
-  it("is Succeeded or Failed by its exit codes when nothing starts again", () => {
+  it("is Succeeded or Failed by its exit codes when nothing restarts", () => {
     const good = podStatus(pod, view(ended(0), { over: true, networkReady: false }), undefined, now);
     assert.equal(good.phase, "Succeeded");
     assert.deepEqual([condition(good, "Ready").status, condition(good, "Ready").reason], ["False", "PodCompleted"]);
@@ -105,7 +105,7 @@ describe("the status that a kubelet gives a pod", () => {
     assert.equal(condition(bad, "ContainersReady").reason, "PodFailed");
   });
 
-  it("is written again when somebody else has written something else", () => {
+  it("is rewritten if someone else overwrites it", () => {
     const own = podStatus(pod, view(running), undefined, now);
     assert.equal(saysTheSame(own, own), true);
     const theirs = {
@@ -125,7 +125,7 @@ const podWith = (cpu: string, request = cpu, generation = 1): Pod => ({
   spec: { containers: [{ name: "app", image: "lab/web", resources: { limits: { cpu }, requests: { cpu: request } } }] },
 });
 
-/** A pod of one container that takes what it is given, or says why not. */
+/** A one-container pod that accepts a resize, or says why not. */
 function resizing(kernel: { obstacle?: string; fails?: string; neighbours?: Pod[] } = {}) {
   const first = podWith("500m");
   const view = {
@@ -184,7 +184,7 @@ describe("a pod that is resized while it runs", () => {
     assert.equal(resize.look(next), false, "once");
   });
 
-  it("keeps what it has when the node can never give it, or the container not while it runs", () => {
+  it("keeps its resources if the node can never fit them, or the running container can't take them", () => {
     const tooMuch = resizing();
     tooMuch.resize.look(podWith("4", "4", 2));
     assert.deepEqual(told(tooMuch.resize), [
@@ -208,7 +208,7 @@ describe("a pod that is resized while it runs", () => {
     assert.deepEqual(told(resize), []);
   });
 
-  it("waits for room where other pods have it, but not to become smaller", () => {
+  it("waits for room that other pods hold, but shrinks at once", () => {
     const neighbours = [podWith("1500m")];
     const { resize } = resizing({ neighbours });
     resize.look(podWith("600m", "600m", 2));
@@ -224,7 +224,7 @@ describe("a pod that is resized while it runs", () => {
     assert.deepEqual(told(resize), []);
   });
 
-  it("is in progress, with an error, while the kernel refuses, and done once it does not", () => {
+  it("stays in progress, with an error, until the kernel accepts it", () => {
     const kernel: { fails?: string } = { fails: "EBUSY" };
     const { resize } = resizing(kernel);
     const next = podWith("100m", "100m", 2);
@@ -235,7 +235,7 @@ describe("a pod that is resized while it runs", () => {
     assert.deepEqual(told(resize), []);
   });
 
-  it("has to have a control group for what is changed, and no policy that asks for a restart", () => {
+  it("needs a control group for the resource, and no policy that requires a restart", () => {
     const holds = (...limits: string[]) => ({ holds: (limit: string) => limits.includes(limit) }) as unknown as Cgroup;
     const spec = { name: "app", resources: { limits: { cpu: "500m" } } };
     assert.equal(obstacleToResize(spec, { limits: { cpu: "100m" } }, holds("cpus")), undefined);

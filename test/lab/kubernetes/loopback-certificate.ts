@@ -1,4 +1,4 @@
-/** A certificate for 127.0.0.1 that signs itself, for servers that live as long as a test. It protects nothing. */
+/** A self-signed certificate for test servers on 127.0.0.1. It protects nothing. */
 export const certificate = `-----BEGIN CERTIFICATE-----
 MIIBmzCCAUCgAwIBAgIUfku+9MRXmm8EjEjM3agu36sDScQwCgYIKoZIzj0EAwIw
 GTEXMBUGA1UEAwwOZmlyZWRyaWxsLXRlc3QwIBcNMjYxMTI1MDEyOTM4WhgPMjEy

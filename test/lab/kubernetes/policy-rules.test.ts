@@ -45,7 +45,7 @@ describe("network policies on a node", () => {
     assert.doesNotMatch(text, /10\.200\.1\.12|10_200_1_12/);
   });
 
-  it("let in whom they name, on the ports that they name, and add up", () => {
+  it("let in the named peers on the named ports, and add up", () => {
     const text = rules(
       policy({
         podSelector: {},
@@ -74,7 +74,7 @@ describe("network policies on a node", () => {
     assert.equal(chain(text, "out_10_200_1_11"), undefined);
   });
 
-  it("with a rule that names nobody let everybody in", () => {
+  it("let everybody in if a rule names no peer", () => {
     assert.deepEqual(chain(rules(policy({ podSelector: {}, ingress: [{}] })), "in_10_200_1_12"), [
       "meta l4proto { tcp, udp, sctp, icmp } return",
       "drop",

@@ -6,7 +6,7 @@ import { cgroupName, cgroupTrees, sweepCgroups } from "../../../lab/cgroups.ts";
 import { createResourceLimits, limitsOf, makeCgroup } from "../../../lab/kubernetes/kubelet/resource-limits.ts";
 import { processRef } from "../../../lab/procfs.ts";
 
-/** Folders in the place of the kernel's: what is written can be read, though nothing is held. */
+/** Plain folders stand in for the kernel's: limits can be read back, but aren't enforced. */
 describe("the limits of a container", () => {
   let folder: string;
   beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-cgroups-"))));
@@ -22,7 +22,7 @@ describe("the limits of a container", () => {
     assert.equal(limitsOf(), undefined);
   });
 
-  it("are written to a tree for each in version 1 of control groups", () => {
+  it("are written to one tree per controller in cgroup v1", () => {
     const { cgroup, obstacles } = makeCgroup(version1(), "lab/i-1/run", { memoryBytes: 1000, cpus: 0.25 });
     assert.deepEqual(obstacles, []);
     assert.deepEqual(
@@ -39,7 +39,7 @@ describe("the limits of a container", () => {
     assert.equal(cgroup?.oomKills(), 2);
   });
 
-  it("are written to one group in version 2, for which those above hand down what it needs", () => {
+  it("are written to one group in cgroup v2, with controllers enabled in its parents", () => {
     for (const path of [".", "lab", "lab/i-1"]) {
       mkdirSync(join(folder, path), { recursive: true });
       writeFileSync(join(folder, path, "cgroup.subtree_control"), path === "." ? "memory pids" : "");
@@ -57,7 +57,7 @@ describe("the limits of a container", () => {
     assert.equal(cgroup?.oomKills(), 1);
   });
 
-  it("are changed while the run goes on, in the groups that it is in", () => {
+  it("are changed in place while it runs", () => {
     const { cgroup } = makeCgroup(version1(), "lab/i-1/run", { memoryBytes: 1000, cpus: 0.5 });
     const memory = join(folder, "memory/lab/i-1/run");
     writeFileSync(join(memory, "memory.memsw.limit_in_bytes"), "1000");
@@ -73,7 +73,7 @@ describe("the limits of a container", () => {
     assert.equal(existsSync(join(folder, "cpu/lab/i-1/alone")), false, "nobody would be in it");
   });
 
-  it("are changed in the one group of version 2", () => {
+  it("are changed in place in cgroup v2 too", () => {
     for (const path of [".", "lab", "lab/i-1"]) {
       mkdirSync(join(folder, path), { recursive: true });
       writeFileSync(join(folder, path, "cgroup.subtree_control"), "memory cpu");
@@ -84,7 +84,7 @@ describe("the limits of a container", () => {
     assert.equal(text("lab/i-1/run/cpu.max"), "10000 100000");
   });
 
-  it("are the kernel's own from then on, where groups can be made", () => {
+  it("are enforced by the kernel from then on, if groups can be created", () => {
     const trees = cgroupTrees();
     const tree = trees.cpu ?? trees.unified;
     const name = `firedrill-resized-${process.pid}`;
@@ -101,7 +101,7 @@ describe("the limits of a container", () => {
     }
   });
 
-  it("that cannot be held are told of once, and the others are held", () => {
+  it("that can't be enforced are reported once, and the others are enforced", () => {
     const said: string[] = [];
     const limits = createResourceLimits({
       folder: "lab/i-1",
@@ -116,8 +116,8 @@ describe("the limits of a container", () => {
     ]);
   });
 
-  it("where nothing may be written, none is held, and the reason is told once", () => {
-    // A file in the place of the tree can't be written into, whoever tries.
+  it("are not enforced without write access, and the reason is given once", () => {
+    // Not even root can write into a tree that is a file.
     writeFileSync(join(folder, "memory"), "");
     const said: string[] = [];
     const limits = createResourceLimits({
@@ -147,7 +147,7 @@ describe("the limits of a container", () => {
     assert.deepEqual(cgroupTrees(""), { memory: undefined, cpu: undefined, unified: undefined });
   });
 
-  it("of labs that have ended are swept away, and of no other", () => {
+  it("are cleaned up only for labs that have ended", () => {
     const own = processRef(process.pid)!;
     const alive = cgroupName("alive", own);
     const dead = cgroupName("dead-2", { ...own, startTime: own.startTime + 1 });

@@ -18,7 +18,7 @@ const made = (given: unknown, path = "/m/etcd.yaml"): Pod =>
   staticPod(given, { path, node: "Node-1", seenAt: "2026-01-01T00:00:00Z" });
 
 describe("a static pod", () => {
-  it("is named after its node, marked as coming from a file, and tolerates whatever befalls the node", () => {
+  it("is named after its node, marked as coming from a file, and tolerates every taint", () => {
     const pod = made(manifest("etcd", {}, { labels: { component: "etcd" }, annotations: { own: "note" } }));
     const hash = pod.metadata.uid!;
     assert.match(hash, /^[0-9a-f]{32}$/);
@@ -34,14 +34,14 @@ describe("a static pod", () => {
     assert.ok(isStatic(pod) && !isMirror(pod));
   });
 
-  it("is another one when its manifest changes, or stands in another file", () => {
+  it("is a new pod when its manifest changes or moves to another file", () => {
     const uid = made(manifest()).metadata.uid;
     assert.equal(made(manifest()).metadata.uid, uid);
     assert.notEqual(made(manifest("etcd", { hostNetwork: true })).metadata.uid, uid);
     assert.notEqual(made(manifest(), "/m/other.yaml").metadata.uid, uid);
   });
 
-  it("is refused where it needs the API, or is no pod", () => {
+  it("is refused if it needs the API, or isn't a pod", () => {
     const container = (more: object) => ({ containers: [{ name: "main", image: "pause", ...more }] });
     const refused: [unknown, RegExp][] = [
       [null, /has to be v1, Pod/],
@@ -89,7 +89,7 @@ describe("the folder of manifests", () => {
   });
   const put = (name: string, text: string) => writeFileSync(join(folder, name), text);
 
-  it("is followed: files that come, change and go; not what is hidden", async () => {
+  it("is watched for added, changed and removed files, except hidden ones", async () => {
     put(".etcd.yaml.swp", JSON.stringify(manifest("hidden")));
     put("b.json", JSON.stringify(manifest("b")));
     await until(() => seen.at(-1)?.join() === "b-n", "the first pod", 20_000);
@@ -105,7 +105,7 @@ describe("the folder of manifests", () => {
     assert.deepEqual(said, []);
   });
 
-  it("tells once of a file that cannot be read, and goes on with the others", async () => {
+  it("reports an unreadable file once, and continues with the others", async () => {
     put("bad.yaml", "a: [");
     put("good.json", JSON.stringify(manifest("good")));
     await until(() => seen.at(-1)?.join() === "good-n", "the good one", 20_000);
@@ -153,7 +153,7 @@ describe("mirror pods", () => {
       .map(({ metadata }) => metadata.annotations?.[marks.mirror])
       .join();
 
-  it("show the static pod, as the property of its Node", async () => {
+  it("show the static pod, owned by its Node", async () => {
     const hash = run(made(manifest()));
     await until(() => mirrored() === hash, "the mirror");
     const [{ metadata, spec }] = stored() as [Pod];
@@ -165,13 +165,13 @@ describe("mirror pods", () => {
     assert.equal(spec.nodeName, "Node-1");
   });
 
-  it("are made anew when somebody deletes them", async () => {
+  it("are recreated when deleted", async () => {
     const hash = run(made(manifest()));
     await until(() => mirrored() === hash, "the mirror");
     const [{ metadata }] = stored() as [Pod];
     await client.delete(pods, metadata);
     await until(() => mirrored() === hash && stored()[0]!.metadata.uid !== metadata.uid, "another mirror");
-    // As an API server does it that leaves a pod to its kubelet.
+    // Like an API server that leaves the deletion to the kubelet.
     const { name, namespace, uid } = stored()[0]!.metadata;
     await client.patch(pods, { name, namespace }, "merge", { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } });
     await until(() => mirrored() === hash && stored()[0]!.metadata.uid !== uid, "a third mirror");
@@ -188,7 +188,7 @@ describe("mirror pods", () => {
     await until(() => stored().length === 0, "the end of the mirror");
   });
 
-  it("leave alone a pod of the same name that is none of theirs", async () => {
+  it("leave an unrelated pod of the same name alone", async () => {
     await client.create(pods, { metadata: { name: "etcd-node-1", namespace: "default" }, spec: { containers: [] } });
     await until(() => informer.store.size === 1, "the pod to be known");
     run(made(manifest()));

@@ -21,7 +21,7 @@ describe("the lab’s linkerd", function () {
   const failing = (status = 503) => mesh.pod((_request, response) => response.writeHead(status).end());
 
   describe("requests", () => {
-    it("are for the service in the whole address or in the Host header, with its namespace and a port or without", async () => {
+    it("are routed by absolute URL or Host header, with or without namespace and port", async () => {
       const own = await mesh.pod((request, response) =>
         response.end(`accounts ${request.url} ${request.headers.host}`),
       );
@@ -45,7 +45,7 @@ describe("the lab’s linkerd", function () {
       assert.equal(await text("http://accounts.shop.svc.cluster.local/"), "other");
     });
 
-    it("that name no service are 400, those for a service without hosts 502, and both say so in l5d-err", async () => {
+    it("get 400 without a service and 502 without hosts, with the reason in l5d-err", async () => {
       mesh.serve("empty");
       await mesh.start();
       for (const url of ["http://10.200.1.2/", "http:///x"]) {
@@ -60,7 +60,7 @@ describe("the lab’s linkerd", function () {
       }
     });
 
-    it("pass with body and headers, but without what is between neighbours; a trace and a deadline are added", async () => {
+    it("keep body and headers, lose hop-by-hop headers, and gain a trace and a deadline", async () => {
       let seen: IncomingHttpHeaders = {};
       const pod = await mesh.pod((request, response) => {
         seen = request.headers;
@@ -114,14 +114,14 @@ describe("the lab’s linkerd", function () {
     });
   });
 
-  describe("answers", () => {
+  describe("responses", () => {
     const half = (status: number) =>
       mesh.pod((_request, response) => {
         response.writeHead(status, { "content-length": "100" }).write("half");
         setTimeout(() => response.destroy(), 20);
       });
 
-    it("that break off break the client’s connection, and are a failure", async () => {
+    it("that break off close the client’s connection, and count as failures", async () => {
       mesh.serve("accounts", (await half(200)).address);
       await mesh.start();
       await assert.rejects(mesh.ask("http://accounts/"), /aborted|hang up|ECONNRESET/);
@@ -129,14 +129,14 @@ describe("the lab’s linkerd", function () {
       assert.equal(await mesh.metric("rt:client:pending"), 0);
     });
 
-    it("that are thrown away for another may break off", async () => {
+    it("that are discarded for a retry may break off", async () => {
       mesh.serve("accounts", (await half(503)).address, (await saying("good")).address);
       await mesh.start();
       for (let round = 0; round < 10; round++) assert.equal((await mesh.ask("http://accounts/")).text, "good");
       await wait(50);
     });
 
-    it("pass as they are: without a body, with one of any length, and to a question for the head alone", async () => {
+    it("pass unchanged: empty, of any length, or to a HEAD request", async () => {
       const long = "x".repeat(1_000_000);
       const pod = await mesh.pod((request, response) => {
         if (request.url === "/none") response.writeHead(204).end();
@@ -157,7 +157,7 @@ describe("the lab’s linkerd", function () {
   });
 
   describe("balancing", () => {
-    it("gives each endpoint its part, and those with less under way more", async () => {
+    it("gives each endpoint its share, and more to the less loaded", async () => {
       const [quick, slow] = [
         await saying("quick"),
         await mesh.pod((_request, response) => void setTimeout(() => response.end("slow"), 400)),
@@ -172,7 +172,7 @@ describe("the lab’s linkerd", function () {
       await until("all answers", async () => (await mesh.metric("rt:client:pending")) === 0);
     });
 
-    it("uses connections again", async () => {
+    it("reuses connections", async () => {
       const pod = await saying("ok");
       let connections = 0;
       pod.server.on("connection", () => connections++);
@@ -205,7 +205,7 @@ describe("the lab’s linkerd", function () {
   });
 
   describe("retries", () => {
-    it("go to another endpoint: of reads that failed or were answered with 5xx, and of what was never sent", async () => {
+    it("go to another endpoint, for failed or 5xx reads and for unsent requests", async () => {
       const [good, bad, breaking] = [
         await saying("good"),
         await failing(),
@@ -226,7 +226,7 @@ describe("the lab’s linkerd", function () {
         assert.equal((await mesh.ask("http://payments/", { method: "POST", body: "x" })).text, "good");
     });
 
-    it("never of a POST once it was sent", async () => {
+    it("never repeat a POST that was sent", async () => {
       const breaking = await mesh.pod((request) => request.socket.destroy());
       const bad = await failing();
       mesh.serve("payments", breaking.address, bad.address);
@@ -249,7 +249,7 @@ describe("the lab’s linkerd", function () {
       assert.ok((await mesh.metric("rt:service:retries:budget_exhausted")) > 0);
     });
 
-    it("are gone with the sabotage no-retries, and back after it, while the proxy runs", async () => {
+    it("are switched off and on by the sabotage no-retries, without a restart", async () => {
       const good = await saying("good");
       mesh.serve("accounts", good.address, await deadAddress());
       await mesh.start({ accrual: { failures: 1_000, backOff: { minMs: 1, maxMs: 1 } } });
@@ -262,7 +262,7 @@ describe("the lab’s linkerd", function () {
   });
 
   describe("deadlines", () => {
-    it("are 504: that of the request when it is earlier, otherwise the proxy’s", async () => {
+    it("give 504 at the earlier of the request’s and the proxy’s", async () => {
       const pod = await mesh.pod(() => {});
       mesh.serve("accounts", pod.address);
       await mesh.start({ totalTimeoutMs: 800 });
@@ -295,7 +295,7 @@ describe("the lab’s linkerd", function () {
       assert.equal((await mesh.ask("http://accounts/", { method: "POST", body: "x" })).status, 504);
     });
 
-    it("leave nothing under way when the client has gone", async () => {
+    it("leave nothing in flight when the client has gone", async () => {
       const pod = await mesh.pod(() => {});
       mesh.serve("accounts", pod.address);
       await mesh.start();
@@ -331,7 +331,7 @@ describe("the lab’s linkerd", function () {
       mesh.api.put(own());
     });
 
-    it("requests as its pod is told, for that service alone, and says what it does", async () => {
+    it("follow its pod's annotation, for that service only, and are reported", async () => {
       await mesh.start({ podName: "linkerd-1" });
       const delay = { ms: 400, services: ["accounts.bank"], percent: 100 };
       mesh.api.put(own(asked(delay)));
@@ -344,14 +344,14 @@ describe("the lab’s linkerd", function () {
       assert.ok((await tookMs("http://accounts/")) < 390);
     });
 
-    it("does what its pod was told before it began", async () => {
+    it("apply if they were set before it started", async () => {
       mesh.api.put(own(asked({ ms: 200, services: [], percent: 100 })));
       await mesh.start({ podName: "linkerd-1" });
       await until("it says so", () => says() !== undefined);
       assert.ok((await tookMs("http://cards/")) >= 190);
     });
 
-    it("a share of the requests, and no longer than they have", async () => {
+    it("hit a share of the requests, and never outlast their deadline", async () => {
       await mesh.start({ podName: "linkerd-1", totalTimeoutMs: 500 });
       mesh.api.put(own(asked({ ms: 2_000, services: [], percent: 50 })));
       await until("it says so", () => says() !== undefined);
@@ -359,7 +359,7 @@ describe("the lab’s linkerd", function () {
       assert.deepEqual([...new Set(statuses)].toSorted(), ["200", "504"]);
     });
 
-    it("says nothing of what it cannot read", async () => {
+    it("are not reported if the annotation is unreadable", async () => {
       const lines: string[] = [];
       await mesh.start({ podName: "linkerd-1", log: (line) => lines.push(line) });
       mesh.api.put(own({ [delayAnnotations.delay]: '{"ms":"long"}' }));
@@ -371,7 +371,7 @@ describe("the lab’s linkerd", function () {
   });
 
   describe("circuit breaking", () => {
-    it("leaves an endpoint alone after five failures in a row, and tries it with one request after a pause", async () => {
+    it("ejects an endpoint after five failures in a row, and tries one request after a pause", async () => {
       const good = await saying("good");
       let broken = true;
       const sick = await mesh.pod((_request, response) => response.writeHead(broken ? 500 : 200).end("sick"));
@@ -407,7 +407,7 @@ describe("the lab’s linkerd", function () {
   });
 
   describe("the watch of Endpoints", () => {
-    it("that falls silent leaves requests at addresses that are gone; a new proxy knows the new ones", async () => {
+    it("that stalls leaves requests going to old addresses, until a new proxy starts", async () => {
       const [old, fresh] = [await saying("old"), await saying("fresh")];
       mesh.serve("payments", old.address);
       await mesh.start();
@@ -427,7 +427,7 @@ describe("the lab’s linkerd", function () {
       assert.equal((await mesh.ask("http://payments/")).text, "fresh");
     });
 
-    it("may break, and the API may be down: what was known last is served", async () => {
+    it("may break, even with the API down: the last known state is served", async () => {
       const [first, second] = [await saying("first"), await saying("second")];
       mesh.serve("accounts", first.address);
       await mesh.start();
@@ -443,7 +443,7 @@ describe("the lab’s linkerd", function () {
       );
     });
 
-    it("has to have begun before the proxy says that it is ready", async () => {
+    it("must have started before the proxy is ready", async () => {
       mesh.api.setDown(true);
       const adminPort = Number((await deadAddress()).split(":")[1]);
       const starting = mesh.start({ adminPort });
@@ -458,7 +458,7 @@ describe("the lab’s linkerd", function () {
   describe("a service without endpoints", () => {
     const empty = [{}, { subsets: [] }, { subsets: null }];
 
-    it("harms nobody", async () => {
+    it("affects no other", async () => {
       mesh.serve("accounts", (await saying("ok")).address);
       for (const [index, extra] of empty.entries())
         mesh.api.put({ metadata: { name: `empty-${index}`, namespace: "bank" }, ...(extra as object) });
@@ -487,7 +487,7 @@ describe("the lab’s linkerd", function () {
     }
   });
 
-  it("tells Prometheus what it does", async () => {
+  it("exposes Prometheus metrics", async () => {
     mesh.serve("accounts", (await saying("ok")).address);
     await mesh.start();
     await many(3);
@@ -509,7 +509,7 @@ describe("the lab’s linkerd", function () {
     assert.equal((await mesh.admin("/")).status, 404);
   });
 
-  it("finishes what is under way when it is told to end, and takes no more", async () => {
+  it("finishes requests in flight on shutdown, and accepts no more", async () => {
     const pod = await mesh.pod((_request, response) => void setTimeout(() => response.end("late"), 300));
     mesh.serve("accounts", pod.address);
     const { proxyPort, close } = await mesh.start();

@@ -41,7 +41,7 @@ describe("the objects of the specimen", () => {
     assert.deepEqual([...made], ["mesh", "bank"]);
   });
 
-  it("are six services with two or three replicas each, spread over zones, and linkerd on each worker at port 4140", () => {
+  it("are six services of two or three replicas across zones, and linkerd on each worker at port 4140", () => {
     assert.deepEqual(
       workloadsIn(specimen).map(({ namespace, name, pods }) => `${namespace}/${name} ${pods}`),
       [
@@ -85,7 +85,7 @@ describe("the objects of the specimen", () => {
     }
   });
 
-  it("have, where there is a server for them, three brokers that stay in their zones, and two services that only consume", () => {
+  it("include three zone-bound brokers and two consumers, if there is a NATS server", () => {
     const more = workloadsIn(withEvents).filter(({ name }) => !workloadsIn(specimen).some((one) => one.name === name));
     assert.deepEqual(
       more.map(({ namespace, name, pods }) => `${namespace}/${name} ${pods}`),
@@ -99,7 +99,7 @@ describe("the objects of the specimen", () => {
     assert.ok(findImage(brokers.containers[0]!.image!));
   });
 
-  it("let linkerd watch Endpoints everywhere, ConfigMaps at home, and what its pods are told there, and nothing else", () => {
+  it("let linkerd watch only Endpoints everywhere, and ConfigMaps and its pods' annotations in its namespace", () => {
     const rights = (kind: string): string[] =>
       specimen
         .filter(({ resource }) => resource.kind === kind)
@@ -133,7 +133,7 @@ describe("a cluster with the specimen", () => {
     return [...new Set(shown)].toSorted();
   };
 
-  it("is given back as it was, whatever became of its objects", async () => {
+  it("is restored, whatever happened to its objects", async () => {
     const before = state();
     await client.patch(deployments, { namespace: bank.namespace, name: bank.gateway }, "merge", {
       spec: { replicas: 1 },
@@ -149,7 +149,7 @@ describe("a cluster with the specimen", () => {
     assert.deepEqual(state(), before);
   });
 
-  it("is whole when all its pods are ready, and says which are missing", async () => {
+  it("is healthy when all its pods are ready, and otherwise says which are missing", async () => {
     assert.deepEqual(namespacesIn(all), ["shop", "mesh", "bank", "events"]);
     const ready = { conditions: [{ type: "Ready", status: "True" as const }] };
     await client.create(namespaces, { metadata: { name: "kube-system" } });
@@ -171,7 +171,7 @@ describe("a cluster with the specimen", () => {
 });
 
 describe("the environment file of a lab with the specimen", () => {
-  it("gives its services away to requests", async () => {
+  it("allows requests to its services", async () => {
     const folder = mkdtempSync(join(tmpdir(), "firedrill-specimen-"));
     try {
       const kubernetes = {

@@ -15,15 +15,14 @@ export interface Answered {
   readonly text: string;
 }
 
-/** A real server that stands for a pod. */
+/** A real server that stands in for a pod. */
 export interface Pod {
   readonly address: string;
-  /** Requests that it has got. */
   requests: number;
   readonly server: Server;
 }
 
-/** A proxy on loopback, a Kubernetes API that it watches, and servers on loopback that it sends to. */
+/** A proxy, the Kubernetes API that it watches and the servers behind it, all on loopback. */
 export class MeshUnderTest {
   readonly api: SmallApiServer;
   readonly #pods: Pod[] = [];
@@ -75,7 +74,7 @@ export class MeshUnderTest {
     return pod;
   }
 
-  /** Makes the Endpoints of a service say that these are its pods. */
+  /** Sets a service's Endpoints. */
   serve(service: string, ...addresses: readonly string[]): Endpoints {
     const subsets = addresses.map((address) => ({
       addresses: [{ ip: address.split(":")[0]! }],
@@ -87,7 +86,7 @@ export class MeshUnderTest {
     return object;
   }
 
-  /** Writes what the proxies are told to do wrong. */
+  /** Writes the proxies' sabotage settings. */
   configure(data: Record<string, string>): void {
     this.api.put({ metadata: { name: configName, namespace: "mesh" }, data });
   }

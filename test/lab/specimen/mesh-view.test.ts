@@ -10,7 +10,7 @@ describe("whether the proxies know where services are", function () {
   });
   afterEach(() => mesh.end());
 
-  it("is told by the addresses that they send to: not those of a deployment that they have not heard of, nor those that are gone", async () => {
+  it("is judged by their addresses: none of a deployment missing, and none stale", async () => {
     const [old, fresh] = [
       await mesh.pod((_request, response) => response.end("old")),
       await mesh.pod((_request, response) => response.end("fresh")),
@@ -35,7 +35,7 @@ describe("whether the proxies know where services are", function () {
     assert.equal((await mesh.ask("http://accounts/")).text, "fresh");
   });
 
-  it("is not so of one that does not answer", async () => {
+  it("is false for a proxy that doesn't answer", async () => {
     assert.equal(await meshTrouble(mesh.api.client(), ["127.0.0.1:1"]), "the linkerd at 127.0.0.1:1 does not answer");
   });
 });

@@ -64,14 +64,14 @@ describe("the sabotage of the specimen", () => {
     });
   });
 
-  it("leaves the gateway one replica, and gives it back its three", async () => {
+  it("scales the gateway to one replica, and back to three", async () => {
     await turn("gateway-single-replica", true);
     assert.equal(await gateways(), 1);
     await turn("gateway-single-replica", false);
     assert.equal(await gateways(), 3);
   });
 
-  it("may be on before there is anything to make wrong", async () => {
+  it("may be on before its objects exist", async () => {
     const [later, empty] = [createSabotage(), createFakeClient()];
     later.set("gateway-single-replica", true);
     const { applied } = followSpecimenSabotage(later, empty, () => {});
@@ -80,7 +80,7 @@ describe("the sabotage of the specimen", () => {
     assert.equal((await empty.get(deployments, { namespace: "bank", name: "api-gateway" })).spec.replicas, 1);
   });
 
-  it("replaces the pods that deal with events, with what they do wrong", async () => {
+  it("replaces the event pods with faulty ones", async () => {
     const client = createFakeClient();
     await makeSpecimens(client, specimenWith(true));
     const { applied } = followSpecimenSabotage(sabotage, client, () => {}, true);
@@ -95,7 +95,7 @@ describe("the sabotage of the specimen", () => {
     assert.equal(await wrong("accounts"), undefined);
   });
 
-  it("waits until the last pod from before has gone", async () => {
+  it("waits until the last old pod has gone", async () => {
     const client = createFakeClient();
     await makeSpecimens(client, specimenWith(true));
     const { rolledOut } = followSpecimenSabotage(sabotage, client, () => {}, true);
@@ -128,7 +128,7 @@ describe("the sabotage of the specimen", () => {
     assert.equal(await gateways(), 1);
   });
 
-  it("makes the ConfigMap again when somebody has deleted it", async () => {
+  it("recreates a deleted ConfigMap", async () => {
     await fake.delete(configMaps, { namespace: "mesh", name: "linkerd-config" });
     await turn("mesh-no-retries", true);
     assert.deepEqual(await config(), {
@@ -139,7 +139,7 @@ describe("the sabotage of the specimen", () => {
     });
   });
 
-  it("is refused where there is no specimen, and put into the cluster before the answer where there is", async () => {
+  it("is refused without a specimen, and otherwise applied before the call returns", async () => {
     const lab = (parts: { kubernetes: boolean; specimen: boolean }): Lab =>
       ({
         config: { name: "lab", kubeAssets: null, ...parts },
@@ -162,7 +162,7 @@ describe("the sabotage of the specimen", () => {
     assert.equal(await gateways(), 1);
   });
 
-  it("touches nothing for what is not its own", async () => {
+  it("ignores other sabotages", async () => {
     const before = fake.requests.length;
     await turn("no-replacement", true);
     await turn("mesh-stale-endpoints", true);

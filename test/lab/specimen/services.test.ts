@@ -59,7 +59,7 @@ describe("the specimen’s services", function () {
       body: typeof body === "string" ? body : JSON.stringify(body),
     });
 
-  it("answer through the gateway, by path, and say which pod it was", async () => {
+  it("answer through the gateway, by path, and name the pod", async () => {
     await bank();
     const ask = (path: string): Promise<Answered> => net.ask(`http://api-gateway${path}`);
     const account = await ask("/accounts/acc_7");
@@ -128,7 +128,7 @@ describe("the specimen’s services", function () {
     assert.equal((await pay({ account: "acc_7", to: "acc_8", amountPence: 1 }, key)).status, 201);
   });
 
-  it("pass deadline and trace from hop to hop, and say 502 when the way ends", async () => {
+  it("pass deadline and trace from hop to hop, and answer 502 at a dead end", async () => {
     const seen: Record<string, unknown>[] = [];
     const accounts = await net.pod((request, response) => {
       seen.push(request.headers);
@@ -199,7 +199,7 @@ describe("the specimen’s services", function () {
       assert.throws(() => shiftsIn(wrong), /give a service's version and a percentage, such as accounts-v2:10/);
   });
 
-  it("end in order: first not ready while serving, then finishing what is under way", async () => {
+  it("shut down gracefully: first not ready but serving, then finishing requests in flight", async () => {
     const slow = await serve(
       () => new Promise((resolve) => void setTimeout(() => resolve({ status: 200, body: "late" }), 400)),
       { host: "127.0.0.1", port: 0, pod: "slow-1", version: "v1", log: () => {} },

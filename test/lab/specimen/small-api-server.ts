@@ -9,19 +9,18 @@ import type { Endpoints } from "../../../lab/kubernetes/workloads.ts";
 import { certificate, key } from "../kubernetes/loopback-certificate.ts";
 
 /**
- * A real server on loopback that knows Endpoints, ConfigMaps and Pods: lists, watches from a resourceVersion on, and
- * merges of annotations.
+ * A real server on loopback for Endpoints, ConfigMaps and Pods: lists, watches from a resourceVersion, and annotation
+ * patches.
  */
 export interface SmallApiServer {
   put(object: Endpoints | ConfigMap | Pod): void;
   remove(object: Endpoints | ConfigMap | Pod): void;
-  /** As it is now; undefined when there is none. */
   get(plural: string, namespace: string, name: string): KubeObject | undefined;
-  /** Watches stay open and say nothing; what happens meanwhile is told afterwards. */
+  /** Watches stay open but silent, and catch up afterwards. */
   stall(on: boolean): void;
   /** Ends all watches; positions before now are too old. */
   compact(): void;
-  /** Answers nobody, and ends all connections. */
+  /** Stops answering, and closes all connections. */
   setDown(on: boolean): void;
   /** Lists and watches so far. */
   readonly requests: string[];
@@ -70,7 +69,7 @@ export async function startSmallApiServer(): Promise<SmallApiServer> {
     deliver();
   };
 
-  /** Merges annotations, as the only change that anybody makes here. */
+  /** Merges annotations, the only patch that is needed here. */
   const patch = (path: string, { metadata }: Annotated): KubeObject => {
     const [namespace, plural, name] = path.split("/").slice(-3);
     const { object } = stored.get(`${plural} ${namespace}/${name}`)!;

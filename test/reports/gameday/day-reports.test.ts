@@ -25,7 +25,7 @@ describe("the report of a game day", () => {
         assert.equal(render(killed).match(/longest outage at most 5/g)?.length, 2);
       });
 
-      it("has the minutes: who said what, the first fault, notes with how long something had been broken", () => {
+      it("has the minutes: who said what, the first fault, and notes with the time since then", () => {
         const text = render(killed)
           .replaceAll(/<[^>]*>/g, " ")
           .replaceAll(/ +/g, " ");
@@ -38,7 +38,7 @@ describe("the report of a game day", () => {
         assert.match(text, /A pause of 15 min began/);
       });
 
-      it("of a day that was killed says so, and that something may still be broken", () => {
+      it("says if the day was killed, and that something may still be broken", () => {
         const text = render(killed);
         assert.match(text, /The day did not end: it was killed, or is still going on/);
         assert.match(text, /Something may still be broken/);
@@ -50,7 +50,7 @@ describe("the report of a game day", () => {
         assert.match(render(killed), /Findings[\s\S]*Action items[\s\S]*what[\s\S]*who[\s\S]*by when/);
       });
 
-      it("copes with a day that was killed as it began, ends in one newline, and is the same for the same journal", () => {
+      it("copes with a day killed at its start, ends in one newline, and is deterministic", () => {
         const begun = judgeDay(DayBuilder.begun().entries);
         assert.match(render(begun), /[^\n]\n$/);
         assert.doesNotMatch(render(begun), /undefined|NaN|\[object/);
@@ -60,7 +60,7 @@ describe("the report of a game day", () => {
       });
 
       for (const hostile of hostileTexts) {
-        it(`shows no unseen or reordering character of ${JSON.stringify(hostile)}`, () => {
+        it(`shows no invisible or bidirectional character of ${JSON.stringify(hostile)}`, () => {
           const text = render(judgeDay(sampleDay(hostile)));
           assert.doesNotMatch(
             text,
@@ -72,7 +72,7 @@ describe("the report of a game day", () => {
     });
   }
 
-  it("as HTML has no script, no inline style and nothing to load, and links only beside its own folder", () => {
+  it("as HTML has no script, no inline style and nothing to load, and links only to sibling folders", () => {
     const page = dayHtml(killed);
     assert.match(
       page,
@@ -115,7 +115,7 @@ describe("the report of a game day", () => {
     }
   });
 
-  it("as Markdown keeps what people have written, when it is made again", () => {
+  it("as Markdown keeps what people have written when it is regenerated", () => {
     const written = "\n## Findings\n\n1. The alarm came late.\n";
     const text = dayMarkdown(killed, written);
     assert.ok(text.endsWith(`${keptFrom}\n${written}`));

@@ -3,7 +3,7 @@ import { planDay } from "../../../runner/campaigns/gameday/draw.ts";
 import { loadGameday } from "../../../scenarios/gameday.ts";
 import { brokenAs, ranAs } from "../../cli/gameday/scripted-day.ts";
 
-/** The journal of a day, each entry so many seconds after 10:00 UTC. */
+/** Builds a day's journal; times are seconds after 10:00 UTC. */
 export class DayBuilder {
   readonly entries: DayEntry[] = [];
 
@@ -18,7 +18,7 @@ export class DayBuilder {
     return this;
   }
 
-  /** @param text that stands in all places that people or the platform fill */
+  /** @param text used wherever people or the platform supply text */
   static begun(text = "The autumn game day"): DayBuilder {
     const file =
       "name: autumn\ntitle: x\nwhy: x\ndrills: [{ drill: one }, { drill: two }, { drill: three }, { draw: pick 1 of four }]\n";
@@ -45,7 +45,7 @@ export class DayBuilder {
   }
 }
 
-/** One drill of each kind of end: held, broken, refused, killed with the day. */
+/** One drill for each ending: held, broken, refused, and killed with the day. */
 export function sampleDay(text?: string): DayEntry[] {
   const says = text ?? "the graphs dip";
   const first =

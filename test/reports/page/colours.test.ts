@@ -25,7 +25,7 @@ const visions = {
   ],
 } as const;
 
-/** Lightness and two opponent colours (CIELAB) of a colour such as `#a9d8cc`, as seen. */
+/** The perceived CIELAB value of a colour such as `#a9d8cc`. */
 function labOf(hex: string, matrix: readonly (readonly number[])[]): number[] {
   const linear = [1, 3, 5]
     .map((at) => Number.parseInt(hex.slice(at, at + 2), 16) / 255)
@@ -55,12 +55,12 @@ const colourOf = (sheet: string, called: string): string => new RegExp(`--${call
 describe("the colours of the charts", () => {
   for (const [scheme, sheet] of Object.entries({ light, dark })) {
     for (const [vision, matrix] of Object.entries(visions)) {
-      it(`are told apart where it is ${scheme}, by eyes that are ${vision}`, () => {
+      it(`are distinguishable in ${scheme} mode: ${vision}`, () => {
         for (const [index, left] of lanes.entries()) {
           for (const right of lanes.slice(index + 1)) {
             const [a, b] = [labOf(colourOf(sheet, left), matrix), labOf(colourOf(sheet, right), matrix)];
             const difference = Math.hypot(...a.map((one, at) => one - b[at]!));
-            // About ten are seen at a glance.
+            // A difference of about ten is visible at a glance.
             assert.ok(difference > 15, `${left} and ${right}: ${difference.toFixed(1)}`);
           }
         }

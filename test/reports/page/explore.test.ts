@@ -49,12 +49,12 @@ describe("the window that the charts show", () => {
     );
   });
 
-  it("keeps the instant under the pointer where it is, while it zooms", () => {
+  it("keeps the instant under the pointer in place while zooming", () => {
     assert.deepEqual(zoomed(whole, whole, 5, 0), { fromMs: -1_000, toMs: 4_000 });
     assert.deepEqual(zoomed({ fromMs: -1_000, toMs: 4_000 }, whole, 1 / 5, 0), whole);
   });
 
-  it("is a close-up where a link leads to an instant, also at the ends", () => {
+  it("zooms in on a linked instant, even at the edges", () => {
     assert.deepEqual(closeUp({ fromMs: 0, toMs: 12_000 }, { fromMs: 0, toMs: 12_000 }, 6_000), {
       fromMs: 5_000,
       toMs: 7_000,
@@ -64,7 +64,7 @@ describe("the window that the charts show", () => {
     assert.deepEqual(fitted({ fromMs: 15_000, toMs: 90_000 }, whole), whole);
   });
 
-  it("is shown by the chart that is drawn finest for it", () => {
+  it("uses the most detailed chart that covers it", () => {
     const charts = [whole, { fromMs: -800, toMs: 9_000 }, { fromMs: -200, toMs: 2_000 }];
     assert.equal(finest(charts, { fromMs: 0, toMs: 1_000 }), 2);
     assert.equal(finest(charts, { fromMs: 0, toMs: 3_000 }), 1);
@@ -79,7 +79,7 @@ describe("the window that the charts show", () => {
 });
 
 describe("an instant in the report", () => {
-  it("is named from the first fault on and in UTC", () => {
+  it("is given relative to the first fault, and in UTC", () => {
     assert.deepEqual(instantNames(1_240, Date.parse("2026-11-23T10:21:38.512Z")), ["t+1.240 s", "10:21:39.752 UTC"]);
     assert.deepEqual(instantNames(-500, null), ["t−0.500 s", ""]);
   });
@@ -98,7 +98,7 @@ describe("an instant in the report", () => {
 });
 
 describe("what the lanes say at an instant", () => {
-  it("is what was measured there, lanes that say the same together", () => {
+  it("is what was measured there, with identical lanes grouped", () => {
     const said = new Map(readAll(readingsOf(heldRun), 1_100).map(({ group, said: values }) => [group, values]));
     assert.deepEqual(said.get("writes"), [{ text: "bad: etcdserver: request timed out", lanes: ["writes"] }]);
     assert.deepEqual(said.get("members"), [
@@ -120,7 +120,7 @@ describe("what the lanes say at an instant", () => {
     );
   });
 
-  it("is in order and names texts that there are, of any run", () => {
+  it("is ordered and refers only to existing texts, for any run", () => {
     fc.assert(
       fc.property(anyRun, (run) => {
         const { lanes, texts } = readingsOf(run);
@@ -137,7 +137,7 @@ describe("what the lanes say at an instant", () => {
 });
 
 describe("the events of a run", () => {
-  it("are in the order of time, each of a known kind, of any run", () => {
+  it("are in time order, each of a known kind, for any run", () => {
     fc.assert(
       fc.property(anyRun, (run) => {
         const events = eventsOf(run);
@@ -149,7 +149,7 @@ describe("the events of a run", () => {
     );
   });
 
-  it("tell of phases, faults, what was undone or not, outages, states, calls and notes", () => {
+  it("cover phases, faults, undos, outages, states, calls and notes", () => {
     const lines = Object.values(sampleRuns)
       .flatMap(eventsOf)
       .map(({ kind, what }) => `${kind}: ${what}`);
@@ -169,7 +169,7 @@ describe("the events of a run", () => {
     }
   });
 
-  it("leave out calls and states before faults and outages", () => {
+  it("drop calls and states before they drop faults and outages", () => {
     const events = eventsOf(sampleRuns["node-loss"]!);
     const { shown, more } = cutEvents(events, 40);
     assert.equal(shown.length + more, events.length);
@@ -181,7 +181,7 @@ describe("the events of a run", () => {
     }
   });
 
-  it("are found by words in any order, whatever their capitals", () => {
+  it("are found by words in any order and case", () => {
     assert.ok(isFound("peer-1: instance Terminated (ec2)", "EC2 terminated"));
     assert.ok(!isFound("peer-1: instance running", "peer-1 gone"));
     assert.ok(isFound("anything", ""));
@@ -189,7 +189,7 @@ describe("the events of a run", () => {
 });
 
 describe("the page’s script", () => {
-  it("is a script, without types, and named by its hash in the policy", () => {
+  it("is plain JavaScript, and allowed by its hash in the policy", () => {
     assert.doesNotThrow(() => new Script(script));
     assert.doesNotMatch(script, /\bimport\b|\bexport\b|<\/|<!--|\binterface\b/);
     assert.equal(scriptHash, `sha256-${createHash("sha256").update(script).digest("base64")}`);
@@ -205,7 +205,7 @@ describe("the page’s script", () => {
 });
 
 describe("a target of the report", () => {
-  it("has an address of its own, whatever it is called", () => {
+  it("has its own anchor, whatever its name", () => {
     const named = (target: string) => ({ ...heldRun.waterfall[0]!, target });
     assert.deepEqual(targetIds(["peer-1", "peer-1", 'Worker "x"<b>', "שלום"].map(named)), [
       "target-peer-1",

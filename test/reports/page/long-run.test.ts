@@ -63,7 +63,7 @@ describe("the HTML report of an hour’s drill", function () {
     assert.ok(Buffer.byteLength(page) < 2_000_000, `${Buffer.byteLength(page)} bytes`);
   });
 
-  it("names each lane’s beginning, its end and a failure that stands alone", () => {
+  it("names each lane’s beginning, its end and an isolated failure", () => {
     const { lanes, texts } = readingsOf(run);
     for (const name of [...probes, "pay"]) {
       const { spans } = lanes.find((lane) => lane.name === name)!;

@@ -37,7 +37,7 @@ describe("requests from several nodes", () => {
     assert.match(text.render(nodesRun), /requests of .*\n {2}pay, all 6 /);
   });
 
-  it("have three charts and a strip for each node, with its outages; all else is folded", () => {
+  it("have three charts and a strip per node, with its outages; the rest is collapsed", () => {
     const page = html.render(nodesRun);
     const [open] = page.slice(page.indexOf('class="lanes"')).split('<details class="single">');
     const labels = [...open!.matchAll(/aria-label="(pay[^"]*)"/g)].map(([, label]) => label!);

@@ -6,14 +6,14 @@ describe("how much slower each second was", () => {
   const factors = (...slices: readonly ReturnType<typeof second>[]) =>
     slowdowns(slices)?.slices.map(({ factor }) => factor);
 
-  it("is told beside the median before the fault, which has the time 0", () => {
+  it("is relative to the median before the fault, which is at time 0", () => {
     assert.deepEqual(
       factors(second(-2_500, 10), second(-1_500, 9), second(-500, 50), second(500, 400), second(1_500, 10)),
       [1, 0.9, 5, 40, 1],
     );
   });
 
-  it("is not told where too little was seen before, and not by answers that take no time", () => {
+  it("is omitted if the baseline is too thin, or its answers took no time", () => {
     assert.equal(factors(second(-500, 10), second(500, 400)), undefined);
     assert.deepEqual(factors(second(-2_500, 0.01), second(-1_500, 0.01), second(500, 0.5)), [0.01, 0.01, 0.5]);
   });

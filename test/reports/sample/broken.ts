@@ -3,7 +3,7 @@ import { heldRun } from "./held.ts";
 import { probes } from "./seen.ts";
 import { slos, startMs } from "./setting.ts";
 
-/** Broken: with the groups stopped, nothing is replaced. */
+/** Broken: with the groups suspended, nothing is replaced. */
 export const brokenRun: JudgedRun = {
   ...heldRun,
   run: {

@@ -2,7 +2,7 @@ import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { backMs, faults, hitMs, probes, recovery } from "./seen.ts";
 import { endMs, idOf, peers, scenario, slos, startMs } from "./setting.ts";
 
-/** Held: a zone and one more lost, and all of it back. */
+/** Held: a zone and one more member lost, and all of them back. */
 export const heldRun: JudgedRun = {
   schemaVersion: 1,
   run: {

@@ -11,7 +11,7 @@ const at = (ms: number): number => ms + faultAtMs;
 const rng = seeded(7);
 const encoder = latencyEncoder();
 
-/** What becomes of a request that is due at a moment, and after how long. */
+/** The outcome and latency of a request that is due at this time. */
 type Answering = (dueMs: number) => readonly [outcome: Outcome, afterMs: number];
 
 /** Most are quick, a few are slow; `stress` makes all of them slower. */
@@ -20,7 +20,7 @@ function served(stress = 1): number {
   return (3 + 2 * rng.next() + 2 * rng.next() ** 4) * stress * unlucky;
 }
 
-/** A service that is refused, then hangs, then is overloaded, and slowly gets well. */
+/** A service that refuses, then hangs, then is overloaded, and slowly recovers. */
 const payments: Answering = (dueMs) => {
   if (dueMs < 0 || dueMs > 11_000) return ["ok", served()];
   if (dueMs < 1_300) return ["refused", 1];
@@ -118,7 +118,7 @@ function journal(): JournalBuilder {
   return made.end(4_200, endMs);
 }
 
-/** Requests that fail in several ways one after another, and a service that slowly gets well. */
+/** Requests that fail in several ways in turn, and a service that slowly recovers. */
 export const requestsRun = judge(journal().entries);
 
 /** Where the requests of {@link nodesRun} come from. */

@@ -38,7 +38,7 @@ function stream(name: string, changes: Partial<JudgedStream>): JudgedStream {
   };
 }
 
-/** When a lost member came back, in milliseconds; the zone's members are hit at 0, the one besides at 1 s. */
+/** When each lost member came back; the zone's members are hit at 0, the extra one at 1 s. */
 export const backMs: Readonly<Record<string, number>> = {
   "peer-1": 5_120,
   "peer-4": 5_480,
