@@ -33,10 +33,9 @@ const record = left.extend({
 });
 
 /**
- * Groups notice a loss, try to launch and fail, as when a zone runs out of capacity. They get a launch template that
- * bids too little for spot instances: a capacity of zero would terminate their instances, and an invalid image is
- * refused when the template is set. It is a separate template, because a new version of the group's own would become
- * `$Latest` for others too.
+ * The groups get a launch template that bids too little for spot instances: a capacity of zero would terminate their
+ * instances, and an invalid image is refused when the template is set. It is a separate template, because a new version
+ * of the group's own would become `$Latest` for others too.
  */
 export default defineFault({
   summary: "makes launches fail in Auto Scaling Groups",
@@ -258,11 +257,7 @@ async function failedLaunches(
     );
 }
 
-/**
- * The undo restores what the plan saw, so it would overwrite any change made since.
- *
- * @throws ExpectedError when a group's launch template has changed
- */
+/** The undo restores what the plan saw, so it would overwrite any change made since. */
 async function requireAsPlanned(
   groups: z.output<typeof record>["groups"],
   autoScaling: AutoScalingClient,

@@ -20,7 +20,6 @@ type Process = (typeof processNames)[number];
 const processesOf = (settings: unknown): readonly string[] =>
   z.object({ processes: z.array(z.string()) }).parse(settings).processes;
 
-/** Stops groups from doing their job: instances lost in the meantime are not replaced. */
 export default defineFault<{ processes: readonly Process[] }>({
   summary: "suspends processes of Auto Scaling Groups, such as Launch",
   undoneBy: "resuming the processes that it suspended",

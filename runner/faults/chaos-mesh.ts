@@ -40,7 +40,6 @@ import { objectName } from "./shared/undo-records.ts";
 import { podNames, readPod, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 const podRefs = z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() }));
-/** Stored on the object. */
 const left = z.strictObject({ chaos: z.enum(chaosKinds) });
 const record = left.extend({
   fault: z.string(),
@@ -63,7 +62,6 @@ const injectsWithinMs = 60_000;
 const graceMs = 2 * 60_000;
 const lookAgainMs = 500;
 
-/** Chaos Mesh injects the fault; firedrill gives the verdict. */
 export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; peers?: z.output<typeof peerSchema> }>({
   summary: "breaks pods with any kind of Chaos Mesh experiment",
   description:
@@ -304,7 +302,6 @@ function refFor(
   return { resource: chaosResource(chaos), namespace, name: objectName(fault, context) };
 }
 
-/** These pods and no others. */
 function selecting(pods: readonly PodRef[]) {
   const names = Map.groupBy(pods, ({ namespace }) => namespace);
   return {

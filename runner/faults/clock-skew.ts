@@ -58,7 +58,6 @@ set_clock() {
 /** Time daemons, with their names truncated as the kernel does. */
 const keepers = "systemd-timesyn | chronyd | ntpd | openntpd | ptp4l | phc2sys";
 
-/** A machine's clock has drifted, or was set wrong. */
 export default changesMachines<Skew>({
   summary: "sets the clock of machines forward or back",
   description:

@@ -45,7 +45,6 @@ const mostLines = 500;
 /** Extra time on top of a command's own timeout. */
 const graceMs = 30_000;
 
-/** Breaks what only the user's own program can: fails over a database, powers off a machine, restores a backup. */
 export default defineFault<{ run: string }>({
   summary: "runs a command defined in the environment file",
   description:
@@ -214,7 +213,6 @@ export default defineFault<{ run: string }>({
 
 type Given = z.output<typeof left>["targets"];
 
-/** @throws ExpectedError when the environment file has no such command */
 function commandNamed(
   name: string,
   { environment: { commands = {} } }: Pick<World, "environment">,
@@ -270,11 +268,7 @@ async function isInForce(
   return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
 }
 
-/**
- * Resolves a selection: to pods if it uses pod keys, otherwise to machines.
- *
- * @throws ExpectedError when it matches nothing
- */
+/** Selects pods if the selection uses pod keys, otherwise machines. */
 function chooseAny({ id, select = {} }: Pick<FaultSpec, "id" | "select">, context: PlanContext): Target[] {
   if (selectsPods(select) || select.node !== undefined) return pickPods({ id, select }, context).map(podTarget);
   const { inventory, rng } = context;

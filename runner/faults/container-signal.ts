@@ -3,7 +3,6 @@ import { defineFault, pickPods, podSelects } from "../kinds/index.ts";
 import { signalNames, type SignalName } from "./shared/kubernetes/container-processes.ts";
 import { planSignals, signalling } from "./shared/kubernetes/container-signalling.ts";
 
-/** A process hangs (STOP) or receives another signal. The pod stays. */
 export default defineFault<{ signal: SignalName; container?: string }>({
   ...signalling,
   summary: "sends a signal to the processes of a container",

@@ -3,7 +3,6 @@ import { percentage } from "../../scenarios/values.ts";
 import { changesMachines } from "./shared/machines/change.ts";
 import { loadsMachine, lowersLimit, perMille } from "./shared/machines/pressure.ts";
 
-/** CPU starvation, as with a noisy neighbour or a limit that is too low. */
 export default changesMachines<{ take: number }>({
   summary: "takes CPU time from machines, services or containers",
   description: "Runs busy loops on a whole machine, or lowers the cgroup limit of a service or container.",

@@ -46,13 +46,11 @@ const millicores = z.string().regex(/^[1-9]\d*m$/, {
   abort: true,
 });
 
-/** How long a kubelet may take to resize a pod and report it. */
 const kubeletMs = 30_000;
 
 /**
- * A container gets less CPU than it needs. The pod is resized in place: changing the workload's template would replace
- * it, and the drill would measure a rollout. A running pod's limit can't be removed, so a container without one is
- * refused: there would be no undo.
+ * The pod is resized in place: changing the workload's template would replace it, and the drill would measure a
+ * rollout. A running pod's limit can't be removed, so a container without one is refused: there would be no undo.
  */
 export default defineFault<{ to: string; container?: string }>({
   summary: "lowers a container's CPU limit without a restart",
@@ -226,10 +224,7 @@ function isLowered(pod: V1Pod, throttled: Throttled | undefined): boolean {
   );
 }
 
-/**
- * The planned change to the pod, or why it is refused. Checked with a dry run. @throws KubernetesFailure when the API
- * does not answer
- */
+/** The planned change to the pod, or why a dry run refused it. */
 async function look(
   { namespace, name, uid, mirror, node }: Pod,
   container: string,

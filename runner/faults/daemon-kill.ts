@@ -2,7 +2,6 @@ import { z } from "zod";
 import { defineFault, podSelects, podTarget } from "../kinds/index.ts";
 import { goneWithinMs, pickDaemons, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 
-/** Kills the daemons of some nodes, which also hits everything on those nodes that depends on them. */
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes a DaemonSet's pods on the selected nodes",
   example: { graceSeconds: 0, select: { namespace: "shop", owner: "daemonset/agent", pick: "one-per-zone" } },

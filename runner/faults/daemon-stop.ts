@@ -3,10 +3,7 @@ import { defineFault, podSelects } from "../kinds/index.ts";
 import { planSignals, signalling } from "./shared/kubernetes/container-signalling.ts";
 import { pickDaemons } from "./shared/kubernetes/pods.ts";
 
-/**
- * The daemons of some nodes hang: they accept connections but never answer. That is worse than a crash, since nothing
- * restarts them.
- */
+/** A hung daemon accepts connections but never answers. That is worse than a crash, since nothing restarts it. */
 export default defineFault<{ container?: string }>({
   ...signalling,
   summary: "freezes the processes of a DaemonSet's pods",

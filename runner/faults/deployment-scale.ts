@@ -40,7 +40,6 @@ function scaledBack(same: object, replicas: number | undefined): object {
   };
 }
 
-/** A Deployment with more or fewer pods than it should have. */
 export default defineFault<{ to: number }>({
   summary: "scales Kubernetes Deployments up or down",
   undoneBy: "restoring the original number of replicas",

@@ -4,7 +4,6 @@ import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } fr
 
 const errors = ["EIO", "ENOSPC", "EDQUOT", "EROFS"] as const;
 
-/** A failing disk, for one process only. */
 export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
   summary: "makes disk calls fail for a single process",
   description: "Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.",

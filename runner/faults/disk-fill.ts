@@ -28,8 +28,8 @@ const holders = `
 holders() { ls -l /proc/[0-9]*/fd 2>/dev/null | awk -F / -v file="/$key (deleted)" '/^\\/proc/ { pid = $3 } index($0, file) && !told[pid]++ { print pid }'; }`;
 
 /**
- * A full file system. A process holds the space through a deleted file, so the kernel frees it when that process exits
- * or the machine reboots.
+ * A process holds the space through a deleted file, so the kernel frees it when that process exits or the machine
+ * reboots.
  */
 export default changesMachines<{ path: string; to: number }>({
   summary: "fills a file system on machines to a given level",

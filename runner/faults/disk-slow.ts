@@ -4,7 +4,6 @@ import { positiveDuration } from "../../scenarios/values.ts";
 import { changesMachines } from "./shared/machines/change.ts";
 import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "./shared/machines/traced-calls.ts";
 
-/** A slow disk, for one process only. */
 export default changesMachines<HitCalls & { delay: number }>({
   summary: "makes disk calls slow for a single process",
   description: "Each `fsync`, or whichever calls `calls` lists, takes longer.",

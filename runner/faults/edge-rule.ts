@@ -39,12 +39,11 @@ const settingsSchema = z.object({ url: z.string() });
 
 /** Requests per address of the edge: connections rotate through the addresses, and other clients take turns too. */
 const triesForEach = 3;
-/** The maximum request rate while checking. */
 const perSecond = 40;
 /** A rule that was just added, with no response to the call, may not be visible yet. */
 const showsWithinMs = 15_000;
 
-/** A firewall rule added under traffic: what matters is how long it takes to apply everywhere. */
+/** What matters is how long a new rule takes to apply everywhere. */
 export default defineFault<{ acl: string; url: string }>({
   summary: "adds a firewall rule against the drill's own requests",
   description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,

@@ -17,10 +17,7 @@ import { inPod, type PodMember, type World } from "../platform/index.ts";
 import { podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 import { termination } from "./shared/aws/termination.ts";
 
-/**
- * Kills etcd members, selected by their role in the cluster, along with the machine or pod that hosts them. For a
- * static pod that is the node's machine, since deleting its mirror pod does nothing.
- */
+/** For a static pod this kills the node's machine, since deleting its mirror pod does nothing. */
 export default defineFault({
   summary: "kills etcd members with the instances or pods they run on",
   example: { select: { leader: true } },

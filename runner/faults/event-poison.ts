@@ -9,7 +9,6 @@ interface Settings {
   readonly count: number;
 }
 
-/** An event published by mistake: it can't be withdrawn, and every consumer has to get past it. */
 export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>({
   summary: "publishes events that their consumers can't process",
   description: "They stay in the log. The environment has to list the topic in `events.topics`.",

@@ -39,7 +39,6 @@ const left = z.strictObject({ template: z.string() });
 const record = stoppedRecord.extend({ ...left.shape, own: z.array(z.string()).optional() });
 const settings = z.object({ stops: z.array(z.string()) });
 
-/** An AWS FIS experiment, with firedrill's verdict. */
 export default defineFault<{ template: string }>({
   summary: "starts an AWS FIS experiment from a template",
   description: "The template may stop EC2 instances, reboot them and wait; any other action is refused.",
@@ -275,7 +274,6 @@ export default defineFault<{ template: string }>({
   },
 });
 
-/** @throws ExpectedError when there is no such template */
 async function templateOf(
   { id, template }: { readonly id: string; readonly template: string },
   world: World,

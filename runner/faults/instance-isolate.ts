@@ -34,7 +34,6 @@ const record = left.extend({
 type Isolation = z.output<typeof record>;
 type Interface = Isolation["interfaces"][number];
 
-/** Blocks new connections to and from these machines. */
 export default defineFault({
   summary: "blocks new connections to and from EC2 instances",
   description: "Replaces their security groups with an empty one. Connections that are already open may survive.",
@@ -242,9 +241,7 @@ async function othersUsing(
   return `someone has attached ${others.join(", ")} to our security group ${own.join(", ")}, which allows no traffic; move it to other groups and delete ours`;
 }
 
-/** The result of the undo for one interface. */
 interface Outcome {
-  /** What was done to it, or why it was left alone. */
   readonly said: string | undefined;
   /** How it differs from its original state. */
   readonly differs?: string;
@@ -261,7 +258,7 @@ interface Attempt {
 /**
  * Takes our group off an interface, and keeps what others have assigned since.
  *
- * @param current its groups as EC2 reports them; undefined if it is gone
+ * @param current undefined if the interface is gone
  * @param said the outcome of the previous attempt
  */
 async function restoreInterface(

@@ -6,7 +6,6 @@ import { planRestarts, seenToRestart } from "./shared/aws/sightings.ts";
 /** EC2 gives the OS a few minutes to shut down, then does a hard reset. */
 const hardAfterMs = 5 * 60_000;
 
-/** Reboots machines, as a kernel update does: memory is lost, disks and addresses stay. */
 export default defineFault({
   summary: "reboots EC2 instances, as a kernel update does",
   description:

@@ -19,7 +19,6 @@ import { observeStates, protectedOnes } from "./shared/aws/termination.ts";
 /** Stored on each instance. All get the same tags, in one call. */
 const left = z.strictObject({});
 
-/** Stops machines, as maintenance does: the disk stays, processes and memory don't. */
 export default defineFault({
   summary: "stops EC2 instances; their groups may replace them",
   undoneBy: "starting them again",

@@ -11,7 +11,6 @@ const calls: Readonly<Record<How, string | undefined>> = {
   orderly: "TerminateInstanceInAutoScalingGroup",
 };
 
-/** Kills machines: their processes, their addresses, and all data that is not on a separate volume. */
 export default defineFault<{ how: How }>({
   summary: "terminates EC2 instances, abruptly or gracefully",
   example: { how: "shutdown", select: { role: "etcd", pick: 1 } },

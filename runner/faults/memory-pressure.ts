@@ -3,7 +3,6 @@ import { percentage } from "../../scenarios/values.ts";
 import { changesMachines } from "./shared/machines/change.ts";
 import { loadsMachine, lowersLimit, perMille } from "./shared/machines/pressure.ts";
 
-/** Low memory: files are reread from disk, and programs stall on allocations. */
 export default changesMachines<{ take: number }>({
   summary: "takes memory from machines, services or containers",
   description:

@@ -39,21 +39,15 @@ interface Delay {
   readonly share: string;
 }
 
-/** The JSON that is written on the pod. */
 function delayText({ delay, of, share }: Delay): string {
   return JSON.stringify({ ms: delay, services: of, percent: Number.parseFloat(share) });
 }
 
-/** The delay that is currently requested on the pod. */
 function asksFor({ metadata }: V1Pod): string | undefined {
   return metadata?.annotations?.[delayKeys.delay];
 }
 
-/**
- * Waits until the pod's proxy confirms this delay (undefined: no delay), or the pod is gone.
- *
- * @throws Error when there is no confirmation within `forMs`; the signal's reason
- */
+/** Waits until the proxy confirms this delay (undefined: no delay), or the pod is gone; throws after `forMs`. */
 async function untilInForce(
   client: KubernetesClient,
   { namespace, name, uid }: PodRef,
@@ -79,10 +73,8 @@ const record = z.strictObject({
   pods: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() })),
 });
 
-/** How long a proxy may take to apply the delay and confirm it. */
 const proxyMs = 30_000;
 
-/** Requests take longer, as over a bad link: nothing fails, but everything that depends on them waits. */
 export default defineFault<{ delay: number; of: string[]; share: string }>({
   summary: "makes node-local proxies delay requests",
   undoneBy: "telling the proxies to stop",

@@ -54,7 +54,6 @@ const record = left.extend({ fault: z.string(), lastsMs: z.number() });
 /** The label that our policy selects on. The pods' own labels may also match pods that were not picked. */
 const cutOff = "firedrill.dev/cut-off";
 
-/** Pods keep running but can neither be reached nor reach anything. */
 export default defineFault<{ direction: Direction }>({
   summary: "cuts Kubernetes pods off with a NetworkPolicy",
   undoneBy: "deleting the policy",
@@ -268,7 +267,6 @@ export default defineFault<{ direction: Direction }>({
   },
 });
 
-/** How to verify that the pods are cut off, for each direction, or why that is not possible. */
 async function planLooks(
   picked: readonly Pod[],
   types: readonly PolicyType[],

@@ -49,7 +49,6 @@ const withDefault = ({ delay, jitter, loss, duplicates, bandwidth }: Slowness): 
     ? { delay: usualDelayMs }
     : { delay, jitter, loss, duplicates, bandwidth };
 
-/** A machine that answers late, and sometimes not at all. */
 export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonly number[] }, Settings>({
   summary: "delays, drops, duplicates or throttles packets on machines",
   description:

@@ -37,7 +37,6 @@ const record = z.strictObject({
 });
 const settings = z.object({ withinMs: z.number() });
 
-/** A node that is emptied for maintenance, as `kubectl drain --ignore-daemonsets` does. */
 export default defineFault<{ within: number; force: boolean; deleteEmptyDirData: boolean }>({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",

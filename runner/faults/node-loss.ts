@@ -13,7 +13,7 @@ import {
 } from "../kinds/index.ts";
 import { termination } from "./shared/aws/termination.ts";
 
-/** A node's machine dies, with all its pods. The API is not notified: the node just stops renewing its lease. */
+/** The API is not notified: the node just stops renewing its lease. */
 export default defineFault({
   summary: "terminates the EC2 instances of Kubernetes nodes",
   description: "All pods on them are lost. Instances are found by the `spec.providerID` of the nodes.",

@@ -7,7 +7,6 @@ import { goneWithinMs, mirrorObjections, podNames, replacedBy, seenToEnd } from 
 
 const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
 
-/** Pods are evicted, as for maintenance. */
 export default defineFault<{ graceSeconds?: number; within: number }>({
   summary: "evicts Kubernetes pods, respecting disruption budgets",
   example: { within: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },

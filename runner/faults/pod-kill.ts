@@ -2,7 +2,6 @@ import { z } from "zod";
 import { defineFault, pickPods, podSelects, podTarget } from "../kinds/index.ts";
 import { goneWithinMs, mirrorObjections, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 
-/** Pods are deleted, as with `kubectl delete`: disruption budgets don't apply. */
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes Kubernetes pods, ignoring disruption budgets",
   example: { graceSeconds: 0, select: { namespace: "shop", owner: "deployment/web", pick: 1 } },

@@ -22,7 +22,6 @@ const beforeSchema = z.record(
   z.object({ process: placedProcessSchema, processes: z.array(z.string()), services: z.string().optional() }),
 );
 
-/** Processes die without warning, as in a crash or an OOM kill. */
 export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
   summary: "kills processes on machines, for their supervisor to restart",
   description:
@@ -182,11 +181,7 @@ by_parent() {
 }
 restarter() { by_container "$1" || by_unit "$1" "$2" || by_parent "$1"; }`;
 
-/**
- * For planning, after `findsProcesses`: reports what restarts them as the fact `restarter`.
- *
- * @param refuses whether to refuse if nothing is known to
- */
+/** Runs after `findsProcesses`, and reports the fact `restarter`. With `refuses`, refuses if there is none. */
 const findsRestarters = (refuses: boolean): string => `${restartLibrary}
 all=$(echo $(pids))
 restarters=

@@ -6,7 +6,6 @@ import { findsProcesses, processLibrary } from "./shared/machines/processes.ts";
 
 const seconds = (ms: number): string => String(ms / 1000);
 
-/** A process hangs, for the whole fault or repeatedly, as in a long garbage collection. */
 export default changesMachines<{ pause?: number; every?: number }>({
   summary: "pauses processes on machines, once or repeatedly",
   description:

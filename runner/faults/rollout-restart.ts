@@ -27,7 +27,6 @@ const restartedBy = "firedrill.dev/restarted-by";
 type Restartable = keyof typeof resourceOf;
 type Live = V1Deployment | V1StatefulSet | V1DaemonSet;
 
-/** Replaces all pods of a workload at the pace that it allows, as `kubectl rollout restart` does. */
 export default defineFault({
   summary: "restarts Deployments, StatefulSets and DaemonSets",
   description: "Works like `kubectl rollout restart`, and does not wait for the rollout to finish.",
@@ -106,7 +105,6 @@ function resourceOfTarget({ workload = "" }: Target): Resource {
   return resourceOf[workload.split("/")[0] as Restartable];
 }
 
-/** How many pods the controller has created from the newest template. */
 function newPodsOf({ status }: Live): number {
   if (!status) return 0;
   return (
@@ -141,7 +139,6 @@ function whyNothingRestarts({ ref, desired }: Workload, live: Live | undefined):
   return undefined;
 }
 
-/** How many pods the update strategy allows to be down at once. */
 function takenAtOnce({ kind, desired }: Workload, live: Live | undefined): number {
   const strategy = strategyOf(live);
   if (strategy === "Recreate") return desired;

@@ -27,7 +27,6 @@ for pid in $(pids); do
 done
 [ -z "$units" ] || echo "fact: units $units"`;
 
-/** A service is stopped gracefully, as by an operator, and nothing restarts it. */
 export default changesMachines<object>({
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that depend on them.",

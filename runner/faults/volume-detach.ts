@@ -46,7 +46,6 @@ const record = z.strictObject({
 });
 type DetachedVolume = z.output<typeof volumeRecord>;
 
-/** A disk disappears from under a running process. */
 export default defineFault({
   summary: "detaches the data volumes of running EC2 instances",
   description: "The detach is forced: nothing is unmounted first.",

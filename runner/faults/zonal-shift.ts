@@ -24,7 +24,6 @@ import {
 const left = z.strictObject({ balancer: z.string() });
 const record = z.strictObject({
   fault: z.string(),
-  /** The ARNs of the load balancers. */
   balancers: z.array(z.string()),
   zone: z.string(),
   zoneId: z.string(),
@@ -45,7 +44,6 @@ const mostMinutes = 72 * 60;
 const effectWithinMs = 3 * 60_000;
 const endsWithinMs = 60_000;
 
-/** What an operator does about an unhealthy zone before anyone knows what is wrong with it. */
 export default defineFault({
   responds: true,
   summary: "moves load balancers' traffic away from a zone",
@@ -231,7 +229,6 @@ export default defineFault({
 /** A shift that was just started may not be visible yet. */
 const showsWithinMs = 15_000;
 
-/** Why the traffic of a load balancer can't be shifted now; empty if it can. */
 async function whyNot(
   { arn, name }: { readonly arn: string; readonly name: string },
   shifts: ZonalShiftClient,

@@ -40,7 +40,7 @@ type Scope = "zone" | "all";
 /** By machine: where it has an interface that is not cut off. */
 const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
 
-/** A zone loses its network. Network ACLs are stateless: open connections break at once, in both directions. */
+/** Network ACLs are stateless: open connections break at once, in both directions. */
 export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, string>> }>({
   summary: "cuts the subnets of a zone off with a network ACL",
   undoneBy: "restoring the original ACL",

@@ -14,7 +14,6 @@ import {
 } from "./shared/aws/suspension.ts";
 import { termination } from "./shared/aws/termination.ts";
 
-/** A zone without power: its machines are gone, and none can be started there. */
 export default defineFault({
   summary: "terminates instances of a zone and blocks launches there",
   undoneBy: "allowing their groups to launch there again",

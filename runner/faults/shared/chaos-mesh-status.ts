@@ -31,12 +31,11 @@ const chaosSchema = z.object({
 });
 export type ChaosObject = z.output<typeof chaosSchema>;
 
-/** @throws if this isn't a Chaos Mesh 2 status */
 export function readChaos(object: unknown): ChaosObject {
   return chaosSchema.parse(object);
 }
 
-/** What the controller says of one pod: undefined before it has selected any. */
+/** Undefined until the controller has selected any pod. */
 export function phaseOf(
   { status }: ChaosObject,
   { namespace = "", name }: { readonly namespace?: string | undefined; readonly name: string },

@@ -4,7 +4,6 @@ import { exitCodes, ExpectedError, listed, messageOf, shortName, type Volume } f
 import type { FaultContext } from "../../kinds/index.ts";
 import { isConflict, isDenied, isGone, isPassing, missingRight, type MachineRef } from "../../platform/index.ts";
 
-/** A machine, as plans and undo records store it. */
 export const machineRef = z.strictObject({ id: z.string(), name: z.string(), address: z.string().optional() });
 
 export function refOfMachine({ id, name, address }: MachineRef): z.output<typeof machineRef> {
@@ -25,12 +24,10 @@ export function objectName(fault: string, { run }: Pick<FaultContext, "run">): s
 }
 
 /**
- * Makes sure that groups can be restored before changing them. Auto Scaling has no dry run, so the real undo is called
- * while it is still a no-op.
+ * Throws ExpectedError if the undo would be denied. Auto Scaling has no dry run, so the real undo is called while it is
+ * still a no-op.
  *
- * @param undo the actual undo call, which leaves the group unchanged
  * @param right the permission it needs, in case the service doesn't name the missing one
- * @throws ExpectedError when it is denied
  */
 export async function requireToUndo<T extends { readonly name: string }>(
   groups: readonly T[],
@@ -61,11 +58,8 @@ export async function requireToUndo<T extends { readonly name: string }>(
 }
 
 /**
- * Makes sure that Kubernetes would accept an undo. Being allowed the verb is not enough: an admission policy may reject
- * today what was accepted when the object was made.
- *
- * @param dryRun the undo's own call, as a dry run
- * @throws ExpectedError when it is rejected
+ * Throws ExpectedError if a dry run of the undo is rejected. Being allowed the verb is not enough: an admission policy
+ * may now reject what it accepted when the object was created.
  */
 export async function requireAdmitted(dryRun: () => Promise<unknown>): Promise<void> {
   try {

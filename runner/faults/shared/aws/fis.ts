@@ -12,7 +12,6 @@ const harmless = "aws:fis:wait";
 const instances = "aws:ec2:instance";
 
 const ends = "terminates instances, which cannot be undone; use the fault instance-terminate";
-/** Why other actions are refused, by id prefix. */
 const refused: readonly (readonly [start: string, why: string])[] = [
   ["aws:ec2:terminate-instances", ends],
   ["aws:ec2:send-spot-instance-interruptions", ends],
@@ -28,7 +27,6 @@ const refused: readonly (readonly [start: string, why: string])[] = [
   ["", "is not supported: firedrill cannot tell what it hits or whether it is undone; remove it from the template"],
 ];
 
-/** An action that breaks something, and one of its targets. */
 export interface Step {
   readonly verb: "stop" | "reboot";
   /** The target's name in the template. */
@@ -42,7 +40,6 @@ export function stepsOf({ actions }: Pick<FisTemplate, "actions">): Step[] {
   });
 }
 
-/** Every reason to refuse a template, or an experiment started from it. */
 export function whyRefused(template: FisTemplate): string[] {
   const { actions, targets, experimentOptions } = template;
   const steps = stepsOf(template);

@@ -31,7 +31,6 @@ export const partitionRecord = left.extend({
 });
 export type PartitionRecord = z.output<typeof partitionRecord>;
 
-/** @throws when our ACL's tags don't say which subnets it was made for */
 export function partitionFromTags(fault: string, things: readonly TaggedResource[]): PartitionRecord {
   const found = readLeft(things, "network-acl", left);
   if (!found[0]) throw new Error("no network ACL");
@@ -186,12 +185,7 @@ function tellEdits({ id, rules }: NetworkAcl, { fault, carry }: PartitionRecord,
  */
 const quota = 20;
 
-/**
- * The rules of an ACL that replaces a subnet's own, since a subnet can only have one: first the denials, then the
- * original rules.
- *
- * @param denied address ranges that are cut off
- */
+/** A subnet can only have one ACL, so ours has the denials first, then the original rules. */
 export function rulesAgainst(denied: readonly string[], own: readonly AclRule[]): AclRule[] {
   return [true, false].flatMap((egress) => {
     const behind = own.filter((rule) => rule.egress === egress).sort((a, b) => a.number - b.number);
@@ -200,7 +194,6 @@ export function rulesAgainst(denied: readonly string[], own: readonly AclRule[])
   });
 }
 
-/** Objects if these rules don't fit in an ACL. */
 export function noRoomForRules(
   { id, hasIpv6 }: Pick<NetworkAcl, "id" | "hasIpv6">,
   rules: readonly AclRule[],

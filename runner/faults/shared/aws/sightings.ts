@@ -28,8 +28,6 @@ type Door = NonNullable<Hosted["door"]>;
 /**
  * Plans how to verify that machines are cut off or restarting: through their etcd members, if firedrill can reach them,
  * or through the other members, which have to elect a new leader.
- *
- * @param hit what happens to the machines
  */
 export async function planDoors(
   targets: readonly Target[],
@@ -145,7 +143,6 @@ function replaced(name: string, others: readonly EtcdSelf[], member: string): Om
 }
 
 interface Seen extends Omit<Hosted, "door"> {
-  /** The machine's name. */
   readonly name: string;
   /** Whether it accepts a new connection; existing ones prove nothing. Undefined if there is no way to try. */
   readonly isOpen: boolean | undefined;

@@ -4,7 +4,6 @@ import type { FaultContext } from "../../../kinds/index.ts";
 import { codeOf } from "../../../platform/index.ts";
 import { removeOwnershipTags, restoreAll, taggedByAnother, tagsRecord } from "../../../undoing/index.ts";
 
-/** The undo record of faults that stop machines. */
 export const stoppedRecord = z.strictObject({
   fault: z.string(),
   lastsMs: z.number(),

@@ -16,7 +16,6 @@ import {
 } from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../undo-records.ts";
 
-/** The processes of Auto Scaling that can be suspended. */
 export const processNames = [
   "Launch",
   "Terminate",
@@ -49,7 +48,6 @@ export const suspensionPermissions = [
   "autoscaling:DeleteTags",
 ] as const;
 
-/** What a suspension of these processes would change. */
 export function planSuspension(
   groups: readonly Pick<Group, "name" | "suspended">[],
   processes: readonly string[],
@@ -66,7 +64,6 @@ export function planSuspension(
   };
 }
 
-/** Objections to groups whose tags leave no room for ours. */
 export function noRoomToSuspend(
   groups: readonly Pick<Group, "name" | "tags">[],
   processes: readonly string[],
@@ -77,7 +74,6 @@ export function noRoomToSuspend(
   );
 }
 
-/** @throws when a group's tags don't say what was suspended */
 export function suspensionFromTags(fault: string, things: readonly TaggedResource[]): SuspensionRecord {
   return {
     fault,
@@ -114,7 +110,6 @@ export async function suspend(record: SuspensionRecord, context: InjectContext):
   for (const { name, suspends } of changed) await autoScaling.suspend(name, suspends, context.signal);
 }
 
-/** Checks whether the groups report these processes as suspended. */
 export async function seenSuspended(
   { groups }: SuspensionRecord,
   processes: readonly string[],
@@ -134,7 +129,6 @@ export async function seenSuspended(
   });
 }
 
-/** The commands that resume the recorded processes. */
 export function resumeByHand({ groups }: SuspensionRecord, environment: Environment): string[] {
   return groups
     .filter(({ suspends }) => suspends.length > 0)
@@ -151,7 +145,6 @@ export function resumeByHand({ groups }: SuspensionRecord, environment: Environm
     );
 }
 
-/** Resumes the recorded processes and removes the tags. */
 export async function resume({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<string> {
   if (hasNotBegun({ marks })) return notBegun;
   const { world, signal } = context;

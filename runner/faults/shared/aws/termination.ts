@@ -123,7 +123,6 @@ function spares(error: unknown): boolean {
   return ["OperationNotPermitted", "InvalidInstanceID.NotFound"].includes(codeOf(error));
 }
 
-/** Checks which machines are no longer running. */
 export async function observeStates(
   targets: FaultPlan["targets"],
   { world, signal }: ObserveContext,
@@ -136,7 +135,6 @@ export async function observeStates(
   });
 }
 
-/** How many requests run in parallel. */
 const atOnce = 5;
 
 const protections: Readonly<Record<Protection, { readonly from: string; readonly lift: string }>> = {
@@ -144,7 +142,6 @@ const protections: Readonly<Record<Protection, { readonly from: string; readonly
   disableApiStop: { from: "being stopped, and so from termination", lift: "--no-disable-api-stop" },
 };
 
-/** Each instance with each of these attributes that protects it. */
 async function protectionsOf<T extends { readonly id: string }>(
   instances: readonly T[],
   by: readonly Protection[],
@@ -167,7 +164,6 @@ async function protectionsOf<T extends { readonly id: string }>(
   return found;
 }
 
-/** An objection for each that is protected by one of these attributes. */
 export async function protectedOnes(
   instances: readonly Instance[],
   by: readonly Protection[],

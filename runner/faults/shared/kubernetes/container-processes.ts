@@ -5,7 +5,6 @@ import type { ObserveContext, Sighting } from "../../../kinds/index.ts";
 import { isNotStarted, type KubernetesClient, type V1Pod } from "../../../platform/index.ts";
 import { readPod } from "./pods.ts";
 
-/** The signals that a drill may send. */
 export const signalNames = ["STOP", "TERM", "KILL", "INT", "HUP", "QUIT", "USR1", "USR2"] as const;
 export type SignalName = (typeof signalNames)[number];
 
@@ -59,7 +58,6 @@ const sharedLookScript = [
   'echo "self $$"',
 ].join("; ");
 
-/** Runs a shell in a container to list its processes. */
 export async function lookInto(
   client: KubernetesClient,
   { namespace, pod, container, isShared }: ContainerRef,
@@ -144,19 +142,16 @@ export function sending(name: SignalName, isShared = false): string[] {
   ];
 }
 
-/** Resumes all stopped processes. */
 export const goOn = (isShared = false): string[] => [
   "/bin/sh",
   "-c",
   isShared ? each('kill -CONT "$p"') : "kill -CONT -1; kill -CONT 1",
 ];
 
-/** The state of a container before the signal. */
 const containerBefore = z.object({
   container: z.string(),
   /** The runtime's container id, which changes on every restart; undefined if the kubelet doesn't report it. */
   id: z.string().optional(),
-  /** The processes that the signal is for. */
   processes: z.array(z.object({ pid: z.number(), started: z.string(), name: z.string() })),
 });
 export type ContainerBefore = z.output<typeof containerBefore>;
@@ -164,14 +159,12 @@ export type ContainerBefore = z.output<typeof containerBefore>;
 /** Signals whose meaning is up to the program. */
 const anyMeaning: readonly SignalName[] = ["HUP", "USR1", "USR2"];
 
-/** Why the effect of a signal can't be observed; undefined if it can. */
 export function unseenSignal(signal: SignalName): string | undefined {
   return anyMeaning.includes(signal)
     ? `what a process does on ${signal} is up to the program and can't be seen from outside`
     : undefined;
 }
 
-/** The runtime's id of a running container. */
 export function containerId({ status }: V1Pod, container: string): string | undefined {
   const found = status?.containerStatuses?.find(({ name }) => name === container);
   return found?.state?.terminated ? undefined : found?.containerID;

@@ -41,7 +41,6 @@ const hit = left.extend({ namespace: z.string(), name: z.string(), uid: z.string
 const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(hit) });
 const settings = z.object({ signal: z.enum(signalNames), pods: z.array(hit) });
 
-/** The fault's id and duration, and the signal to send. */
 interface Signalling {
   readonly id: string;
   readonly for?: number | undefined;
@@ -91,7 +90,6 @@ export async function planSignals(
   };
 }
 
-/** Shared by the faults that send signals. */
 export const signalling = {
   permissions: {
     iam: [],

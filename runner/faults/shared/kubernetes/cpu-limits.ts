@@ -118,12 +118,10 @@ export function resizeObstacle(
   return undefined;
 }
 
-/** One container of one specific pod. */
 interface PodContainer extends PodRef {
   readonly container: string;
 }
 
-/** A resize that was requested from a kubelet. */
 export interface Resize extends PodContainer {
   readonly limit: string;
   /** The pod's generation after the request. */

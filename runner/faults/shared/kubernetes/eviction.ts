@@ -17,7 +17,6 @@ export const evictionRules = [inNamespaces("", ["pods"], ["get"]), inNamespaces(
 /** Retries back off to the interval that `kubectl drain` uses, since a node may have a hundred pods. */
 const againAfterMs = { first: 500, most: 5_000 };
 
-/** What disruption budgets say to an eviction. */
 export interface BudgetsSay {
   readonly objections: readonly string[];
   /** Appended to the plan's sentence; empty if all pods can be evicted. */
@@ -60,7 +59,6 @@ export async function askBudgets(pods: readonly Pod[], world: World): Promise<Bu
 
 export interface EvictionOptions {
   readonly graceSeconds?: number | undefined;
-  /** How long refused evictions are retried. */
   readonly withinMs: number;
 }
 

@@ -18,7 +18,6 @@ import { machineRef, refOfMachine } from "../undo-records.ts";
 export type PolicyType = "Ingress" | "Egress";
 type Selector = NonNullable<V1NetworkPolicy["spec"]>["podSelector"];
 
-/** A pod, as policies select it. */
 interface Selected {
   readonly namespace: string;
   readonly name: string;
@@ -26,11 +25,8 @@ interface Selected {
 }
 
 /**
- * Why a deny-all policy would change nothing for a pod. Policies are additive: what another policy allows stays open,
- * and if the existing ones allow nothing, the pod is already cut off.
- *
- * @param types the directions to cut
- * @param policies all policies in the pod's namespace
+ * Why a deny-all policy would change nothing for a pod. Policies are additive: what another one allows stays open, and
+ * if the existing ones allow nothing, the pod is already cut off.
  */
 export function whyNothingIsCut(
   { namespace, name, labels }: Selected,
@@ -246,7 +242,6 @@ function portsOf({ ports = [], readinessProbe, livenessProbe }: V1Container): nu
   ];
 }
 
-/** The machine of the pod's node, if it can be reached. */
 function machineOf(pod: Pod, { kubernetes, machines = [] }: Inventory): MachineRef | undefined {
   const node = kubernetes?.nodes.find(({ name }) => name === pod.node);
   const found =
@@ -277,9 +272,7 @@ export function neighboursOf(picked: readonly Pod[], { kubernetes }: Inventory):
 
 /**
  * Whether connections that worked now fail. Tried twice, as a busy machine may lose one. Says nothing about open
- * connections: Kubernetes leaves it to the network plugin whether a new policy ends them.
- *
- * @param types the directions that are cut
+ * connections: the network plugin decides whether a new policy ends them.
  */
 export async function seenCut(
   checks: readonly ConnectionCheck[],

@@ -117,7 +117,6 @@ export function mirrorObjections(pods: readonly Pod[]): string[] {
 const endingMs = 60_000;
 const usualGraceMs = 30_000;
 
-/** How long pods may take to disappear after being deleted. */
 export function goneWithinMs(pods: readonly Pick<Pod, "graceSeconds">[], graceSeconds?: number): number {
   const graces = pods.map((pod) => graceSeconds ?? pod.graceSeconds);
   return endingMs + Math.max(usualGraceMs, ...graces.map((seconds) => (seconds ?? 0) * 1_000));
@@ -152,11 +151,7 @@ export async function seenToEnd(targets: readonly Target[], context: ObserveCont
   );
 }
 
-/**
- * The pods of DaemonSets that a fault selects.
- *
- * @throws ExpectedError when the owner is not a DaemonSet, or no pod matches
- */
+/** Throws ExpectedError if the owner is not a DaemonSet, or no pod matches. */
 export function pickDaemons(spec: FaultSpec, { inventory, rng }: Pick<PlanContext, "inventory" | "rng">): Pod[] {
   const select = spec.select ?? {};
   if (select.owner !== undefined && !select.owner.startsWith("daemonset/")) {

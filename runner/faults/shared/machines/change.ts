@@ -21,7 +21,6 @@ export interface ChangeScripts extends Pick<MachineChange, "begin" | "restore" |
   readonly check: string;
 }
 
-/** The context that scripts are generated for. */
 export interface ScriptPlace {
   /** The name of the change on the machine; also valid as a file or table name. */
   readonly key: string;
@@ -43,14 +42,14 @@ export interface MachineFault<P extends object, S extends object> extends Pick<
   readonly hits?: "processes" | "machines or processes";
   /** Whether its targets stop answering entirely. */
   silences?(settings: S): boolean;
-  /** What {@link scripts} may be given: settings come back from journals and markers, which may have been edited. */
+  /** Validates settings that come back from journals and markers, which may have been edited. */
   readonly settings: z.ZodType<S>;
   /** Everything that the scripts need, as plain data. Defaults to the drill's settings. */
   settle?(spec: FaultSpec & P, context: PlanContext, targets: readonly Target[]): S | Promise<S>;
   scripts(settings: S, place: ScriptPlace): ChangeScripts;
   /** Further script inputs from the platform's current state. These may change without invalidating the approval. */
   around?(settings: S, context: PlanContext, targets: readonly Target[]): Promise<Partial<S>>;
-  /** What is done, as a plan says it: `pause etcd on peer-3 (SIGSTOP, …)`. */
+  /** For the plan: `pause etcd on peer-3 (SIGSTOP, …)`. */
   says(settings: S, names: string): string;
   /** Whether the fault may miss the work that its targets do, even while it is in effect. */
   mayMiss?(settings: S): boolean;

@@ -36,7 +36,6 @@ export type PeersSelect = z.output<typeof peersSchema>;
 
 export const portsSchema = z.array(z.int().min(1).max(65_535)).min(1);
 
-/** Machines, as other machines address them. */
 export interface Peers {
   /** Their addresses, or a name that the machines can resolve if that is all the environment file gives. */
   readonly hosts: readonly string[];
@@ -44,14 +43,11 @@ export interface Peers {
   readonly peerNames: string;
 }
 
-/** {@link Peers}, as undo records store them. */
 export const peersShape = { hosts: z.array(z.string()), peerNames: z.string() };
 
 /**
- * The machines that match a selection, except the targets: machines that are selected together stay connected.
- *
- * @param select undefined: all others
- * @throws ExpectedError when there are none
+ * The matching machines, or all without a selection, except the targets: those stay connected to each other. Throws
+ * ExpectedError if there are none.
  */
 export function peersOf(
   fault: FaultSpec,
@@ -121,7 +117,6 @@ export async function withOtherAddresses(
   return [...new Set([...hosts, ...theirs.filter((address) => !spared.has(address))])];
 }
 
-/** The addresses of all machines but the targets, or their names. */
 export function othersThan(targets: readonly Target[], { inventory }: PlanContext): string[] {
   const ids = new Set(targets.map(({ id }) => id));
   return machinesIn(inventory)

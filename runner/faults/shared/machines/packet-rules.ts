@@ -2,7 +2,6 @@ import { isIP } from "node:net";
 import { crc32 } from "node:zlib";
 import { quoted } from "../../../../scenarios/shell.ts";
 
-/** Which packets of a machine to match. */
 export interface Packets {
   /**
    * Addresses or names of the other ends. `everybody`: anything behind the default route. `itself`: that, plus traffic
@@ -63,7 +62,6 @@ case $from in *:*) family=ip6 ;; *) family=ip ;; esac`;
 export const findsLines = `lines_to() { sed 's/^/route get /' | ip -o -force -batch - 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | grep -vx lo | sort -u; }
 default_lines() { { ip -o route show default; ip -o -6 route show default; } 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | sort -u; }`;
 
-/** For planning: whether there is a default route. */
 export const checksDefaultRoute = (instead: string): string => `
 ${findsLines}
 [ -n "$(default_lines)" ] || echo ${quoted(`refused: it has no default route: ${instead}`)}`;
@@ -136,7 +134,6 @@ sed -n '/:/ { s/.*/add element inet ${table} six { & }/p; d; }; s/.*[.].*/add el
 nft -f rules || exit 1`;
 }
 
-/** Removes the table if it exists. */
 export const removesRules = (table: string): string => `tables=$(nft list tables) || exit 1
 if echo "$tables" | grep -qx 'table inet ${table}'; then nft delete table inet ${table} || exit 1; fi`;
 
@@ -168,7 +165,6 @@ if [ "$hits" = 0 ]; then
   hits=$(hits)
 fi`;
 
-/** The ways in which a network is degraded. */
 export interface Slowness {
   /** Milliseconds. */
   readonly delay?: number | undefined;

@@ -108,7 +108,6 @@ export interface Load {
   readonly seen: string;
 }
 
-/** Waits about five seconds for a condition, then fails. */
 const until = (condition: string): string => `tries=0
 until ${condition}; do
   tries=$((tries + 1))

@@ -16,7 +16,6 @@ const processShape = {
     .describe("All processes of this container, by its name or id in docker, podman or nerdctl"),
 };
 
-/** How a drill selects processes on a machine. */
 export const processSchema = z
   .strictObject(processShape)
   .refine((process) => Object.values(process).filter((value) => value !== undefined).length === 1, {
@@ -139,7 +138,6 @@ done`;
 
 type Context = Pick<ObserveContext, "world" | "signal">;
 
-/** Processes that a fault has hit on a machine. */
 export interface HitProcesses {
   readonly machine: MachineRef;
   readonly process: ProcessRef;

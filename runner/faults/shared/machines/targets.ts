@@ -29,7 +29,6 @@ export interface Place {
   readonly process?: ProcessRef | undefined;
 }
 
-/** The result of checking a place before the fault. */
 export interface Looked extends Place {
   readonly refused: readonly string[];
   /** The PID, start time and name of each process, as one string. */
@@ -48,7 +47,6 @@ interface Candidate {
 }
 
 export interface Chosen {
-  /** The targets that were picked. */
   readonly drawn: readonly Target[];
   /** Everything that is hit, including other machines in the environment that are the same computer. */
   readonly targets: readonly Target[];
@@ -204,7 +202,6 @@ function idOf({ instance, process }: Candidate): string {
   return process ? `${instance.id}/${processText(process)}` : instance.id;
 }
 
-/** The member's client port. */
 function portOf({ clientUrls }: EtcdMember): number {
   const url = URL.parse(clientUrls[0] ?? "");
   return Number(url?.port || 2379);
@@ -261,7 +258,6 @@ export function machineNames(machines: readonly Instance[]): string {
   return machines.map(({ name }) => shortName(name)).join(", ");
 }
 
-/** The refusals from the checks, each with its machine. */
 export function refusalsOf(places: readonly Looked[]): string[] {
   return places.flatMap(({ machine, refused }) => refused.map((why) => `${shortName(machine.name)}: ${why}`));
 }

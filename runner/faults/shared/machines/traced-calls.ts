@@ -12,7 +12,6 @@ const systemCalls = {
 
 const kinds = Object.keys(systemCalls) as (keyof typeof systemCalls)[];
 
-/** The keys of a drill that say which calls are hit. */
 export const callsShape = {
   calls: z
     .array(z.enum(kinds))
