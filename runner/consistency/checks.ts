@@ -32,7 +32,6 @@ function stepsBudget(): Budget {
   return { over: () => (looks += 1) > mostLooks, memoryBytes };
 }
 
-/** The load that the recorded clients put on the cluster. */
 interface WorkloadCost {
   readonly operations: number;
   readonly ok: number;
@@ -41,9 +40,9 @@ interface WorkloadCost {
   /** From the first call to the last. */
   readonly forMs: number;
   readonly operationsPerSecond: number;
-  /** Everything but reads, whatever the outcome. */
+  /** All operations except reads, whatever their outcome. */
   readonly writesPerSecond: number;
-  /** Of those that were answered; null when none was. */
+  /** For answered operations; null if there were none. */
   readonly latency: LatencySummary | null;
   /**
    * The median write latency before the workload began, and with it until the first fault; null if either is unknown.
@@ -51,7 +50,6 @@ interface WorkloadCost {
   readonly writes: { readonly aloneMs: number; readonly besideMs: number } | null;
 }
 
-/** @param firstFaultAt UTC; null when there was none */
 export function costOf(history: EtcdHistory, firstFaultAt: string | null): WorkloadCost {
   const counts = { ok: 0, failed: 0, ambiguous: 0 };
   const took: number[] = [];

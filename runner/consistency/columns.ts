@@ -12,7 +12,6 @@ export class Floats {
   }
 }
 
-/** As {@link Floats}, for whole numbers below 2^31. */
 export class Ints {
   data = new Int32Array(256);
   length = 0;
@@ -26,7 +25,6 @@ export class Ints {
   }
 }
 
-/** As {@link Floats}, for small codes. */
 export class Bytes {
   data = new Uint8Array(256);
   length = 0;
@@ -40,7 +38,7 @@ export class Bytes {
   }
 }
 
-/** Texts as small numbers, in the order in which they were first seen. */
+/** Interns strings as small integers, in order of first appearance. */
 export class Names {
   readonly texts: string[] = [];
   #indexes = new Map<string, number>();
@@ -53,7 +51,7 @@ export class Names {
     }
     return index;
   }
-  /** @returns -1 where it was never seen */
+  /** -1 for an unknown string. */
   find(text: string): number {
     return this.#indexes.get(text) ?? -1;
   }

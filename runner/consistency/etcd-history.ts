@@ -24,9 +24,8 @@ const toTheLast = "\0";
 export type HistoryFacts = Omit<HistoryHead, "firedrill" | "version">;
 
 /**
- * A history of etcd in columns: each operation is a row of numbers, its requests and answers are runs of the columns
- * for steps, rows and comparisons. `add` the records, then `close`: from then on a key's number is its place in the
- * order of keys.
+ * An etcd history in columns: each operation is a row, and its steps, results and comparisons are ranges of other
+ * columns. `add` the records, then `close`, which renumbers the keys in sorted order.
  */
 export class EtcdHistory {
   readonly keys = new Names();
@@ -39,11 +38,11 @@ export class EtcdHistory {
   readonly client = new Ints();
   readonly member = new Ints();
   readonly call = new Floats();
-  /** Infinity where it never returned or its outcome is ambiguous. */
+  /** Infinity if it never returned, or its outcome is ambiguous. */
   readonly ret = new Floats();
   readonly outcome = new Bytes();
   readonly kind = new Bytes();
-  /** Of the answer's header; 0 without one. */
+  /** From the response header; 0 without one. */
   readonly revision = new Floats();
   /** The revision that was asked for; 0 without one. */
   readonly at = new Floats();
@@ -53,7 +52,6 @@ export class EtcdHistory {
   readonly succeeded = new Bytes();
   readonly lease = new Ints();
   readonly ttl = new Floats();
-  /** Its position in the file. */
   readonly line = new Ints();
   readonly stepFrom = new Ints();
   readonly compareFrom = new Ints();
@@ -80,7 +78,7 @@ export class EtcdHistory {
   readonly compareKey = new Ints();
   readonly compareTarget = new Bytes();
   readonly compareRelation = new Bytes();
-  /** A number, or that of a value or a lease. */
+  /** A number, or the id of an interned value or lease. */
   readonly compareOperand = new Floats();
 
   readonly head: HistoryFacts;
@@ -137,7 +135,7 @@ export class EtcdHistory {
     this.values.close();
   }
 
-  /** The number of a key in a closed history; -1 where no operation names it. */
+  /** After `close`; -1 if no operation names the key. */
   keyNumber(text: string): number {
     const place = firstNotBefore(this.#text!, text);
     return this.#text![place] === text ? place : -1;
@@ -187,7 +185,7 @@ export class EtcdHistory {
     this.raises.push(raises ? 1 : 0);
   }
 
-  /** @returns whether it raised the revision, by its answer */
+  /** @returns whether its response shows that it raised the revision */
   #requests(record: OperationRecord, ok: boolean): boolean {
     switch (record.op) {
       case "put":
@@ -335,7 +333,6 @@ export class EtcdHistory {
   }
 }
 
-/** A name for a client's member, if the history gives none. */
 export function ownMember(client: number): string {
   return `the member of client ${client}`;
 }

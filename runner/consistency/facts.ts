@@ -161,9 +161,7 @@ export type NamedOperation = z.output<typeof operation>;
 export type FindingBasis = z.output<typeof findingBasisSchema>;
 export type Violation = z.output<typeof violationSchema>;
 export type ShownOperation = z.output<typeof shownOperation>;
-/** The few operations that can't all have happened. */
 export type Counterexample = z.output<typeof counterexampleSchema>;
-/** One check of a history, with a verdict of its own. */
 export type Finding = z.output<typeof findingSchema>;
 
 export type Verdict = Finding["verdict"];
@@ -176,13 +174,12 @@ export interface Budget {
 
 export const noLimit: Budget = { over: () => false, memoryBytes: Infinity };
 
-/** A time limit from now, on this clock, and a memory limit for a search's cache. */
 export function budgetOf(clock: Pick<Clock, "now">, withinMs: number, memoryBytes: number): Budget {
   const endMs = clock.now() + withinMs;
   return { over: () => clock.now() >= endMs, memoryBytes };
 }
 
-/** A value as a counterexample shows it: its ends, when it is long. */
+/** Shortens a long value to its two ends. */
 export function short(text: string): string {
   return text === "" ? '""' : text.length > 24 ? `${text.slice(0, 10)}…${text.slice(-10)}` : text;
 }

@@ -61,7 +61,7 @@ export async function readHistory(path: string, format: HistoryFormat | "auto", 
 }
 
 function formatOf(line: string): HistoryFormat | undefined {
-  // The narrower one first: both are maps of Clojure's.
+  // Both are Clojure maps, so try the narrower format first.
   if (PorcupineReader.matches(line)) return "porcupine";
   if (JepsenReader.matches(line)) return "jepsen";
   return line.startsWith("{") ? "firedrill" : undefined;
@@ -72,7 +72,6 @@ function readerOf(format: HistoryFormat, path: string): EtcdHistoryReader | Jeps
   return format === "porcupine" ? new PorcupineReader() : new EtcdHistoryReader(path);
 }
 
-/** Reads firedrill's own format, line by line. */
 export class EtcdHistoryReader {
   readonly #path: string;
   #history: EtcdHistory | undefined;
@@ -81,10 +80,7 @@ export class EtcdHistoryReader {
     this.#path = path;
   }
 
-  /**
-   * @throws ExpectedError with the file and the line where it is not a record; a last line that was cut short is left
-   *   out
-   */
+  /** Skips a truncated last line; throws ExpectedError with file and line for any other invalid one. */
   take(line: string, number: number, torn: boolean): void {
     if (line === "") return;
     let value: unknown;
@@ -109,7 +105,6 @@ export class EtcdHistoryReader {
     }
   }
 
-  /** @throws ExpectedError when there was nothing */
   end(): EtcdHistory {
     if (!this.#history) throw new ExpectedError(`${this.#path} is empty; give the file of a history`);
     this.#history.close();
@@ -178,7 +173,7 @@ function readLines(path: string, each: (line: string, number: number, torn: bool
       if (read === 0) break;
       const from = Math.max(0, filled - 1);
       filled += read;
-      // A CR that stands last may be the first half of a CRLF.
+      // A trailing CR may be the first half of a CRLF.
       const end = Math.max(
         buffer.subarray(from, filled).lastIndexOf(newline),
         buffer.subarray(from, filled - 1).lastIndexOf(carriageReturn),

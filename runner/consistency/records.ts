@@ -4,7 +4,6 @@ import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from "../platform
 export const historyVersion = 1;
 export const historyFileName = "etcd-history.ndjson";
 
-/** The first line of a file. */
 export interface HistoryHead {
   readonly firedrill: "etcd-history";
   readonly version: number;
@@ -19,8 +18,8 @@ export interface HistoryHead {
 }
 
 /**
- * One operation. `c` its client, `t` its call and return in milliseconds on one monotonic clock (null: it never
- * returned), `r` the revision in the answer's header. `is` is left out for a success; `failed` is for what certainly
+ * One operation. `c`: its client. `t`: call and return in milliseconds on one monotonic clock (null: it never
+ * returned). `r`: the revision in the response header. `is` is omitted for a success; `failed` means that it certainly
  * had no effect.
  */
 interface Asked {
@@ -29,7 +28,7 @@ interface Asked {
   readonly is?: "failed" | "ambiguous";
   readonly why?: string;
   readonly r?: number;
-  /** Where it isn't the client's usual one. */
+  /** The member, if it isn't the client's usual one. */
   readonly m?: string;
 }
 
@@ -38,7 +37,7 @@ export interface PutRecord extends Asked {
   readonly k: string;
   readonly v: string;
   readonly lease?: string;
-  /** What the key held before, where that was asked for. */
+  /** The key's previous value, if requested. */
   readonly prev?: Kv | null;
 }
 export interface GetRecord extends Asked {
@@ -76,7 +75,7 @@ export interface TxnRecord extends Asked {
   /** The answers to the steps of the branch that was taken. */
   readonly responses?: readonly StepAnswer[];
 }
-/** `ttl` in seconds: what was granted by the answer, not what was asked for. */
+/** `ttl` is in seconds, as granted rather than as requested. */
 export interface LeaseRecord extends Asked {
   readonly op: "grant" | "keepalive" | "revoke";
   readonly lease: string;
@@ -99,10 +98,7 @@ export interface WatchRecord {
   readonly events?: readonly WatchEvent[];
 }
 
-/**
- * A member's HashKV at a revision; hashes are comparable only where `compact`, the compaction that they begin at, is
- * the same.
- */
+/** A member's HashKV at a revision; only hashes with the same `compact` revision are comparable. */
 export interface HashRecord {
   readonly hash: string;
   readonly m: string;
@@ -118,7 +114,6 @@ export class BadRecord extends Error {
   override readonly name = "BadRecord";
 }
 
-/** A record as its line in the file, with the line's end. */
 export function recordLine(record: HistoryHead | HistoryRecord): string {
   return `${JSON.stringify(record)}\n`;
 }

@@ -4,9 +4,8 @@ import { proofOf } from "./risks/workloads.ts";
 import type { Service } from "./services.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** A prediction of the forecast that a drill can test. */
 export interface Claim {
-  /** The id of its risk, or its own. */
+  /** Its risk's id, if it has one. */
   readonly id: string;
   readonly says: string;
   readonly proof: Proof & { readonly slo: string };
@@ -56,19 +55,15 @@ export interface ProvingRun {
   readonly run: string;
   readonly environment: string;
   readonly drill: string;
-  /** The values of its parameters. */
   readonly set: Readonly<Record<string, string>>;
-  /** By name. */
   readonly slos: Readonly<Record<string, "held" | "broken" | "inconclusive">>;
   /** The run as a whole was inconclusive, so none of its SLOs counts as held. */
   readonly inconclusive: boolean;
 }
 
 /**
- * Marks each claim with what a run has shown. That a service goes down is confirmed by a run in whichever zone it was
- * in then, since the killed pods may have come back in another one.
- *
- * @param runs the newest first
+ * Marks each claim with what a run has shown; `runs` are newest first. A run confirms that a service goes down in
+ * whichever zone it was in then, since the killed pods may have come back in another.
  */
 export function settle(claims: readonly Claim[], runs: readonly ProvingRun[], environment: string): Claim[] {
   return claims.map((claim) => {

@@ -11,7 +11,6 @@ export interface Difference {
   readonly says: string;
 }
 
-/** The effect of a change on a platform. */
 export interface Comparison {
   /** When the earlier forecast was read, in UTC. */
   readonly before: string;
@@ -90,8 +89,7 @@ function cellsOf(
       const then = oldCells[oldNames.indexOf(name)];
       return then ? [[what(name), then, cells[index]!]] : [];
     });
-  // A service that goes down with one machine also does with one of some role, and has all its pods on one node: report
-  // that once.
+  // The loss of one machine also shows up as the loss of a role, and as all pods being on one node: report it once.
   const isTold = one.some(([, then, is]) => isBad(then.state) !== isBad(is.state));
   const mesh: [string, Compared, Compared][] =
     old.withoutMesh && now.withoutMesh ? [["the mesh daemon on one node", old.withoutMesh, now.withoutMesh]] : [];
@@ -114,7 +112,6 @@ function thingsText(count: number): string {
       : `${["none", "", "two", "three"][count]} things`;
 }
 
-/** What `--fail-on` takes. */
 export type FailOn = "down" | "risk" | "worse";
 
 /** Parts that can reveal risks, but never a service that is down. */

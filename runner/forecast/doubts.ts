@@ -8,13 +8,12 @@ export interface Doubts {
   /** How a failure may harm a service that loses no replicas itself; undefined if there is no sign of that. */
   about(service: Service, things: readonly Thing[]): string | undefined;
   /**
-   * The places whose loss may harm services that have nothing there. A service that the loss of any place harms is
-   * harmed by one of these.
+   * Places whose loss may harm services that don't run there. If losing any place harms a service, losing one of these
+   * does.
    */
   suspectsAmong(places: readonly Place[]): Place[];
 }
 
-/** The Service of the cluster's DNS. */
 const nameServer = { namespace: "kube-system", name: "kube-dns" } as const;
 
 /** The workloads behind the cluster's DNS; empty if unknown. */

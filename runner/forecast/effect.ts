@@ -27,7 +27,6 @@ export interface Effect {
 
 export const worstFirst = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
 
-/** What one failure does to a service. */
 export interface Cell extends Effect {
   readonly things: readonly Thing[];
 }
@@ -59,7 +58,6 @@ function lossAmong(replicas: readonly Place[], needs: number, things: readonly T
   return { state: lost === 0 ? "fine" : "weaker", left };
 }
 
-/** Predicts how a service comes back after its machines fail. */
 export interface Returns {
   /** The nodes that could take one more pod like this now. */
   candidates(pod: SeenPod): readonly Candidate[];
@@ -193,13 +191,11 @@ export function whyNoLaunch({ name, suspended, lostTemplate }: SeenGroup): strin
   return lostTemplate === undefined ? undefined : `the launch template ${lostTemplate} of group ${name} is gone`;
 }
 
-/** The nodes that the API server and its etcd run on. */
 export interface ControlPlane {
   /** The working nodes. */
   readonly places: readonly Place[];
   /** The majority. With fewer, nothing is scheduled or replaced. */
   readonly needs: number;
-  /** How many there are. */
   readonly wants: number;
 }
 
@@ -221,7 +217,6 @@ export function controlPlaneOf({ nodes }: Pick<Room, "nodes">): ControlPlane | u
   };
 }
 
-/** What a service loses with a majority of the control plane. */
 export interface WithoutApi extends Effect {
   readonly things: readonly Thing[];
   /** It keeps running, but anything else that fails in the meantime is not replaced. */

@@ -19,7 +19,6 @@ import { roomOf, type Room } from "./room.ts";
 import { servicesOf, type Service } from "./services.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** A failure that takes a service down, and how it comes back. */
 export interface Downfall {
   readonly things: readonly Thing[];
   readonly back: Back;
@@ -35,11 +34,9 @@ export interface ServiceForecast {
   readonly needs: number;
   /** How many replicas are working now. */
   readonly works: number;
-  /** Where they run. */
   readonly at: readonly string[];
   /** For a topic: where the replicas of its other partitions are; each partition needs the same number. */
   readonly besides?: readonly (readonly string[])[];
-  /** Why there is no forecast for it. */
   readonly unknown?: string;
   /** One cell per zone, in order. */
   readonly zones: readonly Cell[];
@@ -57,7 +54,6 @@ export interface ServiceForecast {
   readonly incomplete?: string;
 }
 
-/** A platform's services, and how they would stand up to failures. */
 export interface Outlook {
   readonly places: Places;
   readonly services: readonly Service[];
@@ -65,7 +61,6 @@ export interface Outlook {
   readonly room: Room;
   readonly control: ControlPlane | undefined;
   readonly mesh: Mesh | undefined;
-  /** What a failure does to a service, and how it comes back. */
   effectOn(service: Service, things: readonly Thing[]): Effect;
 }
 
@@ -186,12 +181,8 @@ function worstPlace(replicas: readonly Place[]): Place | undefined {
   return [...counts].sort(([a, many], [b, few]) => few - many || (a.name < b.name ? -1 : 1))[0]?.[0];
 }
 
-/** For each role, in order, the machine whose loss hurts a service most. */
 type RoleCells = (service: Service) => Cell[];
 
-/**
- * Predicts what the loss of one machine of each role does to a service.
- */
 function lossesByRole(
   { all, roles }: Places,
   services: readonly Service[],

@@ -56,7 +56,6 @@ export function meshOf({ workloads, pods, nodes }: Pick<Snapshot, "workloads" | 
   };
 }
 
-/** Predicts what each service loses when the daemon on one node is gone. */
 export function lossWithoutMesh(
   mesh: Mesh,
   { workloads }: Pick<Snapshot, "workloads">,

@@ -6,13 +6,11 @@ export interface Place {
   readonly name: string;
   /** Undefined if unknown; `''` if the platform has no zones. */
   readonly zone: string | undefined;
-  /** The Auto Scaling Group of its machine. */
   readonly group?: string | undefined;
   /** Its machine's roles in the environment file; absent if unknown. */
   readonly roles?: readonly string[];
 }
 
-/** One thing that may fail, with everything in it. */
 export interface Thing {
   readonly kind: "zone" | Place["kind"];
   readonly name: string;
@@ -43,9 +41,7 @@ export interface Places {
   readonly all: readonly Place[];
   /** By node name and by machine id. */
   readonly byKey: ReadonlyMap<string, Place>;
-  /** Zone names, sorted. */
   readonly zones: readonly string[];
-  /** The roles that machines have, sorted. */
   readonly roles: readonly string[];
 }
 
@@ -102,7 +98,6 @@ export function placesOf({ nodes, machines, etcd, targetGroups = [], brokers = [
   };
 }
 
-/** A placeholder for a place that was not read. */
 export function unknownPlace(name: string): Place {
   return { kind: "node", name, zone: undefined };
 }

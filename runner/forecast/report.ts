@@ -9,17 +9,14 @@ import type { Risk } from "./risk.ts";
 import { risksOf } from "./risks.ts";
 import type { Part, Snapshot } from "./snapshot.ts";
 
-/** What would break on a platform, in the form that reports and programs get. */
 export interface Forecast {
   readonly environment: string;
   /** UTC. */
   readonly seenAt: string;
-  /** The parts of the platform that could not be read, each with the reason. */
   readonly unread: Snapshot["unread"];
   /** Parts that were never read, because the snapshot was saved by an older version. */
   readonly unasked?: readonly Part[];
   readonly zones: readonly string[];
-  /** The roles that the environment file gives to machines. */
   readonly roles: readonly string[];
   /** The daemon through which each node's pods call other services; absent if none is seen. */
   readonly mesh?: Mesh;

@@ -22,7 +22,6 @@ export interface Proof {
   readonly slo?: string;
 }
 
-/** A weakness of the platform, with its evidence. */
 export interface Finding {
   /** Stable for the same risk: its kind, then its subject after a space. */
   readonly id: string;
@@ -38,7 +37,6 @@ export interface Finding {
   readonly part?: Part;
 }
 
-/** A finding, with its acceptance and drill results. */
 export interface Risk extends Finding {
   readonly kind: string;
   /** One failure takes a service down, or it is down now. */
@@ -50,12 +48,10 @@ export interface Risk extends Finding {
   readonly proven?: { readonly as: "confirmed" | "refuted"; readonly run: string };
 }
 
-/** The input of the rules. */
 export interface Seen {
   readonly snapshot: Snapshot;
   readonly outlook: Outlook;
   readonly forecasts: readonly { readonly service: Service; readonly forecast: ServiceForecast }[];
 }
 
-/** Looks for one kind of risk, or several similar ones. */
 export type Rule = (seen: Seen) => Finding[];

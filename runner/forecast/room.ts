@@ -1,7 +1,6 @@
 import type { Place, Thing } from "./places.ts";
 import type { NodeTerm, PodNeeds, SeenNode, SeenPod, Snapshot } from "./snapshot.ts";
 
-/** The node resources that limit how many pods can run there. */
 const resources = ["cpuMilli", "memoryBytes", "pods"] as const;
 type Amounts = Record<(typeof resources)[number], number>;
 
@@ -15,7 +14,6 @@ interface NodeRoom {
   readonly held: Map<number, Amounts>;
 }
 
-/** The free capacity on a cluster's nodes. */
 export interface Room {
   readonly nodes: readonly NodeRoom[];
   readonly byName: ReadonlyMap<string, NodeRoom>;
@@ -38,7 +36,7 @@ function add(
   to.pods += pods;
 }
 
-/** @param places by node name */
+/** `places` is keyed by node name. */
 export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): Room {
   const waits = nothing();
   const nodes = snapshot.nodes.map((node): NodeRoom => ({
@@ -89,7 +87,6 @@ export interface Candidate {
   readonly left: Amounts;
 }
 
-/** The nodes that could take one more pod like this. */
 export function candidatesFor(
   pod: SeenPod,
   { nodes, snapshot }: Room,

@@ -8,7 +8,6 @@ export interface Service {
   /** The display name: `bank/payments`. */
   readonly name: string;
   readonly kind: "etcd" | "workload" | "group" | "targets" | "topic";
-  /** How many replicas it should have. */
   readonly wants: number;
   /** With fewer it is down. */
   readonly needs: number;
@@ -24,7 +23,6 @@ export interface Service {
   readonly apart?: readonly string[];
   /** Why it is unknown which of its replicas share a machine. */
   readonly vague?: string | undefined;
-  /** Why there is no forecast for it. */
   readonly unknown?: string | undefined;
 }
 

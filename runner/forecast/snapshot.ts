@@ -57,7 +57,6 @@ const member = z.object({
   name: z.string(),
   learner: z.boolean(),
   healthy: z.boolean(),
-  /** Why it doesn't answer. */
   silence: z.string().optional(),
   /** Its machine's id or its node's name; its host if neither is known. */
   on: z.string(),
@@ -74,7 +73,6 @@ const node = z.object({
   cordoned: z.boolean(),
   /** In the cluster's own network. */
   address: z.string().optional(),
-  /** The id of its machine. */
   machine: z.string().optional(),
   labels,
   taints: z.array(z.object({ key: z.string(), value: z.string().default(""), effect: z.string() })),
@@ -182,11 +180,9 @@ const target = z.object({
   state: z.string(),
 });
 
-/** Where a load balancer sends requests. */
 const targetGroup = z.object({
   name: z.string(),
   balancers: z.array(z.string()),
-  /** The zones in which its load balancers have addresses. */
   zones: z.array(z.string()),
   /** Whether they send to targets in other zones; absent if that could not be read. */
   crossZone: z.boolean().optional(),
@@ -234,7 +230,6 @@ export const snapshotSchema = z.object({
   environment: z.string(),
   /** UTC. */
   seenAt: z.string(),
-  /** The parts that could not be read, each with the reason. */
   unread: z.partialRecord(z.enum(parts), z.string()),
   /** The namespaces whose pods and workloads were read, if not all were. */
   namespaces: z.array(z.string()).optional(),
@@ -267,7 +262,6 @@ export type SeenTargetGroup = NonNullable<Snapshot["targetGroups"]>[number];
 export type SeenTopic = NonNullable<Snapshot["topics"]>[number];
 export type SeenGroup = Snapshot["groups"][number];
 
-/** A platform with nothing on it. */
 export const emptySnapshot: Snapshot = {
   schemaVersion: 1,
   environment: "",

@@ -8,8 +8,8 @@ import { named, shown } from "./shown.ts";
 import { judgeWatches } from "./watch.ts";
 
 /**
- * All checks of a history of etcd, each with its own verdict. Linearizability first, which is about linearizable
- * operations alone: what watches and serializable reads report is used to find a solution, never to rule one out.
+ * Runs every check, each with its own verdict. Linearizability only covers linearizable operations: watches and
+ * serializable reads help to find a solution, but never rule one out.
  */
 export function checkEtcd(history: EtcdHistory, budget: Budget): readonly Finding[] {
   const all = judgeEtcd(history, { serializable: true, watches: true }, budget);

@@ -44,7 +44,6 @@ export function findComponents({ history, open, placed, keysOfLease }: Problem):
   return parent.map((_, key) => find(key));
 }
 
-/** All keys that an operation names. */
 export function* keysOf(history: Problem["history"], item: number): Generator<number> {
   for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1)
     yield history.compareKey.data[compare]!;

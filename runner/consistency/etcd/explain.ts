@@ -5,8 +5,8 @@ import { compareText, named, pastAnswer, rowText, shown } from "./shown.ts";
 import type { Conflict } from "./state.ts";
 
 /**
- * The few operations that can't all have happened: two that contradict time, or an answer, what it should have followed
- * from, and where the value it reports came from.
+ * A small set of operations that can't all have happened: two that contradict real-time order, or a response, the write
+ * that it should have seen, and the write that it did see.
  */
 export function explain({ problem, outOfTime, sameRevision, conflict }: Judged): Counterexample {
   const { history } = problem;

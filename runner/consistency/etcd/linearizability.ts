@@ -19,10 +19,9 @@ export interface Judged {
   readonly verdict: Verdict;
   readonly problem: Problem;
   readonly outOfTime?: OutOfTime;
-  /** Two that claim to have made one revision. */
+  /** Two operations that claim the same revision. */
   readonly sameRevision?: readonly [number, number];
   readonly conflict?: Conflict;
-  /** Why it isn't known. */
   readonly why?: FindingBasis;
 }
 

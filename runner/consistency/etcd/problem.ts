@@ -6,7 +6,7 @@ import { FreeRevisions, settle, type Evidence, type OpenOperation } from "./sett
 /** A history, preprocessed once for the checks of its operations. */
 export interface Problem {
   readonly history: EtcdHistory;
-  /** By item: when an operation without an answer is known to have taken effect; 0 when it isn't. */
+  /** By item: the revision at which an unanswered operation is known to have taken effect; otherwise 0. */
   readonly placed: Float64Array;
   /** By item: the revision that it reached in real time. */
   readonly reached: Float64Array;
@@ -14,9 +14,9 @@ export interface Problem {
   readonly about: Float64Array;
   /** By item: 0 for those that made their revision, 1 for those that only saw it. */
   readonly sees: Uint8Array;
-  /** Items in the order in which their answers have to follow from each other. */
+  /** Items in replay order. */
   readonly order: Int32Array;
-  /** Linearizable items in the order of what they reached. */
+  /** Linearizable items, sorted by `reached`. */
   readonly inTime: Int32Array;
   readonly open: readonly OpenOperation[];
   readonly keysOfLease: readonly (readonly number[])[];
@@ -26,7 +26,6 @@ export interface Problem {
 }
 
 export interface Scope extends Evidence {
-  /** Leaves serializable reads out when false. */
   readonly serializable: boolean;
 }
 
@@ -120,7 +119,7 @@ function leaseKeys(history: EtcdHistory): number[][] {
   return keys.map((own) => [...own].sort((a, b) => a - b));
 }
 
-/** For each call: the highest revision that a linearizable operation had reached that returned before it. */
+/** For each call: the highest revision reached by a linearizable operation that returned before it. */
 function basesOf(history: EtcdHistory, calls: readonly number[]): number[] {
   if (calls.length === 0) return [];
   const sorted = Float64Array.from(calls).sort();

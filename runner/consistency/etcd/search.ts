@@ -66,9 +66,9 @@ export class ComponentSearch {
   readonly #state: EtcdState;
   readonly #open: readonly OpenOperation[];
   readonly #classes = new Map<string, OpenOperation[]>();
-  /** Whether there is an unanswered operation whose effect depends on the state it finds. */
+  /** Whether any unanswered operation's effect depends on the state it finds. */
   readonly #depends: boolean;
-  /** Whether there is one whose time of effect is known. */
+  /** The same for those whose time of effect is known. */
   readonly #settledDepends: boolean;
   readonly #items: Int32Array;
   /** By item: the operations inserted before it, with one more slot after the last item. */

@@ -7,11 +7,11 @@ import { named, pastAnswer, shown } from "./shown.ts";
 const check = "serializable reads";
 
 /**
- * Serializable reads may be stale, but never older than what the same member has shown before, and always of
- * a state that existed.
+ * Serializable reads may be stale, but must show a state that existed, and never one older than the same member showed
+ * before.
  *
- * @param together the result when their answers have to fit as well; held means that they show real states
- * @param alone what comes out without them
+ * @param together the result with their responses included
+ * @param alone the result without them
  */
 export function judgeSerializable(together: Judged, alone: Judged): Finding {
   const { history } = together.problem;

@@ -2,18 +2,15 @@ import { kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { FindingBasis } from "../facts.ts";
 
 export interface Evidence {
-  /** Whether what serializable reads saw counts. */
   readonly serializable: boolean;
-  /** Whether watch events count. */
   readonly watches: boolean;
 }
 
 /**
- * Finds out when operations without an answer took effect: a value that only one of them writes was seen, with its
- * revision. What linearizable operations saw is a fact of the history; watch events are only evidence, as a watch may
- * be wrong.
+ * Works out when unanswered operations took effect, from sightings of a value that only one of them writes. What
+ * linearizable operations saw is fact; watch events are only evidence, as a watch may be wrong.
  *
- * @param known the revisions of the writes that were answered
+ * @param known the revisions of the answered writes
  */
 export function settle(
   history: EtcdHistory,
@@ -117,12 +114,12 @@ function fromWatches(
 }
 
 /**
- * Something that may have changed the store and gave no answer: an ambiguous write, numbered as the history does, or
- * the end of a lease, numbered from the history's length on.
+ * Something unanswered that may have changed the store: an ambiguous write, with its number in the history, or a lease
+ * expiry, numbered from the history's length on.
  */
 export interface OpenOperation {
   readonly item: number;
-  /** It took effect later than this revision, if it did: what had returned by its call had reached it. */
+  /** If it took effect, then after this revision, which had already been returned when it was called. */
   readonly base: number;
   readonly puts: readonly number[];
   readonly deletes: readonly number[];
@@ -137,10 +134,7 @@ export interface OpenOperation {
 /** The revision of a store in which nothing was ever written. */
 const emptyStore = 1;
 
-/**
- * The unclaimed revisions: an operation without an answer must have had one of them. Others' writes on other keys
- * have the rest.
- */
+/** Unclaimed revisions, which belong to unanswered operations or to others' writes on other keys. */
 export class FreeRevisions {
   readonly #occupied: Float64Array;
   #runEnd: Float64Array | undefined;

@@ -1,7 +1,6 @@
 import { kindOf, kinds, outcomes, ownMember, relations, steps, targets, type EtcdHistory } from "../etcd-history.ts";
 import { short, type Counterexample, type NamedOperation, type ShownOperation } from "../facts.ts";
 
-/** An operation as a counterexample shows it. */
 export function shown(history: EtcdHistory, item: number, impossible = false): ShownOperation {
   if (item >= history.length) {
     const lease = history.leases.texts[item - history.length]!;
@@ -19,15 +18,12 @@ export function shown(history: EtcdHistory, item: number, impossible = false): S
   };
 }
 
-/** An operation as a violation refers to it. */
 export function named(history: EtcdHistory, item: number): NamedOperation {
   const { text, line } = shown(history, item);
   return item >= history.length ? { text, line } : { text, client: String(history.client.data[item]), line };
 }
 
-/**
- * The member to blame for an answer that is older than an earlier one; nothing if the history doesn't say who gave it.
- */
+/** The member to blame for a stale response, if the history names it. */
 export function pastAnswer(history: EtcdHistory, item: number): Pick<Counterexample, "blamed"> {
   const member = history.members.texts[history.member.data[item]!]!;
   return member === ownMember(history.client.data[item]!) ? {} : { blamed: { member, answer: textOf(history, item) } };

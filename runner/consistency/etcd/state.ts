@@ -27,10 +27,7 @@ export interface Conflict {
   readonly need: Need;
 }
 
-/**
- * An operation with an effect of this kind on one of the keys, later than `lo` and before `hi` (at it, for what only
- * reads).
- */
+/** An operation with this effect on one of the keys, after `lo` and before `hi` (or at `hi`, for a read). */
 export interface Need {
   readonly effect: "none" | "put" | "delete" | "any";
   readonly keys: readonly number[];
@@ -52,23 +49,21 @@ function needOf(effect: Need["effect"], keys: readonly number[], lo: Revision, h
 export const nothing = needOf("none", [], 0, 0);
 
 /**
- * etcd's state, as documented: a put sets mod_revision and increments the version, or begins a new life of the key with
- * create_revision; a deletion ends it; all of a transaction has one revision. Operations are applied one by one, and
- * their answers are compared with what is held.
+ * etcd's state, as documented: a put sets mod_revision and increments the version, or creates the key with
+ * create_revision; a transaction has a single revision. Operations are applied one by one, and their responses checked
+ * against it.
  */
 export class EtcdState {
   readonly value: Int32Array;
-  /** 0 where there is no such key. */
+  /** 0 for a missing key. */
   readonly mod: Float64Array;
   readonly create: Float64Array;
   readonly version: Int32Array;
   readonly lease: Int32Array;
   readonly ended: Uint8Array;
-  /** When the key went away last; 0 where it never did. */
+  /** The revision of the key's last deletion; 0 if there was none. */
   readonly gone: Float64Array;
-  /**
-   * Up to when answers account for all changes to the key: nothing can be inserted before that in this life of the key.
-   */
+  /** Responses account for all changes up to this revision: nothing can be inserted earlier in this life of the key. */
   readonly told: Float64Array;
   /** 0 for keys that are left out. */
   readonly active: Uint8Array;
@@ -122,7 +117,6 @@ export class EtcdState {
     return this.#logged;
   }
 
-  /** Reverts every change since `mark`. */
   rewind(mark: number): void {
     const log = this.#log;
     while (this.#logged > mark) {
@@ -142,10 +136,9 @@ export class EtcdState {
   }
 
   /**
-   * Applies an operation that was answered, if its answer is right.
+   * Applies an answered operation if its response is right; if not, `conflict` says why.
    *
-   * @param at the revision of the state that its answer is about; its own, when it changed something
-   * @returns whether it could come next; if not, `conflict` says why
+   * @param at the revision of the state that it reports; for a write, its own
    */
   check(item: number, at: Revision): boolean {
     const history = this.#history;
@@ -170,11 +163,7 @@ export class EtcdState {
     return true;
   }
 
-  /**
-   * Applies one without an answer.
-   *
-   * @returns whether it changed anything
-   */
+  /** Applies an unanswered operation, and returns whether it changed anything. */
   take(item: number, revision: Revision): boolean {
     const history = this.#history;
     let changed = false;
@@ -406,7 +395,7 @@ export class EtcdState {
     return needOf("any", [key], target === "version" || target === "create" ? 0 : last, hi);
   }
 
-  /** @param wanted what the answer says, if there is one: a revision that isn't known can be made to be so */
+  /** @param wanted the result in the response, if any: an unknown revision can be chosen to match it */
   #holds(compare: number, wanted: boolean | undefined): boolean {
     const history = this.#history;
     const key = history.compareKey.data[compare]!;
@@ -416,7 +405,7 @@ export class EtcdState {
     const absent = this.mod[key] === 0;
     let held: number;
     if (target === "value") {
-      // etcd: a comparison of the value of a key that isn't there fails, whatever it is.
+      // In etcd, any value comparison on a missing key fails.
       if (absent) return false;
       held = this.value[key]!;
     } else held = this[target][key]!;

@@ -15,12 +15,11 @@ interface Told {
 }
 
 /**
- * Do all watches report every change, once, in revision order, all of a revision together, and as it was written? A
- * stream covers the revisions from where it was opened to the last that it reported; if it was notified of a
- * compaction, what lies before that is not missing. Streams are compared with the writes that were answered and with
- * each other, so what an operation without an answer did is looked at as well.
+ * Do all watches report every change exactly once, in revision order, a whole revision at a time, and as written? A
+ * stream covers the revisions from its start to the last one it reported, minus any compaction it was told about.
+ * Streams are compared with the answered writes and with each other, which also covers unanswered operations.
  *
- * @param placed by operation: when one without an answer is known to have taken effect; 0 when it isn't
+ * @param placed see `Problem.placed`
  */
 export function judgeWatches(history: EtcdHistory, placed?: Float64Array): Finding {
   if (history.watches.length === 0) return { check, verdict: "unknown", basis: { code: "no-watch" } };
@@ -61,7 +60,7 @@ function readStream(
   let span: { from: number; to: number } | undefined;
   for (const record of records) {
     if (record.from !== undefined) {
-      // Resumed past its last revision: what lies between was not asked for.
+      // Resumed past its last revision: the gap was never requested.
       if (span && record.from > last + 1) span = undefined;
       if (!span) spans.push((span = { from: record.from, to: record.from - 1 }));
     }

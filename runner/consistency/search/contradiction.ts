@@ -8,11 +8,11 @@ export interface Contradiction {
 }
 
 /**
- * Looks for simple proofs that an answer is wrong, which need no search: its value was never written or had certainly
- * been overwritten, an append is missing from it, or another read contradicts it.
+ * Looks for proofs that a response is wrong which need no search: its value was never written or had certainly been
+ * overwritten, an append is missing, or another read contradicts it.
  *
- * @param operations on one key, until the answer: what returned later counts as lost
- * @param fresh what a read gives before anything was written
+ * @param operations on one key, up to the response: those that returned later count as lost
+ * @param fresh the value before any write
  */
 export function findContradiction(
   operations: readonly PlainOperation[],

@@ -55,7 +55,7 @@ export class Demand {
     return this.#finding.some((_, text) => this.#isLost(text, state));
   }
 
-  /** Whether an answer can't come any more, now that an operation has changed the state. */
+  /** Whether this state change has made some response impossible. */
   isUnmet(operation: number, before: number, after: number): boolean {
     const there = this.#model.textAt(after);
     if (this.#isLost(this.#model.textAt(before), there)) return true;

@@ -7,7 +7,7 @@ export type Call =
   | { readonly f: "cas"; readonly from: string; readonly to: string }
   | { readonly f: "append"; readonly value: string };
 
-/** A value, or null where nothing was ever written (and for an answer that says nothing of the value). */
+/** Null if nothing was ever written, or the response carries no value. */
 export type Value = string | null;
 
 /** An operation on one key; a register has the key ''. */
@@ -18,9 +18,9 @@ export interface PlainOperation {
   /** A read's value, or a comparison's result if a failed one is known to have been evaluated. */
   readonly answer: Value;
   readonly callMs: number;
-  /** Infinity where the answer was lost: it may have taken effect at any time after its call, or never. */
+  /** Infinity if the response was lost: it may have taken effect at any time after its call, or never. */
   readonly returnMs: number;
-  /** A comparison that failed: the value was another one. */
+  /** A comparison that found a different value. */
   readonly differs?: true;
   readonly line: number;
 }
@@ -28,7 +28,7 @@ export interface PlainOperation {
 /** An operation whose completion hasn't been read yet. */
 type Told = { -readonly [Key in keyof PlainOperation]: PlainOperation[Key] } & { isWithout?: true };
 
-/** Pairs the calls and completions of operations in a log. Time is the position among them: a line may have several. */
+/** Pairs calls with their completions. Time is their position in the log; a line may hold several. */
 export class Pairing {
   #place = 0;
   readonly #open = new Map<string, Told>();
@@ -42,7 +42,6 @@ export class Pairing {
     this.#all.push(told);
   }
 
-  /** The key of a client's pending operation. */
   keyOf(client: string): string {
     return this.#open.get(client)?.key ?? "";
   }

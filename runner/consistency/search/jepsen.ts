@@ -1,13 +1,10 @@
 import { BadRecord } from "../records.ts";
 import { Pairing, type Call, type PlainOperation, type Value } from "./history.ts";
 
-/**
- * A value of EDN, Clojure's notation: a word, number or text as it is written, a list of any kind, or a map by its
- * keys.
- */
+/** An EDN value: a symbol, number or string as written, any kind of list, or a map. */
 type Edn = string | readonly Edn[] | ReadonlyMap<string, Edn>;
 
-/** The text ends within a value: more may follow. */
+/** The input ends inside a value; more may follow. */
 class Unfinished extends BadRecord {}
 
 const blank = /(?:[\s,]|;[^\n]*)*/y;
@@ -17,12 +14,7 @@ const tag = /#[^\s,()[\]{}"]*/y;
 const deepest = 100;
 const closing: Readonly<Record<string, string>> = { "[": "]", "(": ")", "{": "}" };
 
-/**
- * Reads the value that begins at a position in a text. Tags such as `#inst` are skipped.
- *
- * @returns it, and where what follows it begins
- * @throws BadRecord where there is none, {@link Unfinished} where the text ends before it does
- */
+/** Reads one value, skipping tags such as `#inst`. Throws BadRecord, or {@link Unfinished} if the input ends early. */
 function readEdn(text: string, from = 0, depth = 0): { readonly value: Edn; readonly end: number } {
   if (depth > deepest) throw new BadRecord("is nested too deeply for an operation");
   const at = past(blank, text, from);
@@ -57,13 +49,12 @@ function readList(text: string, open: number, depth: number): { readonly value: 
   return { value, end: past(blank, text, at + 1) };
 }
 
-/** The position after a match there. */
 function past(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from;
   return pattern.test(text) ? pattern.lastIndex : from;
 }
 
-/** As it is written, with single spaces: the same value is the same text. */
+/** Canonical text: equal values give equal strings. */
 function shownEdn(value: Edn): string {
   if (typeof value === "string") return value;
   if (value instanceof Map)
@@ -76,12 +67,9 @@ function shownEdn(value: Edn): string {
  * jepsen.util - 0 …`).
  */
 const logged = /\bjepsen\.util(?: -|:)\s+(.*)$/s;
-/**
- * An operation in words, as in logs and in `history.txt`: process, type, function, value, and an error where there was
- * one.
- */
+/** The format of logs and `history.txt`: process, type, function, value, and an optional error. */
 const inWords = /^\s*(\S+)\s+(:\S+)\s+(:\S+)(?:\s+(.*?))?\s*$/s;
-/** The same as maps, as in `history.edn`, perhaps all of them in a vector. */
+/** The format of `history.edn`: maps, possibly inside one vector. */
 const inMaps = /^\s*[[(]?\s*(?:#[\w.]+)?\{\s*:/;
 /** How far out of order the threads of early Jepsen versions could log operations. */
 const jitterNs = 1e9;
@@ -95,8 +83,8 @@ interface Event {
 }
 
 /**
- * The histories of one register, or of several that are independent of each other, that Jepsen keeps: `jepsen.log`,
- * `history.txt` and `history.edn`. Lines of other loggers are passed over, and so is what a nemesis did.
+ * Reads Jepsen histories of one or several independent registers: `jepsen.log`, `history.txt` and `history.edn`. Skips
+ * other loggers and the nemesis.
  */
 export class JepsenReader {
   readonly #pairing = new Pairing();
@@ -111,7 +99,6 @@ export class JepsenReader {
     return inMaps.test(line) || logged.test(line) || /^\s*(?:\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/.test(line);
   }
 
-  /** @throws BadRecord */
   take(line: string, number: number, torn: boolean): void {
     if (this.#maps.isWithin || inMaps.test(line)) {
       for (const { map, begunAt } of this.#maps.take(line, number)) {
@@ -129,7 +116,7 @@ export class JepsenReader {
     }
   }
 
-  /** Time is the place in the file, so a history that was sorted by anything else would be judged wrongly. */
+  /** Time is the position in the file, so a history sorted by anything else would be misjudged. */
   #checkOrder(map: Edn): void {
     const [index, timeNs] = [":index", ":time"].map((key) =>
       Number((map instanceof Map && (map as ReadonlyMap<string, Edn>).get(key)) || Number.NaN),
@@ -169,7 +156,6 @@ export class JepsenReader {
     else throw new BadRecord(`its type is ${type}; :invoke, :ok, :fail and :info are understood`);
   }
 
-  /** @throws BadRecord when there was none */
   end(): PlainOperation[] {
     this.#maps.end();
     if (this.#found === 0) throw new BadRecord("has no operation");
@@ -178,7 +164,7 @@ export class JepsenReader {
   }
 }
 
-/** Undefined for what other loggers say, and for what the same one says in prose. */
+/** Undefined for other loggers' lines, and for prose. */
 function eventInWords(line: string): Event | undefined {
   const said = logged.exec(line)?.[1] ?? line;
   const match = inWords.exec(said);
@@ -203,10 +189,7 @@ function eventOfMap(map: Edn): Event {
   return { process, type, f, value: map.get(":value") ?? "nil", failed: (map.get(":error") ?? "nil") !== "nil" };
 }
 
-/**
- * A read of one of several registers names it when it is called: `[key nil]`; a comparison has its two values in a
- * vector of their own.
- */
+/** With several registers, a read is called as `[key nil]`; a comparison has its two values in a nested vector. */
 function callOf(f: "read" | "write" | "cas", value: Edn): { readonly key: string; readonly call: Call } {
   const both = Array.isArray(value) && value.length === 2 ? (value as [Edn, Edn]) : undefined;
   if (f === "read") return { key: both?.[1] === "nil" ? shownEdn(both[0]) : "", call: { f } };
@@ -226,7 +209,7 @@ function answerOf(value: Edn, key: string): Value {
   return own === "nil" ? null : shownEdn(own);
 }
 
-/** Only the reads and comparisons of a history tell whether a write of `[1 2]` is that of 2 to register 1. */
+/** Only a history's reads and comparisons show whether a write of `[1 2]` means value 2 in register 1. */
 function withOwnKey(operation: PlainOperation): PlainOperation {
   const { call } = operation;
   if (call.f !== "write") return operation;
@@ -235,28 +218,21 @@ function withOwnKey(operation: PlainOperation): PlainOperation {
   return { ...operation, key: shownEdn(value[0] as Edn), call: { f: "write", value: shownEdn(value[1] as Edn) } };
 }
 
-/** What may stand between maps: vectors and lists around them, and comments. */
+/** Brackets, commas and comments between maps. */
 const between = /(?:[\s,[\]()]|;[^\n]*)*/y;
 /** No operation is longer. */
 const longestMap = 65_536;
 
-/**
- * Takes the maps out of a text line by line, in their order: a line may have several, and a map may go on in the next
- * lines.
- */
+/** Extracts maps line by line: a line may hold several, and a map may span lines. */
 class EdnMaps {
   #begun = "";
   #begunAt = 0;
 
-  /** Whether a map continues on the next line. */
   get isWithin(): boolean {
     return this.#begun !== "";
   }
 
-  /**
-   * @returns the maps that end in this line, each with the line in which it begins
-   * @throws BadRecord where something else stands there
-   */
+  /** Yields the maps that end in this line, each with its first line's number. */
   *take(line: string, number: number): Generator<{ readonly map: Edn; readonly begunAt: number }> {
     const text = `${this.#begun}${line}\n`;
     let begunAt = this.isWithin ? this.#begunAt : number;
@@ -279,7 +255,7 @@ class EdnMaps {
     }
   }
 
-  /** A last operation that was cut short is left out. @throws BadRecord where more than that would be lost */
+  /** Drops a truncated last operation; throws BadRecord if more would be lost. */
   end(): void {
     if ((this.#begun.match(/:type\s/g) ?? []).length > 1)
       throw new BadRecord(

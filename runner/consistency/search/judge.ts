@@ -12,13 +12,10 @@ import { linearize } from "./linearize.ts";
 import type { PlainModel } from "./models.ts";
 
 const check = "linearizability";
-/** How many answers are compared with what was there before them, from the first on that can't be explained. */
+/** How many responses are checked for a simple contradiction, starting with the first unexplained one. */
 const mostCompared = 50;
 
-/**
- * Is a history of a register, or of the keys of a store, linearizable? Keys are independent of each other, so each is
- * looked at alone: a history is linearizable when each object's is (Herlihy and Wing, 1990).
- */
+/** Checks each key separately: a history is linearizable if each object's is (Herlihy and Wing, 1990). */
 export function judgePlain(
   operations: readonly PlainOperation[],
   model: PlainModel,
@@ -54,9 +51,8 @@ export function judgePlain(
 }
 
 /**
- * @param budget for the explanation
- * @param own for the search
- * @returns undefined when the key is linearizable, what the search ran out of, or what is wrong
+ * Undefined if the key is linearizable; otherwise what the search ran out of, or the counterexample. `own` is the
+ * search's budget, and `budget` the explanation's.
  */
 function judgeKey(
   operations: readonly PlainOperation[],
@@ -114,7 +110,6 @@ function soon(operations: readonly PlainOperation[], budget: Budget): Budget {
   return { over: () => (left -= 1) < 0 || budget.over(), memoryBytes: budget.memoryBytes };
 }
 
-/** One answer, and what it contradicts. */
 function explainContradiction({ rule, others }: Contradiction, stuck: PlainOperation): Counterexample {
   const other = others.at(-1);
   return show([...others, stuck], stuck, {
@@ -129,8 +124,8 @@ function explainContradiction({ rule, others }: Contradiction, stuck: PlainOpera
 /**
  * Operations that no order explains.
  *
- * @param since the read before them that tells what was there
- * @param all the history of the key, which also tells of answers that came later
+ * @param since the earlier read that gives the initial value
+ * @param all the key's whole history, including later responses
  */
 function explainOrder(
   { operations: few, since }: { readonly operations: readonly PlainOperation[]; readonly since?: PlainOperation },
@@ -190,8 +185,7 @@ const mostLooks = 200;
  * dropped whose removal keeps the history wrong. Only reads, and writes whose value no remaining operation sees or
  * compares, can go, so removal never creates a violation.
  *
- * @param operations not linearizable, and linearizable until the answer of `stuck`
- * @returns them, and the read that tells what was there before, where there is one
+ * @param operations linearizable up to the response of `stuck`, but not with it
  */
 export function smallest(
   operations: readonly PlainOperation[],

@@ -5,20 +5,17 @@ import { KeyModel, unasked, wrong } from "./models.ts";
 
 interface Linearized {
   readonly verdict: "held" | "broken" | "unknown";
-  /** Why it isn't known. */
   readonly why?: "time" | "memory";
 }
 
 const stepsBetweenLooks = 1024;
 
 /**
- * Searches for an order of these operations on one key in which every answer is right and which real time allows. This
- * is Wing and Gong's search ("Testing and verifying concurrent objects", 1993) with Lowe's cache of configurations
- * ("Testing for linearizability", 2017): which operations are placed, and the state that they led to. It is exact, and
- * exponential at worst, so it is bounded in time and memory. The comment on each shortcut explains why it changes no
- * verdict.
+ * Wing and Gong's search for a linearization of one key ("Testing and verifying concurrent objects", 1993), with Lowe's
+ * cache of configurations ("Testing for linearizability", 2017). It is exact, but exponential at worst, so time and
+ * memory are bounded. The comment on each shortcut explains why it changes no verdict.
  *
- * @param fresh what a read gives before anything was written
+ * @param fresh the value before any write
  */
 export function linearize(operations: readonly PlainOperation[], fresh: Value, budget: Budget): Linearized {
   const byCall = operations.toSorted((a, b) => a.callMs - b.callMs);
@@ -29,21 +26,18 @@ export function linearize(operations: readonly PlainOperation[], fresh: Value, b
 }
 
 class Search {
-  /** Operations that aren't placed and whose answers can be wrong. The others can always be placed when they return. */
+  /** Unplaced operations whose responses can be wrong. The others can always be placed when they return. */
   asking = 0;
   readonly #model: KeyModel;
   readonly #time: Timeline;
   readonly #demand: Demand;
   readonly #deadEnds = new DeadEnds();
   readonly #isPlaced: Uint8Array;
-  /** Which of those without an answer are placed, as bits. */
+  /** A bit set of the unanswered operations that are placed. */
   readonly #used: Int32Array;
-  /** By operation: its bit there; -1 for one with an answer. */
+  /** By operation: its bit in `#used`; -1 if it was answered. */
   readonly #lost: Int32Array;
-  /**
-   * For each operation the one that does the same and returns next before it, or was called before it where both never
-   * return.
-   */
+  /** By operation: the equivalent one that returns just before it or, if neither returns, was called before it. */
   readonly #twins: Int32Array;
   #state: number;
   readonly #placed: { operation: number; state: number }[] = [];
@@ -124,7 +118,7 @@ class Search {
     this.#state = next;
   }
 
-  /** Takes back the last operation that changed something, and all reads since. */
+  /** Undoes the last write, and all reads since. */
   #takeBack(): number | undefined {
     for (let last = this.#placed.pop(); last; last = this.#placed.pop()) {
       this.#time.putBack(last.operation);
@@ -149,8 +143,8 @@ class Search {
   }
 
   /**
-   * The state, the next return, and those that were called before it and aren't placed: with what was used, all that
-   * the future depends on.
+   * The state, the next return, and the unplaced operations called before it. With `#used`, that determines the rest of
+   * the search.
    */
   #configuration(): string {
     let waiting = "";
@@ -198,7 +192,6 @@ const bytesEach = 120;
  * skipped too.
  */
 class DeadEnds {
-  /** Their approximate size in memory. */
   bytes = 0;
   /** By configuration: the sets of unanswered operations that were used, as bits. */
   readonly #used = new Map<string, Int32Array[]>();
@@ -234,7 +227,6 @@ class Timeline {
   /** `never` for those without an answer. */
   readonly returns: Int32Array;
   readonly operationAt: Int32Array;
-  /** One past the last moment. */
   readonly end: number;
   readonly #after: Int32Array;
   readonly #before: Int32Array;
@@ -285,7 +277,7 @@ class Timeline {
     this.#unlink(this.calls[operation]!);
   }
 
-  /** The last that was taken out comes back first. */
+  /** Must be called in reverse order of removal. */
   putBack(operation: number): void {
     this.#link(this.calls[operation]!);
     if (this.returns[operation] !== never) this.#link(this.returns[operation]!);

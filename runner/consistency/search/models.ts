@@ -4,15 +4,13 @@ import type { PlainOperation, Value } from "./history.ts";
 interface Origins {
   /** By the index of an append that is a text's only possible source: the value that it must have found. */
   readonly found: ReadonlyMap<number, string>;
-  /** Whether all other appends lead to no text that anybody finds. */
+  /** Whether no other append leads to a text that anyone reads. */
   readonly areAll: boolean;
 }
 
 /**
- * If only one append can have produced an answer, it found that text without its suffix, and that text has a source
+ * If only one append can have produced a response, it found that text without its suffix, and that text has a source
  * too. With unique values, as tests write them, this orders all appends that were ever read.
- *
- * @param fresh what a read gives before anything was written
  */
 function findOrigins(operations: readonly PlainOperation[], fresh: Value): Origins {
   const found = new Map<number, string>();
@@ -89,7 +87,7 @@ export class KeyModel {
   readonly texts: readonly string[];
   /** Before anything was written. */
   readonly first: number;
-  /** Whether `unasked` may be of use: where a comparison has to find another value than its own. */
+  /** Whether `unasked` is useful: some comparison has to find a value other than its own. */
   readonly unaskedHelps: boolean;
   readonly #operations: readonly PlainOperation[];
   /** By operation: what it does, the state that it must find, and the one that it leaves. */
@@ -97,16 +95,10 @@ export class KeyModel {
   readonly #finds: Int32Array;
   readonly #leaves: Int32Array;
   readonly #states = new Map<string, number>();
-  /**
-   * States that texts begin with, in the order of their numbers: only where it isn't known what an append has found.
-   */
+  /** Prefixes of expected texts, by state number; only needed if it is unknown what an append found. */
   readonly #beginnings: string[] = [];
   readonly #inOrder: readonly string[];
 
-  /**
-   * @param fresh what a read gives before anything was written: null for a register, '' for a store whose keys begin
-   *   empty
-   */
   constructor(operations: readonly PlainOperation[], fresh: Value) {
     const count = operations.length;
     const origins = findOrigins(operations, fresh);
@@ -148,7 +140,6 @@ export class KeyModel {
     }
   }
 
-  /** The state after an operation, or `wrong`. */
   after(operation: number, state: number): number {
     switch (this.#does[operation]) {
       case read:
@@ -176,15 +167,13 @@ export class KeyModel {
     return does === read || does === swap || does === extend ? this.#finds[operation]! : -1;
   }
 
-  /**
-   * The text that an operation leaves wherever it has an effect; -1 for none, or where that depends on what it finds.
-   */
+  /** The text that an operation leaves if it takes effect; -1 for none, or if that depends on the state. */
   textLeft(operation: number): number {
     const does = this.#does[operation];
     return does === read || does === differs || does === append ? -1 : this.textAt(this.#leaves[operation]!);
   }
 
-  /** Which of the texts a state is; -1 where it is none of them. */
+  /** The state's index in `texts`, or -1. */
   textAt(state: number): number {
     return state <= this.texts.length ? state : -1;
   }
@@ -194,13 +183,13 @@ export class KeyModel {
     return this.#does[operation] === append;
   }
 
-  /** Whether it has an answer that some states make wrong. */
+  /** Whether its response is wrong in some states. */
   isAsking(operation: number): boolean {
     const does = this.#does[operation];
     return does === read || does === swap || does === differs;
   }
 
-  /** Whether it changes nothing wherever its answer is right. */
+  /** Whether it changes nothing when its response is right. */
   isLooking(operation: number): boolean {
     const does = this.#does[operation];
     return does === read || does === differs || (does === swap && this.#finds[operation] === this.#leaves[operation]);

@@ -17,10 +17,7 @@ type Operation = readonly [
   value: string,
 ];
 
-/**
- * The lines of porcupine's tests of a key-value store, such as `{:process 0, :type :invoke, :f :put, :key "0", :value
- * "x"}`.
- */
+/** Reads Porcupine's key-value test logs: `{:process 0, :type :invoke, :f :put, :key "0", :value "x"}`. */
 export class PorcupineReader {
   readonly #pairing = new Pairing();
   #found = 0;
@@ -29,7 +26,6 @@ export class PorcupineReader {
     return /^\s*[[(]?\s*\{\s*:process [^}]*:key /.test(line);
   }
 
-  /** @throws BadRecord */
   take(line: string, number: number, torn: boolean): void {
     if (line.trim() === "") return;
     for (pattern.lastIndex = 0; pattern.lastIndex < line.length;) {
@@ -52,7 +48,6 @@ export class PorcupineReader {
     else this.#pairing.ended(process, type === "info" ? "lost" : "nothing", null);
   }
 
-  /** @throws BadRecord when there was none */
   end(): PlainOperation[] {
     if (this.#found === 0) throw new BadRecord("has no operation");
     return this.#pairing.all();

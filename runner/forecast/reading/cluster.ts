@@ -53,7 +53,6 @@ const pageDeadlineMs = 30_000;
 
 interface ClusterInput {
   readonly connection: KubernetesConnection;
-  /** The namespaces that the environment allows. */
   readonly allowed: readonly string[] | undefined;
   readonly attempt: Attempt;
   /** Filled with pods by address; undefined if that isn't needed. */
@@ -61,7 +60,6 @@ interface ClusterInput {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Reads what a forecast needs from a cluster, each kind of object independently. */
 export async function readCluster({
   connection,
   allowed,

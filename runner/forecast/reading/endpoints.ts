@@ -81,7 +81,6 @@ async function crossesZones(
   );
 }
 
-/** The same, with the place of each target. */
 export function placed(groups: readonly Balanced[], find: Finder): SeenTargetGroup[] {
   return groups.map(({ targetType, targets, ...group }) => ({
     ...group,
@@ -111,7 +110,6 @@ export async function readTopics(world: World, attempt: Attempt): Promise<KeptTo
   return events ? attempt("topics", async () => (await world.events()).kept(events.topics), none) : none;
 }
 
-/** With the place of each broker. */
 export function withBrokers(
   { topics, brokers }: KeptTopics,
   find: Finder,
@@ -144,7 +142,6 @@ type Finder = (hosts: readonly string[]) => Whereabouts | undefined;
 
 interface Known extends Pick<Snapshot, "nodes" | "pods"> {
   readonly instances: readonly Instance[];
-  /** By address. */
   readonly podAt: ReadonlyMap<string, SeenPod>;
 }
 

@@ -8,7 +8,6 @@ export interface MachineParts extends Pick<Snapshot, "machines" | "groups" | "su
   readonly instances: readonly Instance[];
 }
 
-/** Reads the machines from AWS and the environment file, and the groups that replace them. */
 export async function readMachines(
   world: World,
   attempt: Attempt,

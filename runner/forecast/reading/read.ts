@@ -16,7 +16,6 @@ import { finderIn, placed, readBalancing, readTopics, withBrokers, withMachines 
 import { readCluster, type Attempt, type ClusterParts } from "./cluster.ts";
 import { readMachines } from "./machines.ts";
 
-/** How many times to read a platform that keeps changing, or a part that doesn't answer; and the pause in between. */
 const readings = 3;
 const pauseMs = 1_000;
 

@@ -13,7 +13,6 @@ import type { NodeTerm, PodNeeds, SeenWorkload } from "../snapshot.ts";
 
 export type RawWorkload = V1Deployment | V1StatefulSet | V1ReplicaSet | V1DaemonSet;
 
-/** A workload, as described by its pod template. */
 export function workloadOf(kind: string, { metadata, spec, status }: RawWorkload): SeenWorkload {
   const wants =
     status && "desiredNumberScheduled" in status
@@ -45,7 +44,6 @@ function traitsOf(spec: V1PodSpec | undefined): Pick<SeenWorkload, "checked" | "
 /** The usual names of admin and monitoring ports. */
 const forOperators = /admin|metric|prom|health|stat|debug/i;
 
-/** Where a daemon listens. */
 function portsOf(spec: V1PodSpec | undefined): Pick<SeenWorkload, "hostPorts" | "bringsIn"> {
   const ports = (spec?.containers ?? []).flatMap(({ ports: own = [] }) => own);
   const hostPorts = ports.flatMap(({ hostPort }) => hostPort ?? []);
@@ -89,7 +87,6 @@ function sendingOf(spec: V1PodSpec | undefined): Pick<SeenWorkload, "proxyPort" 
 
 type Requests = Readonly<Record<string, string>>;
 
-/** What the scheduler considers about a pod. */
 export function needsOf({ metadata, spec }: Pick<V1Pod, "metadata" | "spec">): PodNeeds {
   const terms = termsOf(spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution);
   const unclear = unclearIn(spec, metadata?.labels ?? {});

@@ -32,7 +32,6 @@ const kinds: Readonly<
   },
 };
 
-/** Certificates that have expired, or will within a month. */
 export function certificatesThatExpire({ snapshot: { certificates = [], seenAt } }: Seen): Finding[] {
   const seenMs = Date.parse(seenAt);
   const leftOf = ({ until }: Certificate): number => Date.parse(until) - seenMs;

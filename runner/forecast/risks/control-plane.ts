@@ -4,7 +4,6 @@ import { fallsOf, objectOf } from "./workloads.ts";
 
 const drill = "control-plane-quorum-loss";
 
-/** A control plane that one failure takes down, and workloads that go down with its majority. */
 export function controlPlaneMajority({ outlook: { control, places }, forecasts }: Seen): Finding[] {
   if (!control) return [];
   const { places: nodes, needs, wants } = control;

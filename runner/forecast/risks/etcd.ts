@@ -4,7 +4,6 @@ import type { Finding, Seen } from "../risk.ts";
 const usualQuotaBytes = 2 * 1024 ** 3;
 const nearQuota = 0.8;
 
-/** A majority that one zone can take down, and members that are already down. */
 export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
   const found = forecasts.find(({ service }) => service.kind === "etcd");
   if (!found || found.forecast.unknown !== undefined) return [];

@@ -2,7 +2,6 @@ import { hasShellCode, quoted } from "../../../scenarios/shell.ts";
 import { whyNoLaunch } from "../effect.ts";
 import type { Evidence, Finding, Seen } from "../risk.ts";
 
-/** Groups that would not launch a replacement. */
 export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): Finding[] {
   const members = new Set(etcd?.members.map(({ on }) => on));
   return groups.flatMap((group): Finding[] => {

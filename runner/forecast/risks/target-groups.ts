@@ -3,7 +3,6 @@ import type { Service } from "../services.ts";
 import type { SeenTargetGroup, Snapshot } from "../snapshot.ts";
 import { afterwards, fallsOf, proofOf } from "./workloads.ts";
 
-/** Target groups that one failure takes down, or that are down. */
 export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Finding[] {
   return forecasts.flatMap(({ service, forecast }): Finding[] => {
     const group = groupOf(service, snapshot);

@@ -4,7 +4,6 @@ import type { Service } from "../services.ts";
 import type { SeenTopic } from "../snapshot.ts";
 import { afterwards, fallsOf, type Fall } from "./workloads.ts";
 
-/** Topics that can't be published to now, or after one failure. */
 export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, forecasts }: Seen): Finding[] {
   const byId = new Map(topics.map((topic) => [`${topic.kind}/${topic.name}`, topic]));
   const placeOf = new Map(brokers.map(({ name, on }) => [name, on]));

@@ -19,7 +19,6 @@ const kindNames: Readonly<Record<string, string>> = {
   pod: "Pod",
 };
 
-/** Workloads that one failure takes down, or that are down. */
 export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Finding[] {
   return forecasts.flatMap(({ service, forecast }): Finding[] => {
     const { id, name, kind, wants, works, worst, zones, unknown, at } = forecast;
@@ -80,7 +79,6 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
   });
 }
 
-/** What happens after a failure takes a service down. */
 export function afterwards({ back, why, afterMs = 0 }: Cell): string {
   const because = why === undefined ? "" : `: ${why}`;
   switch (back) {
@@ -117,7 +115,6 @@ export function proofOf(
   };
 }
 
-/** Zones whose pods don't fit in the others. */
 export function zonesWithoutRoom({ outlook: { room, places } }: Seen): Finding[] {
   return places.zones.flatMap((zone): Finding[] => {
     const [inside, outside] = [
@@ -159,7 +156,6 @@ const words = {
   pods: { name: "pod slots", of: String },
 } as const;
 
-/** The smallest failure that takes a service down. */
 export type Fall =
   | { readonly kind: "down" }
   /** One machine, or else one zone. */
