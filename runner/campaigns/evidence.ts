@@ -5,19 +5,17 @@ import type { JudgedRun, VerdictValue } from "../judging/index.ts";
 import type { DayFacts } from "./gameday/judge-day.ts";
 import { environmentNameOf, fingerprintOf } from "./gate/baseline.ts";
 
-/** A weakness that a drill found, from the first run that showed it to the first that no longer did. */
+/** A weakness that a drill found, from the first run that showed it until a retest held. */
 export interface WeaknessFound {
   readonly drill: string;
   readonly title: string;
   readonly environment: string;
   /** The SLOs that were broken, each as it was last measured. */
   readonly broken: TestedRun["objectives"];
-  /** Of the last run that showed it. */
+  /** From the last run that showed it. */
   readonly headline: string;
   readonly found: When;
-  /** How many runs have shown it. */
   readonly times: number;
-  /** The last of them. */
   readonly last: When;
   /**
    * `addressed`: the same drill held later, on the same platform. `drill changed`: a drill of this name held, but its
@@ -33,18 +31,16 @@ interface When {
   readonly at: string;
 }
 
-/** All runs of one drill on one platform. */
 interface DrillCoverage {
   readonly drill: string;
   readonly title: string;
   readonly environment: string;
   readonly runs: number;
   readonly last: When & { readonly verdict: TestedRun["verdict"] };
-  /** When it last gave an answer, held or broken; null when it never did. */
+  /** Its last conclusive run, held or broken; null if there was none. */
   readonly answered: When | null;
 }
 
-/** What an auditor gets to read. Plain data. */
 export interface Evidence {
   /** UTC: covers the runs that began in this period. */
   readonly from: string;
@@ -54,7 +50,7 @@ export interface Evidence {
   /** Game days, newest first. */
   readonly days: readonly HeldDay[];
   readonly coverage: readonly DrillCoverage[];
-  /** Those that are open first. */
+  /** Open ones first. */
   readonly findings: readonly WeaknessFound[];
   /** Faults without a verified undo, by run. */
   readonly leftBroken: readonly { readonly run: string; readonly says: string }[];
@@ -62,12 +58,7 @@ export interface Evidence {
   readonly odd: readonly { readonly folder: string; readonly why: string }[];
 }
 
-/**
- * Puts runs together as an auditor asks for them. A run whose journal was changed proves nothing: it addresses no
- * finding. Pure.
- *
- * @param period milliseconds since 1970
- */
+/** Compiles runs for an auditor. A run with a modified journal proves nothing, so it closes no finding. Pure. */
 export function evidenceOf(
   runs: readonly TestedRun[],
   odd: Evidence["odd"],
@@ -147,12 +138,10 @@ function whenOf({ run, startedAt }: TestedRun): When {
   return { run, at: startedAt };
 }
 
-/** One run, summarised for an auditor. Plain data. */
 export interface TestedRun {
   readonly run: string;
   readonly drill: string;
   readonly title: string;
-  /** What it is meant to show. */
   readonly why: string;
   readonly tags: readonly string[];
   readonly environment: string;
@@ -165,12 +154,11 @@ export interface TestedRun {
   readonly endedAt: string;
   readonly verdict: VerdictValue;
   readonly headline: string;
-  /** Who ran it, which file of which commit, who approved it; null where the journal doesn't say. */
+  /** Who ran and approved it, from which file and commit; null if the journal doesn't say. */
   readonly by: RunBy | null;
   readonly drillFile: DrillOrigin | null;
   readonly planHash: string | null;
   readonly approval: Approval | null;
-  /** What was broken. */
   readonly faults: readonly { readonly id: string; readonly says: string; readonly targets: readonly string[] }[];
   readonly objectives: readonly {
     readonly name: string;
@@ -181,13 +169,11 @@ export interface TestedRun {
   }[];
   /** Faults that were never seen to be undone. */
   readonly leftBroken: readonly string[];
-  /** A fingerprint of faults, probes and SLOs: of two runs with the same one, the later is a retest of the earlier. */
+  /** A fingerprint of faults, probes and SLOs: a later run with the same one is a retest. */
   readonly asked: string;
-  /** Whether its journal is unmodified. */
   readonly record: VerifiedRun;
 }
 
-/** Pure. */
 export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
   const { run, verdict, environment, scenario, faults, slos } = judged;
   return {
@@ -237,7 +223,6 @@ function scopeOf({ aws, kubernetes, etcd, enter }: Environment): string[] {
   ];
 }
 
-/** A game day, summarised for an auditor. Plain data. */
 export interface HeldDay {
   readonly day: string;
   readonly title: string;
@@ -248,13 +233,10 @@ export interface HeldDay {
   readonly ledBy: readonly string[];
   /** All who led or answered. */
   readonly people: readonly string[];
-  /** The runs of its drills. */
   readonly runs: readonly string[];
-  /** Whether its journal is unmodified. */
   readonly record: VerifiedRun;
 }
 
-/** Pure. */
 export function heldDay({ day, drills }: DayFacts, record: VerifiedRun): HeldDay {
   const { id, title, environment, startedAt, endedAt, ledBy, people } = day;
   return {

@@ -2,11 +2,10 @@ import { shortName, type Inventory } from "../core/index.ts";
 import { isHealthy } from "../planning/index.ts";
 import { alarmsOf, membersThere, unitsOf } from "../platform/index.ts";
 
-/** Something that keeps the platform from being healthy. */
 export interface Lack {
   /** What it is about: `etcd member peer-3`. */
   readonly what: string;
-  /** Follows `what` as its predicate, such as `is not ready`, unless it is an error. */
+  /** A predicate that follows `what`, such as `is not ready`, or an error message. */
   readonly why: string;
   readonly isError?: true;
   /** It may be intentional, like a cordoned node, and only counts if it is new. */
@@ -14,15 +13,15 @@ export interface Lack {
 }
 
 /**
- * What a platform lacks to be healthy: each etcd member healthy and following the leader, no alarm in force, each Auto
- * Scaling Group as large as it should be and able to launch, each node ready, each workload with the pods it wants. The
- * same for a lab and for staging.
+ * Why a platform isn't healthy. Every etcd member must be healthy and follow the leader, with no alarm raised; every
+ * Auto Scaling Group must be at full size and able to launch; every node ready; and every workload must have its
+ * replicas.
  */
 export function lacksOf(inventory: Inventory): Lack[] {
   return [...lacksOfEtcd(inventory), ...lacksOfGroups(inventory), ...lacksOfCluster(inventory)];
 }
 
-/** Those to report: all that can't be intentional, and all that are new. */
+/** Those that are new, or can't be intentional. */
 export function newLacks(lacks: readonly Lack[], before: readonly Lack[]): Lack[] {
   const was = new Set(before.map(({ what, why }) => `${what}: ${why}`));
   return lacks.filter(({ what, why, mayBeMeant }) => !mayBeMeant || !was.has(`${what}: ${why}`));

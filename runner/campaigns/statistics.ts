@@ -1,21 +1,18 @@
 import type { Bar } from "../core/index.ts";
 
-/**
- * At most this part of all comparisons may call anything slower on a system that has not changed. Promised in
- * docs/gate.md.
- */
+/** The highest share of comparisons that may report a slowdown on an unchanged system; promised in docs/gate.md. */
 export const promisedErrorRate = 0.01;
 
-/** What the test is set to: a fifth is kept in reserve, as two days are never quite alike. */
+/** A fifth is kept in reserve, as no two days are quite alike. */
 const errorRate = 0.008;
 
 /** The difference that a comparison should be able to detect, relative to the old value; also the default tolerance. */
 export const tolerance = 0.1;
 
-/** More runs than this on each side are not proposed: they take a night. */
+/** More runs per side would take all night. */
 const mostProposed = 30;
 
-/** Figures of one kind, one from each run: lengths of time in milliseconds, or parts of a limit. */
+/** One figure from each run: milliseconds, or shares of a limit. */
 export interface Sample {
   readonly values: readonly number[];
   /** The typical error of a value: the resolution of the probe that measured it. */
@@ -25,7 +22,7 @@ export interface Sample {
 export interface Pair {
   readonly now: Sample;
   readonly before: Sample;
-  /** Slower by no more than this part of what it was is tolerated: 0.1 is 10%. */
+  /** The tolerated slowdown: 0.1 is 10%. */
   readonly tolerated: number;
 }
 
@@ -33,15 +30,13 @@ type Finding = "slower" | "quicker" | "no slower" | "too few runs";
 
 export interface Difference {
   readonly finding: Finding;
-  /** The typical difference between a value of now and one of before; negative when it became quicker. */
+  /** The typical difference from before; negative if it got faster. */
   readonly by: number;
   /** Relative to the old value; null if that was zero. */
   readonly byPart: number | null;
   /** 95%; null with too few runs for one. */
   readonly interval: Bar | null;
-  /**
-   * How likely the values would be so much higher by chance alone; null where the difference is too small to matter.
-   */
+  /** The p-value; null if the difference is too small to matter. */
   readonly p: number | null;
   /**
    * With too few runs: how many more would detect a difference of 10%; null if even {@link mostProposed} on each side
@@ -51,17 +46,13 @@ export interface Difference {
 }
 
 /**
- * What became slower or quicker by more than noise: the one method behind gates, baselines, comparisons and trends.
- * Each finding has to pass three tests: the values rank higher than chance explains (by {@link rankTest}, corrected for
- * the number of comparisons by {@link holm}), the typical difference is more than what is tolerated, and it is more
- * than what one measurement can be wrong by.
- *
- * @param pairs all that are compared at once: the more they are, the more each has to differ
- * @returns in the order of `pairs`
+ * What got slower or faster by more than noise; gates, baselines, comparisons and trends all use this. A finding must
+ * be significant by {@link rankTest}, corrected by {@link holm}, and its typical difference must exceed both the
+ * tolerance and the measurement error. The more `pairs` there are, the more each has to differ.
  */
 export function differences(pairs: readonly Pair[]): Difference[] {
   const found = pairs.map(compare);
-  // What differs by too little to matter is not rejected: a larger p-value is always a valid one.
+  // Differences too small to matter are never rejected: a larger p-value is always valid.
   const slower = holm(
     found.map(({ p }) => p ?? 1),
     errorRate,
@@ -135,7 +126,6 @@ export function fewestRuns(before: number, comparisons: number): number | undefi
   return undefined;
 }
 
-/** What a step of the recovery took by itself, run by run. */
 export interface StepTimes {
   readonly fault: string;
   readonly step: string;
@@ -149,11 +139,11 @@ export interface GrownStep {
   readonly byMs: number;
 }
 
-/** Which step grew most; null when none did. It explains a slowdown that was found, and claims none itself. */
+/** The step that grew most, if any. It explains a slowdown, but is no evidence of one. */
 export function grownStep(now: readonly StepTimes[], before: readonly StepTimes[]): GrownStep | null {
   const grown = now.flatMap(({ fault, step, ms }): GrownStep[] => {
     const was = before.find((one) => one.fault === fault && one.step === step);
-    // That the objectives are met is the sum of all, not a step of its own.
+    // "SLO met" is the total, not a step of its own.
     if (!was || step === "SLO met" || ms.length === 0 || was.ms.length === 0) return [];
     const { by: byMs } = shiftOf(ms, was.ms);
     return byMs > 0 ? [{ fault, step, byMs }] : [];
@@ -162,11 +152,8 @@ export function grownStep(now: readonly StepTimes[], before: readonly StepTimes[
 }
 
 /**
- * Holm's step-down correction: which of several hypotheses to reject so that the chance to reject even one that is true
- * stays below `errorRate`, however they depend on one another.
- *
- * @param ps a p-value for each
- * @returns whether each is rejected, in the order of `ps`
+ * Holm's step-down correction: which hypotheses to reject, given their p-values, so that the family-wise error rate
+ * stays below `errorRate` whatever their dependence.
  */
 export function holm(ps: readonly number[], errorRate: number): boolean[] {
   const rejected = ps.map(() => false);
@@ -193,12 +180,8 @@ function ascending(a: number, b: number): number {
 }
 
 /**
- * The one-sided Wilcoxon rank-sum test (Mann-Whitney): how likely values of `now` would stand so high among all, if it
- * were chance alone which of the values belong to `now`. Exact, also with ties: it counts the ways to choose as many of
- * the pooled values whose ranks add up to at least as much. Only the order of the values counts, so infinity is a value
- * like others.
- *
- * @returns the p-value, more than 0, at most 1; 1 when one of the samples is empty
+ * The p-value of the one-sided Wilcoxon rank-sum (Mann-Whitney) test that `now` is higher; 1 if a sample is empty.
+ * Exact, even with ties. Only ranks count, so infinite values are fine.
  */
 export function rankTest(now: readonly number[], before: readonly number[]): number {
   if (now.length === 0 || before.length === 0) return 1;
@@ -208,24 +191,19 @@ export function rankTest(now: readonly number[], before: readonly number[]): num
   return shareOfChoices(ranks, now.length, observed);
 }
 
-/**
- * The least p-value that samples of these sizes can give: when every value of one is above every value of the other.
- */
+/** The smallest possible p-value for these sample sizes. */
 export function leastP(now: number, before: number): number {
   return now === 0 || before === 0 ? 1 : 1 / choose(now + before, now);
 }
 
-/**
- * How likely it is, if chance alone decides, that at least `wins` of all pairs have the higher value in the first
- * sample. For samples without ties.
- */
+/** The chance that the first sample wins at least `wins` of all pairs, assuming no ties. */
 function tailOf(now: number, before: number, wins: number): number {
   if (now === 0 || before === 0) return 1;
   const ranks = Array.from({ length: now + before }, (_, index) => 2 * (index + 1));
   return shareOfChoices(ranks, now, 2 * wins + now * (now + 1));
 }
 
-/** The rank of each value, twice, so that the middle rank of ties is a whole number. */
+/** Doubled, so that the midrank of ties is an integer. */
 function doubledRanks(values: readonly number[]): number[] {
   const order = [...values.keys()].sort((a, b) => ascending(values[a]!, values[b]!));
   const ranks = Array<number>(values.length).fill(0);
@@ -240,11 +218,10 @@ function doubledRanks(values: readonly number[]): number[] {
 
 /** Of all ways to choose `size` of the ranks, the share whose sum is at least `least`. */
 function shareOfChoices(ranks: readonly number[], size: number, least: number): number {
-  // Counted from the top, where fewer sums have to be told apart: as far as the sum of what is missing to the highest
-  // rank.
+  // Counts the shortfall from the highest rank, which leaves fewer distinct sums.
   const highest = Math.max(...ranks);
   const most = size * highest - least;
-  // ways[k][missing]: in how many ways k of the ranks seen so far miss so much together.
+  // ways[k][missing]: how many choices of k ranks so far have that total shortfall.
   const ways = Array.from({ length: size + 1 }, () => new Float64Array(most + 1));
   ways[0]![0] = 1;
   for (const rank of ranks) {
@@ -263,10 +240,9 @@ function choose(n: number, k: number): number {
   return ways;
 }
 
-/** What may lie outside of an interval, on each side. */
+/** The probability in each tail. */
 const outside = 0.025;
 
-/** How far the values of one sample typically lie above those of another, with a confidence interval. */
 interface Shift {
   readonly by: number;
   /** 95%; null with too few values for one. */
@@ -274,8 +250,8 @@ interface Shift {
 }
 
 /**
- * Hodges and Lehmann's shift: the median of all differences between a value of one sample and a value of the other. Its
- * interval is what the rank-sum test would not reject, so both say the same. Infinity is a value like others.
+ * The Hodges-Lehmann shift: the median of all pairwise differences. Its interval is what the rank-sum test would not
+ * reject, so the two agree. Infinite values are fine.
  */
 export function shiftOf(now: readonly number[], before: readonly number[]): Shift {
   const differences = now.flatMap((one) => before.map((other) => (one === other ? 0 : one - other))).sort(ascending);

@@ -8,15 +8,15 @@ import type { PlannedStep } from "./draw.ts";
 
 /** The format of a day's journal; readers take this and every older one. */
 export const dayVersion = 1;
-/** A day's own journal, in its folder. What each drill did is in the journal of its run. */
+/** Each drill's details are in its own run's journal. */
 export const dayFileName = "day.ndjson";
 
-/** What a day keeps of a drill's run: enough for its report, whatever becomes of the run's folder. */
+/** Enough of a run for the day's report, even if the run's folder is deleted. */
 export interface DayRun {
   readonly id: string;
   readonly startedAt: string;
   readonly endedAt: string;
-  /** UTC, which the drill's `t` counts from; null when nothing was broken. */
+  /** UTC, the drill's time zero; null if nothing was broken. */
   readonly firstFaultAt: string | null;
   readonly verdict: Pick<JudgedRun["verdict"], "value" | "exitCode" | "headline" | "figure">;
   readonly slos: readonly Pick<JudgedSlo, "name" | "verdict" | "objective" | "measured" | "margin" | "reason">[];
@@ -26,13 +26,12 @@ export interface DayRun {
   readonly open: readonly string[];
 }
 
-/** Why something of the day was not done. */
 export type SkippedFor = "no-go" | "left out" | "hours" | "refused";
-/** What a go is for: this step, or going on after it. */
+/** What a go approves: this step, or continuing after it. */
 export type Asked = "step" | "going on";
 export type DayOutcome = "finished" | "stopped" | "interrupted" | "failed";
 
-/** What each type of entry carries; `step` counts the day's steps from 0. */
+/** `step` counts the day's steps from 0. */
 export interface DayBodies {
   "day.started": {
     version: number;
@@ -44,7 +43,6 @@ export interface DayBodies {
     gameday: Gameday;
     file: string;
     environment: string;
-    /** How the platform was named. */
     platform: { readonly env?: string; readonly lab?: string };
     /** Who started it: user and host. */
     by: string;
@@ -61,10 +59,7 @@ export interface DayBodies {
   answer: { step: number | null } & Answer;
   /** `by`: those who answered, or --yes, or nobody if no one was there. */
   decision: { step: number | null; about: Asked; go: boolean; by: "people" | "--yes" | "nobody" };
-  /**
-   * `ofMs`: its whole length, where this is what was left of it. `by`: who wanted it, where the day had not planned
-   * one.
-   */
+  /** `ofMs`: its full length, if this is the remainder. `by`: who asked for it, if it was unplanned. */
   pause: { step: number | null; forMs: number; ofMs?: number; by?: string };
   /** `by`, `why`: who cut it short. */
   "pause.ended": { step: number | null; by?: string; why?: string };
@@ -83,11 +78,11 @@ export interface DayBodies {
     run: DayRun | null;
     said: readonly string[];
   };
-  /** What a drill may have left broken has since been restored; `run`: what its own journal says now. */
+  /** What a drill left broken has since been restored; `run` is its updated result. */
   "drill.restored": { step: number; run: DayRun };
-  /** `code`: what that counts as among the exit codes of the day. */
+  /** `code`: the exit code that this counts as. */
   "step.skipped": { step: number; because: SkippedFor; why: string; code: number };
-  /** `runMs`: on the clock of the run that was under way; null when none was. */
+  /** `runMs`: on the current run's clock; null between runs. */
   note: { step: number | null; text: string; runMs: number | null };
   /** `by`: who stopped it. */
   "day.ended": { outcome: DayOutcome; reason: string; by?: string };
@@ -104,7 +99,6 @@ export type DayEntry = {
   } & DayBodies[T];
 }[DayEntryType];
 
-/** What a day keeps of a run that was judged. */
 export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
   return {
     id: run.id,
@@ -133,14 +127,13 @@ export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
 export interface Answer {
   readonly who: string;
   readonly go: boolean;
-  /** The reason given, if any. */
   readonly why: string;
 }
 
 const goWords = /^(?:go|yes|y)(?![\w-])[\s,:;.-]*(.*)$/is;
 const noGoWords = /^(?:no[- ]?go|no|n)(?![\w-])[\s,:;.-]*(.*)$/is;
 
-/** Reads `go`, `no-go, the dashboards are red`; undefined for what is neither. */
+/** Parses `go` or `no-go, the dashboards are red`; undefined for anything else. */
 export function readSaying(text: string): Omit<Answer, "who"> | undefined {
   const said = text.trim();
   const no = noGoWords.exec(said);
@@ -149,7 +142,7 @@ export function readSaying(text: string): Omit<Answer, "who"> | undefined {
   return yes ? { go: true, why: yes[1]!.trim() } : undefined;
 }
 
-/** Reads a name alone, or a name with what they say: `kim: no-go`. Undefined when there is no name. */
+/** Parses a name, optionally with an answer: `kim: no-go`. Undefined without a name. */
 export function readName(text: string): { readonly who: string; readonly said?: Omit<Answer, "who"> } | undefined {
   const [name = "", ...rest] = text.split(":");
   const who = name.trim();
@@ -163,22 +156,18 @@ export function lastAnswers(answers: readonly Answer[]): Answer[] {
   return [...new Map(answers.map((answer) => [answer.who.toLowerCase(), answer])).values()];
 }
 
-/** Go when somebody has said so and nobody has said no. */
+/** At least one go, and no no-go. */
 export function isGo(answers: readonly Answer[]): boolean {
   const last = lastAnswers(answers);
   return last.length > 0 && last.every(({ go }) => go);
 }
 
-/** A day's journal, append-only, with one writer. Its lines have hashes as those of a run's. */
+/** Append-only, with one writer. Its lines are hashed like those of a run's journal. */
 export interface DayJournal {
   readonly folder: string;
-  /** All that was written so far, what was there before included. */
+  /** Including those from before it was reopened. */
   readonly entries: readonly DayEntry[];
-  /**
-   * Adds an entry, and resolves when it is on the disk itself: entries are few.
-   *
-   * @throws ExpectedError when it can't be written
-   */
+  /** Resolves after fsync, as entries are few. Throws ExpectedError if the write fails. */
   append<T extends DayEntryType>(type: T, body: DayBodies[T]): Promise<void>;
   close(): Promise<void>;
 }
@@ -186,13 +175,11 @@ export interface DayJournal {
 interface DayJournalOptions {
   readonly folder: string;
   readonly clock: Clock;
-  /** Takes the secrets out of each entry. */
   readonly mask: Pick<Mask, "data">;
   /** Continues the existing journal. */
   readonly again?: boolean;
 }
 
-/** @throws ExpectedError when the folder or the file can't be made or read */
 export async function openDay({ folder, clock, mask, again = false }: DayJournalOptions): Promise<DayJournal> {
   const path = join(folder, dayFileName);
   let entries: DayEntry[] = [];
@@ -242,10 +229,9 @@ export async function openDay({ folder, clock, mask, again = false }: DayJournal
 }
 
 /**
- * Reads a day's journal. Skips a truncated last line, and duplicate lines.
+ * Reads the journal in a day's folder, skipping duplicate lines and a truncated last one.
  *
- * @param folder the day's folder
- * @throws ExpectedError when there is none, or it doesn't begin as a day's journal does
+ * @throws ExpectedError when it is missing, or not a day's journal
  */
 export async function readDay(folder: string): Promise<DayEntry[]> {
   const path = join(folder, dayFileName);

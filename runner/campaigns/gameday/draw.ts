@@ -9,27 +9,26 @@ import {
 import { settingTexts } from "../../../scenarios/values.ts";
 import { ExpectedError, seeded, type Rng } from "../../core/index.ts";
 
-/** A drill that may be drawn, as the command line takes it. */
+/** A drill that may be drawn, named as on the command line. */
 export interface Candidate {
   readonly drill: string;
   readonly title: string;
   readonly tags: readonly string[];
 }
 
-/** A step of the day. */
 export type PlannedStep = PlannedDrill | PlannedPause | PlannedQuestion;
 
 export interface PlannedDrill {
   readonly kind: "drill";
-  /** As the command line takes it: a name of the catalogue, or a path. */
+  /** A name from the catalogue, or a path. */
   readonly drill: string;
   readonly title: string;
   /** `name=value`, one for each parameter that is set. */
   readonly set: readonly string[];
   readonly seed: number;
-  /** What it was drawn by, as the file says it; null when the file names it. */
+  /** The draw as written in the file; null if the file names the drill. */
   readonly drawnBy: string | null;
-  /** The question before it in the file's words; null when it has none of its own. */
+  /** Its own question from the file, if any. */
   readonly ask: string | null;
   readonly countdownMs: number;
   readonly onBroken: OnBroken;
@@ -46,12 +45,7 @@ export interface PlannedQuestion {
   readonly ask: string;
 }
 
-/**
- * Draws drills: different ones, in the order in which they were drawn.
- *
- * @param candidates those of the catalogue, for a draw by tag; those named are found by their names
- * @throws ExpectedError when there are too few
- */
+/** Draws distinct drills; throws ExpectedError if there are too few. `candidates` is only for a draw by tag. */
 export function drawDrills(draw: Draw, candidates: readonly Candidate[], rng: Rng): Candidate[] {
   const { pick, of } = draw;
   const fit =
@@ -70,7 +64,6 @@ export function drawDrills(draw: Draw, candidates: readonly Candidate[], rng: Rn
   return rng.sample(fit, pick);
 }
 
-/** What the drills of a file are called by, and what they are. */
 export interface Drills {
   /** The drills that the file names, keyed as it names them. */
   named(drill: string): Candidate;
@@ -79,10 +72,9 @@ export interface Drills {
 }
 
 /**
- * The day's steps in order, with draws resolved and a seed for each drill. The same seed gives the same day.
+ * The day's steps, with draws resolved and a seed for each drill. The same seed gives the same day.
  *
- * @param seed of the day
- * @throws ExpectedError when the file has no day, or a draw finds too few
+ * @throws ExpectedError when the file has no day, or a draw finds too few drills
  */
 export function planDay(gameday: Gameday, drills: Drills, seed: number): PlannedStep[] {
   if (!gameday.drills)

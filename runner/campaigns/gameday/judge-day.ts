@@ -4,7 +4,7 @@ import { lastAnswers, type Answer, type DayEntry, type DayOutcome, type DayRun, 
 import type { PlannedDrill, PlannedStep } from "./draw.ts";
 import { isAnythingLeft } from "./progress.ts";
 
-/** All that the report of a day shows: its facts, as `reports/words` has put them into words. */
+/** A day's facts, with the text that `reports/words` adds. */
 export interface JudgedDay {
   readonly schemaVersion: 1;
   readonly day: {
@@ -14,10 +14,9 @@ export interface JudgedDay {
     readonly why: string | null;
     readonly environment: string;
     readonly seed: number;
-    /** The command that runs the same day again. */
     readonly command: string;
     readonly by: string;
-    /** Who led it, by name, one after another; empty when nobody said so. */
+    /** The leads, in order; empty if none was named. */
     readonly ledBy: readonly string[];
     /** All who led or answered, by name. */
     readonly people: readonly string[];
@@ -29,12 +28,12 @@ export interface JudgedDay {
     readonly startedAt: string;
     /** Of the journal's last entry. */
     readonly endedAt: string;
-    /** Null when the journal stops without an end: the day was killed, or is still going on. */
+    /** Null if the day was killed, or is still in progress. */
     readonly outcome: DayOutcome | null;
     readonly outcomeReason: string;
     /** Nobody was asked: --yes, all day or since it was resumed. */
     readonly unattended: boolean;
-    /** Whether it can be resumed: something was not reached, or put off. */
+    /** Whether it can be resumed: a step was not reached, or was postponed. */
     readonly isAnythingLeft: boolean;
   };
   /** The worst of all drills; never 0 when one of them was not run. */
@@ -48,10 +47,10 @@ export interface DayDrill {
   /** Its position among the day's drills, from 1. */
   readonly number: number;
   readonly planned: PlannedDrill;
-  /** `died`: it began, and its end is not known. */
+  /** `died`: it began, but no end was recorded. */
   readonly state: "run" | "skipped" | "not run" | "died";
   readonly skippedFor: SkippedFor | null;
-  /** The exit code of its process, or what its being skipped counts as; null when it was killed or never began. */
+  /** Its process's exit code, or the one that skipping it counts as; null if it was killed or never began. */
   readonly exitCode: number | null;
   /** Null if it had no run that could be judged. */
   readonly run: DayRun | null;
@@ -61,11 +60,10 @@ export interface DayDrill {
   readonly why: string;
   /** Whether something that it broke may not be restored. */
   readonly mayBeLeft: boolean;
-  /** What people said to it when they were last asked. */
+  /** The answers to the last question about it. */
   readonly answers: readonly Answer[];
 }
 
-/** Something that happened, in the order in which it did. */
 export interface DayMoment {
   /** UTC. */
   readonly at: string;
@@ -81,15 +79,14 @@ export interface DayMoment {
     | "pause"
     | "skipped";
   readonly text: string;
-  /** Who said so. */
   readonly who: string | null;
-  /** Since the first fault of the drill that was under way, in milliseconds; null when nothing was broken then. */
+  /** Milliseconds since the current drill's first fault; null if nothing was broken then. */
   readonly tMs: number | null;
 }
 
 type EntryOf<T extends DayEntry["type"]> = Extract<DayEntry, { type: T }>;
 
-/** What the journal of a day says, without words. */
+/** The facts in a day's journal, before they are put into words. */
 export interface DayFacts extends Omit<JudgedDay, "day" | "drills" | "timeline"> {
   readonly day: Omit<JudgedDay["day"], "outcomeReason">;
   /** Null when the journal stops without an end. */
@@ -115,9 +112,9 @@ export interface MomentFacts<Entry extends DayEntry = DayEntry> {
 }
 
 /**
- * Works out a day's result. Accepts a journal cut off anywhere after its first entry: then the day did not end.
+ * Accepts a journal cut off anywhere after its first entry; such a day did not end.
  *
- * @throws ExpectedError when there is no `day.started` at the beginning
+ * @throws ExpectedError when it doesn't begin with `day.started`
  */
 export function judgeDay(given: readonly DayEntry[]): DayFacts {
   const started = given[0];
@@ -199,7 +196,7 @@ function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): 
     const ended = own.findLast((entry) => entry.type === "drill.ended");
     const running = own.findLast((entry) => entry.type === "drill.running");
     const begun = own.findLastIndex((entry) => entry.type === "drill.begun");
-    // What was a no-go may have been run later.
+    // A no-go drill may have been run later.
     const skipped = own.slice(begun + 1).findLast((entry) => entry.type === "step.skipped");
     const asked = own.findLast((entry) => entry.type === "question" && entry.about === "step");
     const decided = own.find((entry) => entry.type === "decision" && entry.seq > (asked?.seq ?? Infinity));
@@ -230,7 +227,7 @@ function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): 
       answers,
     };
     if (skipped) return { ...base, state: "skipped", because: momentOf(skipped, steps, entries) };
-    // Refused after all: the targets were no longer those that people had said go to.
+    // Refused because the targets had changed since people said go.
     const isRefused = ended?.run === null && (ended.code === exitCodes.refused || ended.code === exitCodes.badInput);
     if (isRefused)
       return { ...base, state: "skipped", skippedFor: "refused", because: momentOf(ended, steps, entries) };
@@ -275,7 +272,7 @@ function momentOf<Entry extends DayEntry>(
   };
 }
 
-/** Counts from the fault that the drill's own report counts from. */
+/** Uses the same time zero as the drill's own report. */
 function sinceFault({ at, step, runMs }: DayEntry & { type: "note" }, entries: readonly DayEntry[]): number | null {
   if (runMs === null) return null;
   const ofDrill = entries.filter((entry) => "step" in entry && entry.step === step);

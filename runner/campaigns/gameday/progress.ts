@@ -3,9 +3,8 @@ import { exitCodes } from "../../core/index.ts";
 import type { DayEntry } from "./day.ts";
 import type { PlannedStep } from "./draw.ts";
 
-/** How far a day has come. */
 interface DayProgress {
-  /** The first step that the day has not come to yet. */
+  /** The first step not reached yet. */
   readonly next: number;
   /** A drill that began, but has no end in the day's journal. */
   readonly cutOff: { readonly step: number; readonly run: string | null } | null;
@@ -15,7 +14,6 @@ interface DayProgress {
 
 type StepState = "under way" | "postponed" | "done";
 
-/** How far a day has come, from its journal. */
 export function progressOf(entries: readonly DayEntry[]): DayProgress {
   const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const states = new Map<number, StepState>();
@@ -61,7 +59,6 @@ function stateAfter(
   }
 }
 
-/** Whether there is anything left to resume. */
 export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
   const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const { next, cutOff, postponed } = progressOf(entries);
@@ -69,9 +66,8 @@ export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
 }
 
 /**
- * What is left of a planned pause that had begun, in milliseconds; null when it had not. It stands still after the day
- * was interrupted. If the day was killed, nobody knows when, and people go by the wall clock, so the pause kept
- * running.
+ * The remainder of a planned pause; null if it hadn't begun. An interruption stops the pause. If the day was killed,
+ * the pause kept running: the time of death is unknown, and people go by the wall clock.
  */
 export function pauseLeftMs(entries: readonly DayEntry[], step: number): number | null {
   const began = entries.findLast((entry) => entry.type === "pause" && entry.step === step);
@@ -81,15 +77,14 @@ export function pauseLeftMs(entries: readonly DayEntry[], step: number): number 
   return Math.max(0, began.forMs - (stoppedAt.t - began.t));
 }
 
-/** What follows a drill: the next one, a question, or the end of the day. */
 type Next = "go-on" | "ask" | "stop";
 
 /**
- * What follows a drill with this exit code. A failed undo, an interruption or a dead process ends the day whatever the
- * file says; after an undecided drill, people are asked.
+ * A failed undo, an interruption or a dead process ends the day whatever the file says; after an inconclusive drill,
+ * people are asked.
  *
- * @param code null when the drill's process was killed
- * @param onBroken what the file says for a broken SLO; an abort is one
+ * @param code null if the drill's process was killed
+ * @param onBroken also applies to an abort
  */
 export function afterDrill(code: number | null, onBroken: OnBroken): Next {
   switch (code) {

@@ -6,9 +6,9 @@ import { median, type Sample } from "../statistics.ts";
 import type { NotCompared } from "./result.ts";
 
 const time = z.strictObject({
-  /** Sorted, in whole steps of what the error bars justify; one for each run. */
+  /** One per run, sorted, and rounded to what the error bars justify. */
   ms: z.array(z.number().min(0)).min(1),
-  /** How far from these the truth typically may be. */
+  /** Their typical error. */
   plusMinusMs: z.number().min(0),
 });
 
@@ -23,7 +23,7 @@ const drill = z.strictObject({
   runs: z.int().min(1),
   /** By the SLO's name, then by figure. */
   times: z.record(z.string(), z.record(z.string(), time)),
-  /** What each step of the recovery took by itself, by fault and step, sorted: names the step behind a slowdown. */
+  /** Each recovery step's own duration, by fault and step, sorted; used to name the step behind a slowdown. */
   steps: z.record(z.string(), z.record(z.string(), z.array(z.number().min(0)))).optional(),
   /** Why runs were accepted that wouldn't normally make a baseline, newest last. */
   accepted: z.array(z.strictObject({ on: z.string(), what: z.string(), why: z.string() })).optional(),
@@ -31,11 +31,10 @@ const drill = z.strictObject({
 
 const baselineSchema = z.strictObject({ schemaVersion: z.literal(1), drills: z.record(z.string(), drill) });
 
-/** What recovery took when all was well, by a drill's id in the suite. */
+/** Known-good recovery times, by the drill's id in the suite. */
 export type Baseline = z.output<typeof baselineSchema>;
 export type DrillBaseline = z.output<typeof drill>;
 
-/** @throws ExpectedError if it isn't a baseline */
 export function parseBaseline(text: string, file: string): Baseline {
   const wrong = (why: string): ExpectedError =>
     new ExpectedError(`${file} is not a baseline (${why}); make one with: firedrill baseline update`);
@@ -43,7 +42,7 @@ export function parseBaseline(text: string, file: string): Baseline {
   try {
     value = JSON.parse(text);
   } catch {
-    // The parser's message would quote a file that a suite may name, whatever it is.
+    // The parser's message would quote the file, and a suite can name any file.
     throw wrong("it is not JSON");
   }
   const result = baselineSchema.safeParse(value);
@@ -78,11 +77,7 @@ export function otherPlatform(
     : { code: "other-platform", what, before: before.platform![what], now: now.platform![what] };
 }
 
-/**
- * What a drill's runs measured, in the form of a baseline.
- *
- * @param runs held ones of one drill, at least one
- */
+/** The baseline from a drill's held runs, of which there must be at least one. */
 export function drillBaseline(runs: readonly JudgedRun[], measure: string): DrillBaseline {
   const first = runs[0]!;
   const samples = samplesOf(runs);
@@ -154,16 +149,14 @@ export function stepOf(plusMinusMs: number): number {
   return Math.max(0.1, 10 ** Math.floor(Math.log10(Math.max(plusMinusMs, 0.1))));
 }
 
-/** Without the noise of binary fractions. */
+/** Avoids floating-point noise. */
 export function rounded(value: number, stepMs: number): number {
   return Number.isFinite(value) ? Number((Math.round(value / stepMs) * stepMs).toFixed(1)) : value;
 }
 
 /**
- * A fingerprint of how a drill measures: what it breaks, what it watches and how often, and what each SLO is about, but
- * not what it allows, nor any words. Times of two runs with the same one can be compared.
- *
- * @returns twelve hexadecimal digits
+ * A fingerprint of how a drill measures, in twelve hex digits: its faults, probes, intervals and the subject of each
+ * SLO, but no limits or descriptions. Runs with the same one can be compared.
  */
 export function measureOf({ probes, load, baseline, faults, respond = [], slos, recovery }: Scenario): string {
   const what = slos.map(asTracked).map(({ name, probe, from, during, latency }) => ({

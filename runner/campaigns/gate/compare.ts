@@ -13,7 +13,6 @@ import {
 } from "./baseline.ts";
 import type { ComparedTime, Comparison, EndedRun, GateDrill, NotCompared } from "./result.ts";
 
-/** A time of a drill, as it is now and as it was. */
 interface Pair {
   readonly drill: GateDrill;
   readonly slo: string;
@@ -23,10 +22,7 @@ interface Pair {
 }
 
 /**
- * Compares what recovery took with what it took before: every time of every drill, in one test over all of them.
- *
- * @param drills those of the gate; one that did not run has nothing to compare
- * @param source where the baseline came from, for people
+ * Compares all recovery times of all drills with the baseline, in one test. `source` names the baseline for messages.
  */
 export function compareWith(
   baseline: Baseline,
@@ -83,7 +79,6 @@ function isMeasurement({ run, faults }: JudgedRun): boolean {
   return run.outcome === "finished" && faults.length > 0;
 }
 
-/** Why a drill can't be compared; undefined when it can. */
 function whyNot(drill: GateDrill, run: JudgedRun, before: DrillBaseline | undefined): NotCompared | undefined {
   if (!before) return { code: "not-in-baseline" };
   if (before.measure !== drill.measure) return { code: "other-measure" };
@@ -101,11 +96,7 @@ function pairsOf(drill: GateDrill, before: DrillBaseline, samples: ReturnType<ty
   });
 }
 
-/**
- * Checks that a gate has enough runs to detect a slowdown at all: otherwise it would pass everything.
- *
- * @throws ExpectedError with how many it takes
- */
+/** Throws ExpectedError if a gate has too few runs to detect any slowdown: it would pass everything. */
 export function requireEnoughRuns(baseline: Baseline, drills: readonly GateDrill[]): void {
   const compared = drills.flatMap((drill) => {
     const before = baseline.drills[drill.id];
@@ -132,11 +123,9 @@ export function requireEnoughRuns(baseline: Baseline, drills: readonly GateDrill
 /** The recommended number of repeats for a gate: a baseline that is too small for it is useless. */
 const usualRepeats = 10;
 
-/** Why these runs shouldn't become the baseline. */
 export interface Objections {
   /** How many runs were broken or inconclusive, and out of how many. */
   readonly notHeld: { readonly count: number; readonly of: number } | null;
-  /** The times that are slower than in the baseline before. */
   readonly slower: readonly {
     readonly slo: string;
     readonly of: string;
@@ -148,11 +137,10 @@ export interface Objections {
 }
 
 /**
- * Objections to a new baseline. A baseline defines what is good: accepted silently, a slowdown becomes the new normal.
+ * A slowdown that is accepted silently becomes the new normal.
  *
- * @param next made of the runs that held
- * @param ran how many there were, with those that did not
- * @param before what the baseline says now
+ * @param next from the runs that held
+ * @param ran the number of all runs
  */
 export function objectionsTo(next: DrillBaseline, ran: number, before: DrillBaseline | undefined): Objections {
   const comparable = before?.measure === next.measure && otherPlatform(before, next) === undefined;

@@ -8,26 +8,20 @@ import type { Comparison, EndedRun, GateDrill, PlannedRun } from "./result.ts";
  */
 export interface GateRunner {
   readonly clock: Clock;
-  /**
-   * Runs a drill to its end. When `signal` aborts it is ended early: everything is undone then.
-   *
-   * @returns also when the run went wrong: its exit code tells
-   */
+  /** Runs a drill, and resolves even if it went wrong. Aborting `signal` ends it early and undoes everything. */
   run(planned: PlannedRun, signal: AbortSignal): Promise<EndedRun>;
-  /** What keeps the environment from being healthy. @throws if it can't be checked, or `signal` aborts */
+  /** Throws if the environment can't be checked, or `signal` aborts. */
   look(environment: string | null, signal: AbortSignal): Promise<readonly Lack[]>;
   /** What runs have left open there, each with what to do. */
   left(environment: string | null): Promise<readonly string[]>;
 }
 
-/** Why an environment doesn't count as healthy. */
 export type Unhealthy =
   | { readonly code: "lack"; readonly lack: Lack }
   /** A run has left something open; `text` says how to undo it. */
   | { readonly code: "left"; readonly text: string }
   | { readonly code: "unchecked"; readonly of: "health" | "leftovers"; readonly why: string };
 
-/** Why a gate ended early. */
 export type GateStop =
   | {
       readonly code: "unhealthy";
@@ -64,15 +58,14 @@ export interface Driven {
   readonly notRun: readonly PlannedRun[];
   readonly notWhole: readonly Unhealthy[];
   readonly exitCode: number;
-  /** Null when it did not end early. */
+  /** Null unless it ended early. */
   readonly stopped: GateStop | null;
 }
 
 const lookAgainMs = 2_000;
 
 /**
- * Runs the drills of a gate, round after round, and sees to it that each begins on a healthy environment. What is not
- * run in the end is reported, with the reason.
+ * Runs a gate's drills in rounds, each starting on a healthy environment. Skipped runs are reported with the reason.
  */
 export async function drive(input: DriveInput): Promise<Driven> {
   const { drills, runner, interrupt, withinMs, onEvent } = input;
@@ -137,7 +130,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
     const { told } = await settle(environment, atStart.get(environment) ?? [], input.wholeWithinMs);
     if (told.length === 0) return;
     notWhole.push(...told);
-    // The user has stopped waiting: that it is not healthy yet says little.
+    // The user has stopped waiting, so it means little that it isn't healthy yet.
     stop({ code: "unhealthy", after: drill.id, found: told }, interrupt.aborted ? undefined : exitCodes.notUndone);
   };
 
@@ -206,8 +199,8 @@ export async function drive(input: DriveInput): Promise<Driven> {
 }
 
 /**
- * All runs in their order: round after round, so that what drifts with time hits every drill alike, and within a round
- * as listed, except where a drill has to come after another.
+ * Runs go in rounds, so that drift over time affects every drill alike. Within a round they go as listed, subject to
+ * `after`.
  */
 export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
   const inOrder = ordered(drills);
@@ -229,11 +222,7 @@ function ordered(drills: readonly GateDrill[]): GateDrill[] {
   return result;
 }
 
-/**
- * Whether the next run may begin now. The order is kept: nothing overtakes it.
- *
- * @param running what is under way
- */
+/** Whether the next run may begin now; runs never overtake each other. */
 export function mayBegin({ drill, round }: PlannedRun, running: readonly PlannedRun[]): boolean {
   return running.every(
     (other) =>
@@ -245,7 +234,7 @@ export function mayBegin({ drill, round }: PlannedRun, running: readonly Planned
 
 export interface Conclusion {
   readonly exitCode: number;
-  /** It was to compare with a baseline, and could compare nothing. */
+  /** It had a baseline, but nothing could be compared with it. */
   readonly sawNothing: boolean;
 }
 

@@ -1,14 +1,12 @@
 import type { JudgedRun } from "../../judging/index.ts";
 import type { Difference, GrownStep } from "../statistics.ts";
 
-/** A drill of a gate, with all that the suite says of it. */
 export interface GateDrill {
-  /** What suite and baseline call it. */
+  /** Its key in the suite and the baseline. */
   readonly id: string;
-  /** The drill's own name. */
   readonly name: string;
   readonly title: string;
-  /** Those of the drill and those of the suite. */
+  /** From the drill and the suite. */
   readonly tags: readonly string[];
   readonly repeat: number;
   /** How much slower than the baseline is tolerated: 0.1 is 10%. */
@@ -19,7 +17,7 @@ export interface GateDrill {
   readonly environment: string | null;
   /** How it is measured: {@link measureOf}. */
   readonly measure: string;
-  /** Where it is written down, for annotations. */
+  /** For annotations. */
   readonly place: Place;
   /** Where each of its SLOs is, in order. */
   readonly slos: readonly Place[];
@@ -31,16 +29,14 @@ export interface Place {
   readonly line: number;
 }
 
-/** One run of one drill. */
 export interface PlannedRun {
   readonly drill: GateDrill;
   /** From 1. */
   readonly round: number;
 }
 
-/** A run that has ended. */
 export interface EndedRun extends PlannedRun {
-  /** What the run is called: its folder. */
+  /** The name of its folder. */
   readonly run: string;
   readonly exitCode: number;
   /** UTC. */
@@ -50,11 +46,10 @@ export interface EndedRun extends PlannedRun {
   readonly judged: JudgedRun | null;
   /** Its last output, if it has no verdict. */
   readonly lastWords: string;
-  /** It was ended and undone, because the gate's time limit of this length ran out. */
+  /** Set if the gate's time limit, of this length, cut it short. */
   readonly cutShortAfterMs?: number;
 }
 
-/** A run that did not take place. */
 export interface NotRun extends PlannedRun {
   readonly why: string;
 }
@@ -62,7 +57,6 @@ export interface NotRun extends PlannedRun {
 /** A current recovery time next to the baseline's. All in milliseconds. */
 export interface ComparedTime extends Difference {
   readonly drill: string;
-  /** The SLO's name. */
   readonly slo: string;
   /** Which figure: `recovery`, `p99`. */
   readonly of: string;
@@ -74,10 +68,9 @@ export interface ComparedTime extends Difference {
   readonly slower: boolean;
 }
 
-/** All that a gate found, with its words. */
 export interface GateResult {
   readonly schemaVersion: 1;
-  /** What this gate is called: its folder. */
+  /** The name of its folder. */
   readonly gate: string;
   readonly suite: string;
   readonly firedrillVersion: string;
@@ -85,11 +78,10 @@ export interface GateResult {
   readonly startedAt: string;
   readonly tookMs: number;
   readonly exitCode: number;
-  /** One sentence. */
   readonly headline: string;
   readonly runs: readonly EndedRun[];
   readonly notRun: readonly NotRun[];
-  /** What the environment lacked to be healthy, when that stopped the gate. */
+  /** Why the environment was unhealthy, if that stopped the gate. */
   readonly notWhole: readonly string[];
   /** Null when no baseline was named. */
   readonly comparison:
@@ -97,7 +89,6 @@ export interface GateResult {
     | null;
 }
 
-/** Why a drill can't be compared with its baseline. */
 export type NotCompared =
   | { readonly code: "not-measured" | "not-in-baseline" | "other-measure" }
   /** `what`: the id that differs, such as `etcd cluster`; null if it is the environment's name. */
@@ -109,11 +100,9 @@ export type NotCompared =
     };
 
 export interface Comparison {
-  /** Where the baseline came from. */
   readonly baseline: string;
   readonly times: readonly ComparedTime[];
   /** For a drill that became slower, the step of its recovery that grew most. */
   readonly grown: readonly (GrownStep & { readonly drill: string })[];
-  /** What could not be compared, each with the reason. */
   readonly missing: readonly { readonly drill: string; readonly because: NotCompared }[];
 }

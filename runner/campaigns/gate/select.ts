@@ -14,7 +14,7 @@ export function taggedWith(drills: readonly GateDrill[], tags: readonly string[]
   return drills.filter((drill) => drill.tags.some((tag) => tags.includes(tag)));
 }
 
-/** Globs of changed paths, each with the drills or tags that they call for. */
+/** Globs of changed paths, each with the drills or tags that it triggers. */
 type Paths = Readonly<Record<string, readonly string[]>>;
 
 /** @throws ExpectedError if a path maps to something that is neither a drill nor a tag */
@@ -30,9 +30,8 @@ export function checkPaths(paths: Paths, drills: readonly GateDrill[], file: str
 }
 
 /**
- * The drills that changes call for: by a path of the suite, or because a drill's own file has changed.
- *
- * @param changed paths from the top of the repository
+ * The drills triggered by the suite's paths, or by a change to their own file. `changed` is relative to the
+ * repository's root.
  */
 export function calledForBy(changed: readonly string[], paths: Paths, drills: readonly GateDrill[]): GateDrill[] {
   const words = new Set(
@@ -50,7 +49,6 @@ interface Shard {
   readonly of: number;
 }
 
-/** @throws ExpectedError */
 export function parseShard(text: string): Shard {
   const [, index, of] = (/^([1-9]\d{0,2})\/([1-9]\d{0,2})$/.exec(text) ?? []).map(Number);
   if (index !== undefined && of !== undefined && index <= of) return { index, of };
@@ -58,8 +56,8 @@ export function parseShard(text: string): Shard {
 }
 
 /**
- * The drills of one shard. Every drill is in exactly one, the same for the same list; drills that come after one
- * another stay together, as do those that run beside each other. Each goes where the fewest runs are.
+ * Every drill is in exactly one shard, deterministically. Drills that depend on each other or run side by side stay
+ * together, and each group goes to the shard with the fewest runs.
  */
 export function shardOf(drills: readonly GateDrill[], { index, of }: Shard): GateDrill[] {
   const loads = Array<number>(of).fill(0);

@@ -13,7 +13,7 @@ import {
 } from "../statistics.ts";
 import type { RunSummary } from "./summary.ts";
 
-/** One side of a comparison: runs from one time, of one drill or of several. */
+/** One side of a comparison: runs from one period, of one or several drills. */
 export interface Side {
   readonly name: string;
   /** At least one. */
@@ -31,7 +31,7 @@ export interface RunsComparison {
   readonly drill: string;
   readonly sides: readonly ComparedSide[];
   readonly rows: readonly ComparedRow[];
-  /** The step that grew most, for each side after the first; null where none did. */
+  /** For each side after the first: the step that grew most, if any. */
   readonly grown: readonly (GrownStep | null)[];
   readonly notes: readonly ComparisonNote[];
 }
@@ -55,7 +55,7 @@ export interface ComparedRow {
   readonly name: string;
   /** Which figure: `recovery`, `p99`, or `used` for the share of a limit that was used. */
   readonly of: string;
-  /** Milliseconds, or parts of the limit. */
+  /** Milliseconds, or a share of the limit. */
   readonly unit: "ms" | "part";
   /** One for each side; null where it has none. */
   readonly figures: readonly (ComparedFigure | null)[];
@@ -68,7 +68,7 @@ export interface ComparedFigure {
   readonly least: number;
   readonly most: number;
   readonly count: number;
-  /** How far from it a single value typically may be. */
+  /** The typical error of a single value. */
   readonly plusMinus: number;
   /** For a single run: its error bar. */
   readonly bar?: Bar;
@@ -96,10 +96,8 @@ interface Compared {
 }
 
 /**
- * Puts runs beside each other, drill by drill, by the method of gates: the times of all drills are one family. Pure.
- *
- * @param sides at least one
- * @returns one for each drill that two sides have
+ * Compares runs drill by drill, with the same test as gates: the times of all drills are one family. Returns a
+ * comparison for each drill that at least two sides have. Pure.
  */
 export function compareRuns(sides: readonly Side[], baseline?: BaselineSide): RunsComparison[] {
   const drills = new Set(sides.flatMap(({ runs }) => runs.map(({ drill }) => drill)));
@@ -212,7 +210,7 @@ function comparedSide({ name, runs }: Side): ComparedSide {
   const verdicts = { held: 0, broken: 0, inconclusive: 0 };
   for (const { verdict } of runs) verdicts[verdict] += 1;
   const scores = runs.map(({ score }) => score.value);
-  // As for one run: what is broken outranks what is not known, which outranks the rest.
+  // As for one run: broken outranks unknown, which outranks the rest.
   const broken = scores.filter((value) => value !== null && value <= 0) as number[];
   const score =
     broken.length > 0 ? Math.min(...broken) : scores.includes(null) ? null : Math.min(...(scores as number[]));
@@ -238,7 +236,6 @@ function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): C
   ];
 }
 
-/** What several runs measured of one thing. */
 interface Figures extends Sample {
   /** One for each value; a baseline keeps none. */
   readonly bars?: readonly Bar[];
@@ -251,7 +248,6 @@ type Samples = ReadonlyMap<string, Figures>;
 
 const exact = { plusMs: 0, minusMs: 0 };
 
-/** Of runs of one drill. */
 function allSamples(runs: readonly RunSummary[]): Samples {
   const found = new Map<string, { values: number[]; bars: Bar[]; verdicts: Record<VerdictValue, number> | null }>();
   const add = (
@@ -308,7 +304,7 @@ function baselineSamples({ times, steps = {} }: DrillBaseline): Samples {
   );
 }
 
-/** What each step of the recovery took by itself: in a baseline, or in runs of one drill. */
+/** Each recovery step's own duration, from a baseline or from runs of one drill. */
 export function stepsOf(source: DrillBaseline | readonly Pick<RunSummary, "steps">[]): StepTimes[] {
   if ("times" in source)
     return Object.entries(source.steps ?? {}).flatMap(([fault, own]) =>

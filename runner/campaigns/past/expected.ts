@@ -4,15 +4,15 @@ import type { Environment } from "../../environment/index.ts";
 import { environmentNameOf, measureOf, otherPlatform } from "../gate/baseline.ts";
 import type { RunSummary, SummedSlo } from "./summary.ts";
 
-/** What is expected from earlier runs, of which `held` did; it has no words yet. */
+/** An expectation without its text; `held` counts the earlier runs that held. */
 export type Learned = Omit<Expectation, "says"> & { readonly held: number };
 
 /**
- * What a drill should come to by its earlier runs on the same platform, where there are some that measured alike, and
- * whose plans left etcd its quorum, or not, as this one does. Pure.
+ * Predicts a drill's results from earlier runs on the same platform that measured the same way and had the same outcome
+ * for etcd's quorum in their plan. Pure.
  *
  * @param runs in any order, of any drill
- * @param fromPlan what follows from the plan, for SLOs of which no run tells
+ * @param fromPlan the fallback for SLOs without such runs
  */
 export function expectedOf(
   {
@@ -66,8 +66,8 @@ function timesOf(told: readonly SummedSlo[]): ExpectedTime[] {
 const mostRuns = 5;
 
 /**
- * Earlier runs on the same platform that differ from this drill in nothing but its responses: without them where it has
- * some, with them where they are left out. Newest first. Pure.
+ * Earlier runs on the same platform that differ from this drill only in having, or not having, its responses. Newest
+ * first. Pure.
  */
 export function counterpartsOf(drill: DrillThere, runs: readonly RunSummary[]): Counterpart[] {
   const { scenario } = drill;
@@ -92,10 +92,7 @@ interface DrillThere {
   readonly platform?: RunSummary["platform"];
 }
 
-/**
- * The last runs of a drill on the same platform that have ended and are whole, of those that can be compared; newest
- * first. Pure.
- */
+/** A drill's latest complete, intact and comparable runs on the same platform, newest first. */
 function lastRunsOf(
   { scenario, environment, platform }: DrillThere,
   runs: readonly RunSummary[],
@@ -116,17 +113,17 @@ function lastRunsOf(
     .slice(0, most);
 }
 
-/** Student's t at 97.5%, by degrees of freedom: from 2, as fewer values tell nothing of how they vary. */
+/** Student's t at 97.5%, by degrees of freedom, starting at 2. */
 const studentsT = [4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262];
 
-/** With fewer values than this, nothing can be said of the next one. */
+/** Fewer values don't allow a prediction. */
 export const fewestValues = 3;
-/** More than these are not looked at: {@link nextValue} takes the first. */
+/** {@link nextValue} ignores any further values. */
 export const mostValues = studentsT.length + 2;
 
-/** Lengths of time below this many milliseconds count as alike: that none was measured may be luck. */
+/** Durations below this count as equal: measuring zero may be luck. */
 const alikeMs = 100;
-/** Values that happen to be the same say too little of how they vary. */
+/** Values that happen to be equal would understate the spread. */
 const leastSpread = 0.1;
 
 /**

@@ -13,7 +13,7 @@ import {
 import { environmentNameOf, measureOf } from "../gate/baseline.ts";
 import { differences, median, tolerance, type Difference, type Sample } from "../statistics.ts";
 
-/** What is kept of a run to list it beside others, and to compare it with them. Plain data; lengths in milliseconds. */
+/** Enough of a run to list and compare it. Plain data; durations in milliseconds. */
 export interface RunSummary {
   readonly run: string;
   readonly drill: string;
@@ -35,10 +35,10 @@ export interface RunSummary {
   readonly score: Score;
   /** It ran to completion and broke something, so its measurements can be compared. */
   readonly complete: boolean;
-  /** Whether etcd was to keep its quorum, by the plan's sum; left out where there was none. */
+  /** Whether the plan expected etcd to keep its quorum; omitted without etcd. */
   readonly keepsQuorum?: boolean;
   readonly slos: readonly SummedSlo[];
-  /** What each step of the recovery took by itself. */
+  /** Each recovery step's own duration. */
   readonly steps: readonly OwnLength[];
   /** Of a drill with responses. */
   readonly responses?: {
@@ -47,7 +47,7 @@ export interface RunSummary {
     readonly measure: string;
     readonly well: readonly WellAgain[];
   };
-  /** Until the last of its targets was whole again; null when one was not, or none was down. */
+  /** Until its last target was healthy again; null if one never was, or none was down. */
   readonly recovery: SummedTime | null;
 }
 
@@ -55,21 +55,19 @@ export interface SummedSlo {
   readonly name: string;
   readonly verdict: VerdictValue;
   readonly measured: string;
-  /** The part of its limit that was used; null not known. */
+  /** The share of its limit that was used; null if unknown. */
   readonly used: number | null;
   readonly times: readonly (SummedTime & { readonly of: string; readonly limitMs: number | null })[];
 }
 
 export interface SummedTime {
-  /** The best single figure; infinite for what had not ended. */
+  /** The best estimate; infinite if it hadn't ended. */
   readonly ms: number;
-  /** How far from it the truth may be, upwards. */
+  /** The error bar, above and below. */
   readonly plusMs: number;
-  /** And downwards. */
   readonly minusMs: number;
 }
 
-/** Pure. */
 export function summaryOf(judged: JudgedRun): RunSummary {
   const { run, verdict, score, slos, waterfall, faults, responses, scenario, plan } = judged;
   return {
@@ -128,7 +126,6 @@ function lastBack(waterfall: readonly Recovery[]): SummedTime | null {
   return last.max === 0 ? null : timeOf(last, (last.min + last.max) / 2);
 }
 
-/** A run in a list, and where its reports are. */
 export interface ListedRun {
   readonly summary: RunSummary;
   /** The name of its folder, in the folder of runs. */
@@ -144,15 +141,13 @@ export interface ListedCampaign {
   readonly kind: "gate" | "game day";
   readonly folder: string;
   readonly says: string;
-  /** The file of its report in its folder; null where it has none. */
+  /** The file name of its report, if any. */
   readonly page: string | null;
 }
 
-/** All that is in a folder of runs. */
 export interface Listing {
   /** Newest first. */
   readonly runs: readonly ListedRun[];
-  /** Of the runs that are listed. */
   readonly areas: readonly AreaScore[];
   /** Newest first. */
   readonly campaigns: readonly ListedCampaign[];
@@ -163,12 +158,12 @@ export interface Listing {
 export interface Filter {
   readonly drill?: string;
   readonly verdict?: VerdictValue;
-  /** Milliseconds since 1970: those that began then or later, and those that began before. */
+  /** Bounds on the start time, as Unix time; the upper one is exclusive. */
   readonly sinceMs?: number;
   readonly untilMs?: number;
 }
 
-/** Those runs that a filter lets through, newest first. Pure. */
+/** The runs that match a filter, newest first. Pure. */
 export function listingOf(
   runs: readonly ListedRun[],
   { odd = [], campaigns = [] }: Partial<Pick<Listing, "odd" | "campaigns">>,
@@ -192,7 +187,7 @@ export function listingOf(
   };
 }
 
-/** How long recovery took, run after run. Plain data. */
+/** Recovery times over successive runs. */
 export interface Trend {
   readonly drill: string;
   readonly series: readonly TrendSeries[];
@@ -207,7 +202,7 @@ export interface TrendSeries {
   readonly of: string;
   /** By time, oldest first; at least one. */
   readonly points: readonly TrendPoint[];
-  /** The newest runs beside those before them; null where there are none before. */
+  /** The newest runs compared with earlier ones; null if there are none. */
   readonly change: (Difference & { readonly newest: number; readonly before: number }) | null;
 }
 
@@ -216,21 +211,17 @@ export interface TrendPoint extends SummedTime {
   /** UTC, ISO 8601. */
   readonly startedAt: string;
   readonly verdict: VerdictValue;
-  /** What was allowed then; null where nothing was said. */
+  /** The limit at the time, if any. */
   readonly limitMs: number | null;
 }
 
 /** How many runs count as recent at most, and how many earlier ones they are compared with. */
 const sizes = { newest: 5, before: 20 } as const;
 
-/** The name of the series that no SLO is about. */
+/** The one series that doesn't belong to an SLO. */
 const wholeAgain = "the last target is healthy again";
 
-/**
- * The times of a drill's SLOs over its runs, and how long it took until all was whole. Pure.
- *
- * @param runs of one drill, in any order
- */
+/** A drill's SLO times and total recovery time over its runs, given in any order. Pure. */
 export function trendOf(drill: string, runs: readonly RunSummary[]): Trend {
   const complete = runs.filter((run) => run.complete).toSorted((a, b) => (a.startedAt < b.startedAt ? -1 : 1));
   const series = new Map<string, { name: string; of: string; points: TrendPoint[] }>();

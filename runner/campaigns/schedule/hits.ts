@@ -8,7 +8,7 @@ import { runNames } from "../../recovery/index.ts";
 /** When each group was last hit. UTC, milliseconds since 1970. */
 type Hits = ReadonlyMap<string, { readonly atMs: number; readonly run: string }>;
 
-/** A drill that began earlier than this before a moment has hit nothing after it. */
+/** No run lasts longer, so older ones can be skipped. */
 const longestRunMs = 24 * 3_600_000;
 
 /**
@@ -26,7 +26,7 @@ export function hitsOf(entries: readonly Entry[]): [group: string, atMs: number]
     entries.flatMap((entry) => (entry.type === "fault.intent" ? [[entry.fault, entry.targets] as const] : [])),
   );
   return entries.flatMap((entry) => {
-    // One that failed may have hit all the same.
+    // A failed injection may still have hit something.
     if (entry.type !== "fault.injected" && entry.type !== "fault.failed") return [];
     const spared = entry.type === "fault.injected" ? (entry.spared ?? []) : [];
     const targets = intents.get(entry.fault)?.filter(({ id }) => !spared.includes(id)) ?? [];
@@ -34,11 +34,7 @@ export function hitsOf(entries: readonly Entry[]): [group: string, atMs: number]
   });
 }
 
-/**
- * What the runs in a folder have hit since a moment, those that people started included.
- *
- * @param platform only what was run there; see `platformKey`
- */
+/** What the runs in a folder, including manual ones, have hit on one platform (`platformKey`) since a given time. */
 export async function recentHits(out: string, sinceMs: number, platform: string): Promise<Hits> {
   const hits = new Map<string, { atMs: number; run: string }>();
   const earliest = runStamp(sinceMs - longestRunMs);
@@ -54,12 +50,7 @@ export async function recentHits(out: string, sinceMs: number, platform: string)
   return hits;
 }
 
-/**
- * Why what is planned must wait: it would hit a group that was hit a short while ago.
- *
- * @param betweenMs the minimum time between two kills in one group
- * @returns undefined when it may go on
- */
+/** Why a plan must wait: it would hit a group that was hit less than `betweenMs` ago. Undefined if it can go ahead. */
 export function tooSoon(
   faults: readonly Pick<PlannedFault, "targets">[],
   hits: Hits,
@@ -80,15 +71,12 @@ export function tooSoon(
   return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it may again from ${new Date(freeMs).toISOString()} on`;
 }
 
-/** A run begins after its slot was claimed; clocks that were set meanwhile are off by no more than this. */
+/** A run begins after its slot was claimed, but the clock may have been changed by this much. */
 const slackMs = 2 * 3_600_000;
 
 /**
- * The run that a slot's drill has made: known by the seed, which the slot draws.
- *
- * @param out the folder of runs
- * @param sinceMs when it can have begun at the earliest: UTC, milliseconds since 1970
- * @returns its name; undefined if it never wrote a journal
+ * The name of a slot's run, found by its seed; undefined if it never wrote a journal. `sinceMs` is its earliest
+ * possible start.
  */
 export async function findRunOf(out: string, seed: number, sinceMs: number): Promise<string | undefined> {
   const earliest = runStamp(sinceMs - slackMs);

@@ -8,7 +8,7 @@ import { decide, stateOf, type OpenSlot } from "./state.ts";
 
 /** The wall clock is checked at least this often: timers don't notice that it was set, or that the machine slept. */
 const lookEveryMs = 30_000;
-/** A clock that is behind the last record by less was only corrected. */
+/** A smaller step back is a routine clock correction. */
 const behindMs = 2_000;
 
 /** The outcome of a slot's run; for a skipped slot, `exit` is the refusal's code, if that should count as a failure. */
@@ -20,24 +20,22 @@ interface SchedulerInput {
   readonly calendar?: Calendar;
   readonly state: StateFile;
   readonly clock: Clock;
-  /** Ends it: the slot under way is ended first, by whoever runs it. */
+  /** Stops the scheduler, once `run` has ended the current slot. */
   readonly stop: AbortSignal;
-  /** Runs the drills of a slot that is claimed; writes down what it begins. Must end when `stop` aborts. */
+  /** Runs a claimed slot's drills, and records each start. Must end when `stop` aborts. */
   run(slot: Slot, stop: AbortSignal): Promise<SlotEnd>;
-  /** What became of a slot whose scheduler died: its run, if it got so far, and what a human does about it. */
+  /** For a slot whose scheduler died: its run, if it got that far, and what a human should do. */
   look(open: OpenSlot): Promise<{ readonly run?: string; readonly todo: string }>;
-  /** A line for people. */
   note(text: string): void;
-  /** Ends once all that was due has run, instead of waiting for the next slot: each entry runs at most once. */
+  /** Exits once everything due has run, instead of waiting for the next slot; each entry runs at most once. */
   readonly once?: boolean;
 }
 
 /**
- * Runs what recurs, each slot at most once: its claim is on the disk before anything of it begins, and what is claimed
- * is never run again. One at a time; what could not begin in time is written down as missed, and only the newest of
- * what is due is run.
+ * Runs each slot at most once: its claim is on disk before it starts, and a claimed slot is never run again. Slots run
+ * one at a time. Those that can't start in time are recorded as missed, and only an entry's newest due slot is run.
  *
- * @returns the exit codes of the slots that were run, and of those that were refused
+ * @returns the exit codes of the slots that were run or refused
  * @throws ExpectedError when the state can't be written
  */
 export async function runSchedule(input: SchedulerInput): Promise<number[]> {
@@ -77,7 +75,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
       continue;
     }
     const startMs = next[0]?.startMs ?? Infinity;
-    // Within the jitter of a slot that was due: `once` waits for that, and for nothing else.
+    // `once` only waits out the jitter of a slot that is already due.
     if (once && !next.some((one) => one.atMs <= nowMs && mayRun(one))) break;
     await pause(clock, Math.min(lookEveryMs, startMs - nowMs), stop);
   }
@@ -168,7 +166,6 @@ function reasonOf({ reason }: AbortSignal): string {
 /** Smaller steps are routine clock corrections. */
 const toleranceMs = 2_000;
 
-/** A step of the wall clock, or a sleep of the machine. */
 interface ClockStep {
   /** By how much the clock was set, or for how long the machine slept. */
   readonly byMs: number;
@@ -176,10 +173,8 @@ interface ClockStep {
 }
 
 /**
- * Detects when the wall clock was set, and when this machine slept, which its monotonic time counts. A virtual machine
- * that was paused can't detect that: its clock is put forward afterwards, and that is what is reported.
- *
- * @returns a function to poll: it gives the step since its last call, or undefined
+ * Returns a function that reports any clock step or sleep since its last call. A paused virtual machine can't detect
+ * the pause: its clock is put forward afterwards, and that is what gets reported.
  */
 function watchClock(clock: Pick<Clock, "now" | "wall" | "slept">): () => ClockStep | undefined {
   let aheadMs = clock.wall() - clock.now();
@@ -188,7 +183,7 @@ function watchClock(clock: Pick<Clock, "now" | "wall" | "slept">): () => ClockSt
     const nowAheadMs = clock.wall() - clock.now();
     const byMs = Math.round(nowAheadMs - aheadMs);
     const asleepMs = Math.round(clock.slept() - sleptMs);
-    // What is slewed bit by bit is no step, and must not add up to one.
+    // Gradual slewing must not add up to a step.
     aheadMs = nowAheadMs;
     sleptMs += asleepMs;
     if (asleepMs >= toleranceMs) return { byMs: asleepMs, says: `this machine slept for ${formatDuration(asleepMs)}` };

@@ -4,7 +4,6 @@ import { settingTexts } from "../../../scenarios/values.ts";
 import { momentOf, seeded, seedFor, utcOf, wallTimeAt, type WallTime } from "../../core/index.ts";
 import { drawDrills, type Candidate } from "../gameday/draw.ts";
 
-/** A recurring entry of a schedule. */
 export interface Recurring {
   readonly name: string;
   /** Five fields; see `cronProblem`. */
@@ -17,19 +16,18 @@ export interface Recurring {
   readonly lateMs: number;
 }
 
-/** One time at which something is to run. All times UTC, in milliseconds since 1970. */
+/** One scheduled run. Times are Unix time in milliseconds. */
 export interface Slot {
-  /** The same whenever it is worked out, on every machine: `weekly@2026-10-25T01:30[Europe/London]`. */
+  /** The same on every machine: `weekly@2026-10-25T01:30[Europe/London]`. */
   readonly key: string;
-  /** The name of its entry. */
   readonly of: string;
-  /** What the clocks of its zone show then. */
+  /** The local time in its zone. */
   readonly wall: WallTime;
   readonly timeZone: string;
   readonly atMs: number;
-  /** With the jitter, which the key draws. */
+  /** Including the jitter, which is seeded by the key. */
   readonly startMs: number;
-  /** From when on it counts as missed. */
+  /** When it counts as missed. */
   readonly lateFromMs: number;
   /** The scheduled time, if the clocks skip it that day. */
   readonly asked?: WallTime;
@@ -39,9 +37,8 @@ export interface Slot {
 const mostShiftMs = 3 * 3_600_000;
 
 /**
- * The slots of one recurring thing after a moment, in order, without an end unless the expression has one. What counts
- * is local time. A time that occurs twice is one slot, the first; one that the clocks skip is due at the moment at
- * which they are put forward past it; slots that fall onto one moment are one.
+ * An entry's slots after a given time, in order, possibly without end. They follow local time: a time that occurs twice
+ * runs at its first occurrence, a skipped one when the clocks go forward, and slots at the same moment are merged.
  */
 export function* slotsAfter(recurring: Recurring, afterMs: number): Generator<Slot, void> {
   const { cron, timeZone } = recurring;
@@ -75,7 +72,6 @@ function slotAt({ name, timeZone, jitterMs, lateMs }: Recurring, atMs: number, a
   };
 }
 
-/** A drill of a slot, as `firedrill run` is told. */
 export interface SlotDrill {
   readonly drill: string;
   /** `name=value`, one for each parameter that is set. */
@@ -84,10 +80,9 @@ export interface SlotDrill {
 }
 
 /**
- * The drills of a slot, in order. Its key draws them and their seeds: the same after a restart.
+ * A slot's drills, in order. Its key seeds the draw, so a restart gives the same ones.
  *
- * @param catalogue for a draw by tag
- * @param named a drill as the command line takes it, for one as the file names it
+ * @param named resolves a name in the file to one for the command line
  * @throws ExpectedError when a draw finds too few
  */
 export function drillsOf(

@@ -5,26 +5,19 @@ import { recordSchema, type RecordOf, type ScheduleRecord } from "./state.ts";
 
 export const stateFileName = "schedule.ndjson";
 
-/** The record without what the file adds to it. */
 export type NewRecord = { [T in ScheduleRecord["type"]]: Omit<RecordOf<T>, "at"> }[ScheduleRecord["type"]];
 
-/** The records of a schedule on disk, to which lines are added. */
 export interface StateFile {
   readonly records: readonly ScheduleRecord[];
-  /**
-   * Adds a line. Resolves when it is on the disk itself (fsync).
-   *
-   * @throws ExpectedError when it can't be written: nothing may be begun then
-   */
+  /** Resolves after fsync. Throws ExpectedError if the write fails; nothing may be started then. */
   append(record: NewRecord): Promise<ScheduleRecord>;
   close(): Promise<void>;
 }
 
 /**
- * Reads a schedule's records. A truncated last line is skipped: its writer died while writing it.
+ * Skips a truncated last line; a missing folder has no records.
  *
- * @param folder the state folder; one that isn't there has no records
- * @throws ExpectedError when a line before the last is not a record
+ * @throws ExpectedError when any other line is invalid
  */
 export async function readRecords(folder: string): Promise<ScheduleRecord[]> {
   return (await readWhole(join(folder, stateFileName))).records;
@@ -76,7 +69,7 @@ async function readWhole(path: string): Promise<{ records: ScheduleRecord[]; who
       cause: error,
     });
   }
-  // A line counts once its end is there: what was cut short was not on the disk when something was begun.
+  // Only complete lines count: nothing was started on the strength of a truncated one.
   const whole = text.slice(0, text.lastIndexOf("\n") + 1);
   const records = whole
     .split("\n")
@@ -97,7 +90,7 @@ function recordOf(line: string, where: string): ScheduleRecord {
   }
 }
 
-/** A file that was made is there after a crash only when its folder is on the disk as well. */
+/** A new file only survives a crash once its folder is synced too. */
 async function syncFolder(folder: string): Promise<void> {
   const handle = await open(folder, "r");
   try {

@@ -27,16 +27,15 @@ export const recordSchema = z.discriminatedUnion("type", [
     ),
   }),
   z.strictObject({ type: z.literal("stopped"), at, why: z.string() }),
-  /** The wall clock jumped. */
   z.strictObject({ type: z.literal("clock"), at, byMs: z.number(), says: z.string() }),
   /**
    * From this line on the slot is never run again, whatever happens. `asked`: the scheduled time, if the clocks skip it
    * that day.
    */
   z.strictObject({ type: z.literal("claimed"), ...due, asked: z.string().optional() }),
-  /** One of its drills begins, as `firedrill run`; its run is known by the seed. */
+  /** One of its drills starts; the seed identifies its run. */
   z.strictObject({ type: z.literal("begun"), at, slot, drill: z.string(), seed: z.int() }),
-  /** It has ended. `run`: its folder, where it got so far. */
+  /** `run`: its folder, if it got that far. */
   z.strictObject({
     type: z.literal("finished"),
     at,
@@ -47,11 +46,11 @@ export const recordSchema = z.discriminatedUnion("type", [
     says: z.string().optional(),
   }),
   z.strictObject({ type: z.literal("ended"), at, slot, exit }),
-  /** It was due, and nothing was run: why. */
+  /** It was due, but nothing was run. */
   z.strictObject({ type: z.literal("skipped"), ...due, why: z.string() }),
   /** It was not run in time; with `count`, the last of that many, starting at `first`. */
   z.strictObject({ type: z.literal("missed"), ...due, count: z.int(), first: z.string(), why: z.string() }),
-  /** It was claimed, and its scheduler was gone before it had ended. */
+  /** It was claimed, but its scheduler died before it ended. */
   z.strictObject({
     type: z.literal("interrupted"),
     at,
@@ -75,7 +74,6 @@ interface ScheduleState {
   readonly open: readonly OpenSlot[];
   /** The last drills that ended, by drill. */
   readonly last: ReadonlyMap<string, RecordOf<"finished">>;
-  /** What the last scheduler was started with. */
   readonly started: RecordOf<"started"> | undefined;
   /** When the last line was written; undefined when there is none. */
   readonly lastMs: number | undefined;
@@ -83,11 +81,10 @@ interface ScheduleState {
 
 export interface OpenSlot {
   readonly claimed: RecordOf<"claimed">;
-  /** The drill of it that had begun and not finished. */
+  /** Its drill that started but didn't finish. */
   readonly begun: RecordOf<"begun"> | undefined;
 }
 
-/** Works out where a schedule stands. Pure. */
 export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
   const seen = new Map<string, { recurs: string; untilMs: number }>();
   const claimed = new Set<string>();
@@ -149,7 +146,6 @@ export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
   };
 }
 
-/** Slots of one recurring thing that were not run in time. */
 interface Missed {
   readonly first: Slot;
   readonly last: Slot;
@@ -160,21 +156,16 @@ interface Missed {
 
 interface Decision {
   readonly missed: readonly Missed[];
-  /** Those that may begin now, at most one of each recurring thing, first due first. */
+  /** Slots that may start now, at most one per entry, earliest first. */
   readonly due: readonly Slot[];
-  /** Slots that are not due yet, the next of each recurring thing, first to begin first. */
+  /** Each entry's next slot that isn't due yet, earliest first. */
   readonly next: readonly Slot[];
 }
 
 /** Older slots aren't counted one by one: a scheduler that was down for longer has missed them all. */
 const lookBackMs = 7 * 24 * 3_600_000;
 
-/**
- * What is to be done at a moment. Pure: the same records at the same moment give the same answer, so nothing depends on
- * when the scheduler was started, or on how long it slept.
- *
- * @param nowMs the wall clock; UTC, milliseconds since 1970
- */
+/** What to do at a wall-clock time. Pure, so nothing depends on when the scheduler started, or how long it slept. */
 export function decide(
   recurring: readonly Recurring[],
   { seen, claimed }: Pick<ScheduleState, "seen" | "claimed">,

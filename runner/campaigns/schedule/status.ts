@@ -3,9 +3,9 @@ import type { Hold } from "../../recovery/index.ts";
 import type { RunSummary } from "../past/summary.ts";
 import { decide, stateOf, type ScheduleRecord } from "./state.ts";
 
-/** Where things stand. Plain data; all times UTC, ISO 8601. */
+/** Plain data; all times are UTC, in ISO 8601. */
 export interface Status {
-  /** Left out where no state was named. */
+  /** Omitted without a state folder. */
   readonly schedule?: {
     /** The process of the running scheduler, or null. */
     readonly scheduler: { readonly pid: number; readonly host: string; readonly since: string } | null;
@@ -13,13 +13,13 @@ export interface Status {
     /** Slots that were claimed and have not ended, by their keys. */
     readonly open: readonly string[];
   };
-  /** Environments in which nothing may start, each with where its lock is; left out where there is none. */
+  /** Environments on hold, each with its lock's location; omitted if there are none. */
   readonly holds?: readonly (Hold & { readonly where: string })[];
-  /** Of each drill the newest run, newest first. */
+  /** Each drill's newest run, newest first. */
   readonly last: readonly LastRun[];
-  /** Runs that are under way: what is broken by them is theirs to undo. */
+  /** Runs in progress, which will undo their own faults. */
   readonly underWay: readonly string[];
-  /** What those have broken, and undo themselves. */
+  /** The faults of those runs. */
   readonly breaking: readonly Breaking[];
   /** Runs on this machine with another folder and environment: they are listed, but need no action here. */
   readonly elsewhere: readonly {
@@ -30,14 +30,13 @@ export interface Status {
   }[];
   /** What nobody is going to undo. */
   readonly broken: readonly Broken[];
-  /** What couldn't be checked. */
   readonly unknown: readonly string[];
 }
 
 export interface NextSlot {
   readonly slot: string;
   readonly of: string;
-  /** What the clocks of its zone show then. */
+  /** The local time in its zone. */
   readonly wall: string;
   readonly timeZone: string;
   readonly at: string;
@@ -56,11 +55,9 @@ export interface LastRun {
   readonly says: string;
 }
 
-/** A fault that is in force in a run that is under way. */
 export interface Breaking {
   readonly run: string;
   readonly fault: string;
-  /** What it did, in words. */
   readonly says: string;
 }
 
@@ -68,15 +65,15 @@ export interface Breaking {
 export interface Broken {
   readonly what: string;
   readonly todo: string;
-  /** UTC, where a journal tells it. */
+  /** UTC, if a journal has it. */
   readonly since?: string;
   /** How the last attempts to undo it failed. */
   readonly tried?: readonly { readonly at: string; readonly said: string }[];
 }
 
 /**
- * The next slot of each thing that recurs, as the last scheduler was started with them: one that is due and has not
- * begun, or else the one to come. Pure.
+ * Each entry's next slot, going by the last scheduler's settings: one that is due but hasn't started, or else the
+ * upcoming one. Pure.
  */
 export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): NextSlot[] {
   const state = stateOf(records);
@@ -92,7 +89,6 @@ export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): Ne
   }));
 }
 
-/** What the last run of a drill came to. Pure. */
 export function lastRun({ drill, run, startedAt: at, verdict, exitCode, headline: says }: RunSummary): LastRun {
   return { drill, run, at, verdict, exitCode, says };
 }
