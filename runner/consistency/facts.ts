@@ -179,7 +179,6 @@ export function budgetOf(clock: Pick<Clock, "now">, withinMs: number, memoryByte
   return { over: () => clock.now() >= endMs, memoryBytes };
 }
 
-/** Shortens a long value to its two ends. */
 export function short(text: string): string {
   return text === "" ? '""' : text.length > 24 ? `${text.slice(0, 10)}…${text.slice(-10)}` : text;
 }

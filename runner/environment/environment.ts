@@ -262,7 +262,6 @@ export type Environment = z.output<typeof environmentSchema>;
 
 export type EnvironmentPart = keyof Environment;
 
-/** The values that identify a platform, each with its display name. */
 function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what: string, value: unknown][] {
   return [
     ["name", name],

@@ -312,7 +312,6 @@ interface ArmInput {
   say(line: string): void;
 }
 
-/** A journal, and a watchdog that uses it to undo what is left if this process dies. */
 interface Armed {
   readonly journal: Journal;
   /** Aborted when the watchdog is gone and can't be replaced: the run has to end then. */

@@ -224,7 +224,6 @@ function commandNamed(
   );
 }
 
-/** What the drill selects, or else what the environment file says the command hits. */
 function targetsOf(
   spec: FaultSpec & { readonly run: string },
   { run, hits }: CommandSettings,

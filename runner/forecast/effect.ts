@@ -3,7 +3,6 @@ import { candidatesFor, movedBy, surelyFits, type Candidate, type Room } from ".
 import { unreadOf, type Service } from "./services.ts";
 import type { PodNeeds, SeenGroup, SeenPod, Snapshot } from "./snapshot.ts";
 
-/** How a service that is down comes back. */
 export type Back =
   /** It moves to the remaining nodes. */
   | "elsewhere"
@@ -307,7 +306,6 @@ export function smallestOfAny(sets: readonly (readonly Place[])[], needs: number
   return withoutLarger(sets.flatMap((places) => smallestFailures(places, needs)));
 }
 
-/** Removes duplicates, and sets that contain another. */
 function withoutLarger(sets: readonly Thing[][]): Thing[][] {
   const keyOf = ({ kind, name }: Thing): string => `${kind} ${name}`;
   const bySize = sets.toSorted((a, b) => a.length - b.length);

@@ -43,7 +43,6 @@ const rules: readonly Rule[] = [
   servicesWithoutAddresses,
 ];
 
-/** The weaknesses of this platform, worst first. */
 export function risksOf(snapshot: Snapshot, outlook: Outlook): Risk[] {
   const forecasts = outlook.services.map((service, index) => ({ service, forecast: outlook.forecasts[index]! }));
   const found = rules

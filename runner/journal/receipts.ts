@@ -278,7 +278,6 @@ function firstBytes(path: string, bytes: number): Readable {
   return createReadStream(path, { end: bytes - 1 });
 }
 
-/** How many whole lines a file has, up to `most`, and how long they are. */
 async function extentOf(path: string, most = Infinity): Promise<{ lines: number; bytes: number }> {
   let [lines, bytes, read] = [0, 0, 0];
   const file = await open(path, "r");

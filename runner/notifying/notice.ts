@@ -4,7 +4,6 @@ import type { Entry, EntryBodies } from "../journal/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
 import type { OpenFault } from "../recovery/index.ts";
 
-/** A notification, before it is put into each receiver's format. */
 export interface Notice {
   /** Stays the same when a message is sent again. */
   readonly id: string;

@@ -195,7 +195,6 @@ export async function endOfSession(world: World, { wallMs, takesMs }: Span): Pro
   return { shortcomings: [], warnings: [warning] };
 }
 
-/** Tokens and certificates that state their own expiry. */
 async function endOfWritten(
   { environment: { kubernetes, etcd }, written: credentials }: World,
   { wallMs, takesMs }: Span,

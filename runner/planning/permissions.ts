@@ -14,7 +14,6 @@ import { discoveryPermissions } from "../undoing/index.ts";
 import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from "./roles.ts";
 import { allowedNamespaces, asksForPods, podsSeenBy } from "./target-policy.ts";
 
-/** The minimum permissions that drills need. */
 export interface Rights {
   /** IAM actions, sorted. */
   readonly iam: readonly string[];

@@ -60,7 +60,6 @@ const watchdogRules: readonly RbacRule[] = [
 /** Lets a sweep find the Secrets that watchdogs left. */
 const sweepRule: RbacRule = { apiGroups: [""], resources: ["secrets"], verbs: ["list"], namespaced: true };
 
-/** Where the harness keeps its lock and its watchdog, if in Kubernetes. */
 export interface HarnessPlaces {
   readonly lock?: { readonly lease?: { readonly namespace: string } | undefined } | undefined;
   readonly watchdog?: { readonly job?: { readonly namespace: string } | undefined } | undefined;

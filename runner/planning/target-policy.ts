@@ -176,7 +176,6 @@ function isExtra(name: string, patterns: readonly string[]): boolean {
   return patterns.some((pattern) => matchesPattern(name, pattern));
 }
 
-/** The namespaces whose pods a kind needs to know. */
 export function podsSeenBy({ rbac = [] }: Permissions): "some" | "all" | "none" {
   const lists = rbac.filter(({ resources, verbs }) => resources.includes("pods") && verbs.includes("list"));
   return lists.length === 0 ? "none" : lists.every(({ namespaced }) => namespaced) ? "some" : "all";

@@ -57,7 +57,6 @@ export function agentBehind(proxy: URL, variables: Variables, options: AgentOpti
   return agent;
 }
 
-/** The proxy itself is unreachable, or refuses the connection. */
 export class ProxyFailure extends Error {
   override readonly name = "ProxyFailure";
   /** Node's error code, if any: it decides whether the failure is retried. */

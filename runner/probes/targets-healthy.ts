@@ -143,7 +143,6 @@ interface Look {
   readonly askedMs: number;
 }
 
-/** Whether a group belongs to a load balancer that is itself a target. */
 function isBehind({ balancers }: TargetGroup, { group, targets }: Look): boolean {
   return group.targetType === "alb" && targets.some(({ id }) => balancers.includes(id));
 }

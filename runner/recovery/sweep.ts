@@ -421,7 +421,6 @@ export async function deleteLeftSecrets(world: World): Promise<readonly LeftSecr
   );
 }
 
-/** Whether a run had this environment, and the lock that is held now. */
 function isOfOurs(shared: unknown, { name, lock }: Environment): boolean {
   const its = sharedSchema.safeParse(shared).data;
   return (

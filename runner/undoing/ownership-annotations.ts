@@ -85,7 +85,6 @@ export function annotationOf(key: string): string {
   return key.replace(":", ".dev/");
 }
 
-/** The annotations that are ownership tags, keyed by tag. */
 export function tagsOf(annotations: Labels = {}): Labels {
   return Object.fromEntries(
     Object.values(ownershipTagKeys).flatMap((key) => {

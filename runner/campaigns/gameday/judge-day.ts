@@ -163,7 +163,6 @@ function namesOf(names: readonly string[]): string[] {
   return [...new Map(names.toReversed().map((name) => [name.toLowerCase(), name])).values()].reverse();
 }
 
-/** What people said to the last question before this entry. */
 function answersBefore(entry: DayEntry, entries: readonly DayEntry[]): Answer[] {
   const before = entries.slice(0, entries.indexOf(entry));
   return before

@@ -83,7 +83,6 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
   return exits;
 }
 
-/** Reports what an earlier scheduler has left, and records that this one has started. */
 async function start({ recurring, state, clock, look, note, once = false }: SchedulerInput): Promise<void> {
   const before = stateOf(state.records);
   for (const open of before.open) {

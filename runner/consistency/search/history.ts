@@ -25,7 +25,6 @@ export interface PlainOperation {
   readonly line: number;
 }
 
-/** An operation whose completion hasn't been read yet. */
 type Told = { -readonly [Key in keyof PlainOperation]: PlainOperation[Key] } & { isWithout?: true };
 
 /** Pairs calls with their completions. Time is their position in the log; a line may hold several. */

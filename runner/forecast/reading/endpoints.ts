@@ -13,7 +13,6 @@ import type { Attempt } from "./cluster.ts";
 const askedAtOnce = 8;
 const crossZone = "load_balancing.cross_zone.enabled";
 
-/** A target group whose targets have not been located yet. */
 export interface Balanced extends Omit<SeenTargetGroup, "targets"> {
   readonly targetType: string;
   readonly targets?: readonly RegisteredTarget[];

@@ -167,7 +167,6 @@ function whatDoesNotFit({ nodes, pods, unread }: Snapshot): string | undefined {
   );
 }
 
-/** Reads the certificates of the API server, the kubeconfig and etcd, over separate connections. */
 async function readCertificates(
   world: World,
   clock: Clock,

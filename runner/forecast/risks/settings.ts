@@ -35,7 +35,6 @@ export function budgets({ snapshot }: Seen): Finding[] {
   });
 }
 
-/** Pods that get requests before they can answer them. */
 export function withoutReadinessCheck({ snapshot, forecasts }: Seen): Finding[] {
   const served = new Set(
     snapshot.services.flatMap(({ namespace, workloads }) => workloads.map((ref) => `${namespace}/${ref}`)),

@@ -58,7 +58,6 @@ function fixOf({ kind, name, copies, needs }: SeenTopic): string {
     : "Keep three copies with min.insync.replicas=2, on brokers in different zones.";
 }
 
-/** The drill that demonstrates it, for a topic that can be published to by name. */
 function shownBy(
   { subject }: SeenTopic,
   { pod }: Service,

@@ -97,7 +97,6 @@ export function badAsItBegan({ observations }: StreamHistory, { fromMs }: Window
   return found;
 }
 
-/** How much of a stretch firedrill itself stalled, if that is most of it. */
 export function mostlyStalled(blind: readonly Stall[], { from, to }: Stall): { stalledMs?: number } {
   const ms = stalledMs(blind, from, to);
   return ms > (to - from) / 2 ? { stalledMs: ms } : {};

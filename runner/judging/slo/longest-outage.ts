@@ -139,7 +139,6 @@ function wholeMs({ start, end, length }: Outage): number {
   return end ? end.min - start.max : length.min;
 }
 
-/** How much of the certain part of an outage fell into stalls of the harness. */
 function unseenOf(outage: Outage | undefined, blind: SloInput["blind"]): number {
   return outage ? stalledMs(blind, outage.start.max, outage.end?.min ?? outage.start.max + outage.length.min) : 0;
 }

@@ -66,7 +66,6 @@ function meantBy({ slo, faults, apart }: SloInput): FaultHistory[] {
   return faults.filter((fault) => !apart?.has(wholeOf(fault)) || wholeOf(fault) === wholeOf(faults[0]!));
 }
 
-/** The last fault after which the probe was bad until the run ended. */
 function leftBadBy(
   others: readonly FaultHistory[],
   { probe, window, stableForMs }: SloInput,

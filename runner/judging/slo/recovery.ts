@@ -239,7 +239,6 @@ function turnedBy(wrong: Observation, { outages, indirect }: StreamHistory): num
   );
 }
 
-/** The arrival of the first good answer after the outage that a question fell into. */
 function endOfOutage(wrong: Observation, stream: StreamHistory): number {
   const outage = outagesBetween(stream.outages, wrong.start, wrong.start).find(
     ({ start, end }) => end !== null && wrong.start > start.min && wrong.start <= end.min,

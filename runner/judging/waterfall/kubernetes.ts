@@ -189,7 +189,6 @@ interface LostNode {
   readonly heir: string | undefined;
 }
 
-/** The lost nodes by name, for finding where a DaemonSet's pod comes up again. */
 function lostNodes(input: WaterfallInput): ReadonlyMap<string, LostNode> {
   const newcomers = newcomersOf(input);
   const registered = input.milestones.filter(({ facet, state }) => facet === "node" && state === "registered");

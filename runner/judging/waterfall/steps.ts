@@ -47,7 +47,6 @@ function isNamesake({ facet, subject, detail }: Milestone, target: Target): bool
   return facet !== "dns" || target.host === undefined || detail?.["name"] === target.host;
 }
 
-/** The milestones of a target, its disks and its replacement. */
 export function newsOf(target: Target, milestones: readonly Milestone[]): Milestone[] {
   const volumes = milestones.filter(({ facet }) => facet === "volume");
   const held = volumes.filter(({ detail }) => detail?.["instance"] === target.id);

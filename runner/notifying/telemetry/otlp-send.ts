@@ -124,7 +124,6 @@ const usualEndpoint = "http://localhost:4317";
 const fileLimitBytes = 1024 * 1024;
 const asItIs = (message: Buffer): Buffer => message;
 
-/** Sends a protobuf export request to the endpoint in the standard variables. */
 async function exportByGrpc(
   signal: OtlpSignal,
   body: Uint8Array,

@@ -17,7 +17,6 @@ export interface Activity {
   readonly endedAtMs: number | undefined;
 }
 
-/** An instance refresh that Auto Scaling has given up on. */
 export interface FailedRefresh {
   readonly id: string;
   /** `Failed`, `RollbackInProgress`, `RollbackSuccessful` or `RollbackFailed`. */

@@ -7,7 +7,6 @@ export interface Launch {
   readonly subnet: string | undefined;
 }
 
-/** The resources that a dry run can name, if they exist. */
 export interface Examples {
   readonly instances: readonly Instance[];
   readonly launches?: readonly Launch[];

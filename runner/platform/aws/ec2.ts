@@ -12,7 +12,6 @@ export type Ec2Client = ReturnType<typeof ec2On>;
 /** An instance before the environment's roles are known. */
 export type Ec2Instance = Omit<Instance, "roles" | "group">;
 
-/** Any EC2 resource that carries one of the requested tags. */
 export interface TaggedThing {
   readonly id: string;
   /** As EC2 calls it: `network-acl`. */

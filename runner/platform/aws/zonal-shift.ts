@@ -46,7 +46,6 @@ const moved = listOf(z.object({ awayFrom: z.string(), appliedStatus: z.string() 
 const managed = z.object({ zonalShifts: moved, autoshifts: moved });
 const started = z.object({ zonalShiftId: z.string() });
 
-/** The zonal shifts of AWS's Application Recovery Controller. */
 export async function connectZonalShift(aws: AwsEnvironment, hooks: AwsHooks) {
   const { call, close } = await openDescribed(aws, hooks, { name: "arc-zonal-shift", protocol: "restJson" });
   return {

@@ -230,7 +230,6 @@ function addressOf({ host, port }: EtcdMemberClient): string {
   return `${host}:${port}`;
 }
 
-/** Whether one of the URLs that the member gives to clients is this endpoint. */
 export function isEndpointOf(member: EtcdListed, client: EtcdMemberClient): boolean {
   return member.clientUrls.some((text) => {
     const url = URL.parse(text);

@@ -21,7 +21,6 @@ export function hostsOf({ clientUrls, endpoint }: Pick<EtcdMember, "clientUrls" 
   ];
 }
 
-/** Whether a machine or a pod is one of these hosts, by its addresses. */
 export function isAmong(
   hosts: readonly string[],
   { address, addresses = [] }: Pick<Instance, "address" | "addresses">,

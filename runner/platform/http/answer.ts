@@ -163,7 +163,6 @@ function afterBreaks(bytes: Buffer, at: number): number {
   return at;
 }
 
-/** @throws NoHttp when it is over the size limit */
 function endOf(bytes: Buffer, from: number, ending: string): number {
   const end = bytes.indexOf(ending, from, "latin1");
   if ((end < 0 ? bytes.length : end) - from > mostTextBytes) throw new NoHttp();

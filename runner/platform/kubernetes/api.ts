@@ -56,7 +56,6 @@ export interface ObjectRef {
 
 const methods = { get: "GET", list: "GET", watch: "GET", create: "POST", patch: "PATCH", delete: "DELETE" } as const;
 
-/** The request for a verb on a collection, on one object, or on its subresource. */
 export function requestFor(
   verb: keyof typeof methods,
   { resource, namespace, name }: Omit<ObjectRef, "name"> & { readonly name?: string },

@@ -180,7 +180,6 @@ export function whyUnverified({ server, skipTLSVerify, proxyUrl }: Cluster): str
   return skipTLSVerify ? "says insecure-skip-tls-verify: true" : undefined;
 }
 
-/** The information passed to a plugin with `provideClusterInfo`. */
 async function told(
   entry: Entry,
   { server, skipTLSVerify, caData, caFile, tlsServerName, proxyUrl }: Cluster,
@@ -207,7 +206,6 @@ const plugins: Readonly<Record<string, string>> = {
   azure: "install kubelogin, and convert the kubeconfig: kubelogin convert-kubeconfig",
 };
 
-/** @throws ExpectedError if the token has expired and the kubeconfig names no command to get a new one */
 function requireToken(provider: Entry, name: string, nowMs: number): void {
   const config = provider.entry("config");
   if (config?.text("cmd-path") !== undefined) return;

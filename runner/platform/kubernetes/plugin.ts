@@ -32,7 +32,6 @@ const versions = ["v1", "v1beta1", "v1alpha1"].map((version) => `${group}${versi
 const longestMs = 5 * 60_000;
 const longestAnswerBytes = 1024 * 1024;
 
-/** @throws ExpectedError with file, line and key */
 export function pluginOf(exec: Entry, cluster: object): CredentialPlugin {
   const command = exec.text("command");
   if (command === undefined) throw exec.wrong("command", "is missing: give the program that prints credentials");

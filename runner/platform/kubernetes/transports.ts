@@ -51,7 +51,6 @@ export const SocksClient = {
   },
 };
 
-/** A class that is loaded when it is first instantiated. */
 function later(load: () => new (options: never) => object): Constructor {
   return class {
     constructor(...args: readonly unknown[]) {

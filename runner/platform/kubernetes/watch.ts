@@ -90,7 +90,6 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   #listAgain = false;
   #stream: AbortController | undefined;
   #openedMs = 0;
-  /** When the last event or bookmark arrived. */
   #heardMs = 0;
   #sendsBookmarks = false;
   #broken = false;

@@ -81,7 +81,6 @@ function whyKept({ metadata: { deletionGracePeriodSeconds, finalizers = [] } = {
 /** The reasons that every container waits for during start-up. */
 const ordinary = new Set(["ContainerCreating", "PodInitializing"]);
 
-/** The reason and the message of the container that can't run, or of the scheduler that finds no node. */
 function whyWaiting({ status }: V1Pod): WatchedPod["waits"] {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const held = containers

@@ -57,7 +57,6 @@ function wayOf(
   return reachLocal(variables);
 }
 
-/** Everything that is done on machines, however they are reached. */
 export function clientOf(way: MachineWay) {
   const succeed = async (machine: MachineRef, script: string, { signal }: Options): Promise<string> => {
     const { exitCode, output } = await way.run(machine, script, signal);

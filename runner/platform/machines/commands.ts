@@ -85,7 +85,6 @@ const lookAgainMs = 100;
 /** Longer lines add nothing, and journals are read whole. */
 const longestLine = 300;
 
-/** Commands on the machine that firedrill runs on, with the variables of its process. */
 export function connectCommands({
   variables,
   clock,

@@ -162,7 +162,6 @@ async function end(client: KubernetesClient, pod: PodRef): Promise<void> {
   }
 }
 
-/** Removes the pods left by a killed firedrill. */
 async function removeEnded(client: KubernetesClient, namespace: string): Promise<void> {
   const isOurs = ({ metadata }: V1Pod): boolean => matchesPatterns(metadata?.labels ?? {}, wayLabels);
   const ended = await client.all<V1Pod, PodRef>(resources.pods, { namespace }, (pod) =>

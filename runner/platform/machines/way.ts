@@ -11,7 +11,6 @@ export interface Ran {
   readonly output: string;
 }
 
-/** A machine that couldn't be reached, or went away before it answered. */
 export class MachineUnreachable extends ExpectedError {
   override readonly name = "MachineUnreachable";
 }

@@ -166,7 +166,6 @@ async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
   }
 }
 
-/** Polls the lock until it is released. */
 function keep(
   { store, run, clock, restoring = false, renewEveryMs = usualRenewalMs, note = () => {} }: LockInput,
   own: LockRecord,

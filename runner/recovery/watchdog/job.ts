@@ -281,7 +281,6 @@ async function createJob(
   );
 }
 
-/** Removes it with its pod. */
 async function removeJob(
   { namespace, name }: SecretName,
   connection: Pick<KubernetesConnection, "request">,

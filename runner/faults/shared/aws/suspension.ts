@@ -82,7 +82,6 @@ export function suspensionFromTags(fault: string, things: readonly TaggedResourc
   };
 }
 
-/** Checks that the undo is allowed, tags the groups, then suspends. */
 export async function suspend(record: SuspensionRecord, context: InjectContext): Promise<void> {
   const { fault, lastsMs, groups } = record;
   const autoScaling = await context.world.autoScaling();

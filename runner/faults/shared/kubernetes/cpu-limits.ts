@@ -32,7 +32,6 @@ export function limitInForce({ status }: V1Pod, container: string): string | und
   return status?.containerStatuses?.find(({ name }) => name === container)?.resources?.limits?.["cpu"];
 }
 
-/** A container's lowered and current CPU amounts, or why they can't be lowered. */
 export type Lowering = { readonly original: CpuAmounts; readonly to: CpuAmounts } | { readonly refused: string };
 
 /**

@@ -217,7 +217,6 @@ export async function findCheck(
   return [...whys].slice(-2).join("; ") || `there is no other pod that could try to reach ${pod.name}`;
 }
 
-/** The address that a pod listens on, or the reason why it is unknown. */
 async function firstPort(
   { namespace, name, address }: Pod,
   client: KubernetesClient,

@@ -85,7 +85,6 @@ export function changeKey(run: string, fault: string): string {
   return `firedrill-${run}-${fault}`.replaceAll(/[^\w-]/g, "_");
 }
 
-/** Builds a fault from the scripts that it runs on a machine. */
 export function changesMachines<P extends object, S extends object = P>(
   kind: MachineFault<P, S>,
 ): Fault<P & { process?: ProcessRef }> {
