@@ -97,7 +97,6 @@ interface Score {
   readonly widths: number[];
 }
 
-/** Compares what was found with the truth, and prints where they differ. */
 function score(score: Score, name: string, target: Target, { everyMs, observations }: Series, p99Ms: number): void {
   const found = findOutages(observations, everyMs).outages;
   const claimed = new Set<Outage>();

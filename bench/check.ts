@@ -1,9 +1,7 @@
 /**
- * How long `firedrill check` takes as a whole process, by the package, on histories that are searched for an order:
- * those of a store of ten keys, with one append lost and without, and a hundred logs of a register. Each answer is
- * compared with what was done to the history. CPU time is compared with that of `node -e 0`, measured alternately, as
- * other work on the machine makes little difference to the two of them. The usual peer, porcupine, is written in Go and
- * is not run here.
+ * Times the packaged `firedrill check` on histories that need a search: a store of ten keys, with and without a lost
+ * append, and a hundred register logs. Every answer is verified. CPU time is compared with `node -e 0`, measured
+ * alternately, so that other load matters little. The usual peer, porcupine, is in Go and isn't run here.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -21,12 +19,12 @@ const folder = mkdtempSync(join(tmpdir(), "firedrill-check-bench-"));
 
 interface Case {
   readonly what: string;
-  /** Whole processes a round. */
+  /** The processes of one round. */
   readonly words: (round: number) => readonly (readonly string[])[];
   readonly status: number;
   /** What has to be in the answer. */
   readonly says: string;
-  /** How many times that of `node -e 0` its CPU time may be. */
+  /** As a multiple of the CPU time of `node -e 0`. */
   readonly limit: number;
   readonly cpuMs: number[];
   readonly wallMs: number[];
@@ -96,7 +94,7 @@ try {
   );
   const bare = measured("node -e 0", () => [["-e", "0"]]);
   const cases = [ofStore(50, true), ofStore(10, true), ofStore(50, false), ofRegisters()];
-  // The first of each fills the cache of compiled code.
+  // The first run of each fills the compile cache.
   for (const one of cases) run({ ...one, cpuMs: [], wallMs: [] }, 0);
   for (let round = 0; round < rounds; round += 1) for (const one of [bare, ...cases]) run(one, round);
   for (const { what, cpuMs, wallMs } of [bare, ...cases])

@@ -1,6 +1,6 @@
 /**
- * How fast histories are judged, by size, and how much memory that takes. CPU time is compared with the limits,
- * as other work on the machine makes no difference to it; the elapsed time is printed beside it.
+ * The time and memory it takes to judge histories, by size. The limits apply to CPU time, which other load doesn't
+ * affect.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -1,6 +1,5 @@
 import { appendFileSync, readFileSync } from "node:fs";
 
-/** A measured figure and the limit that it is compared with, in the same unit. */
 export interface Figure {
   readonly what: string;
   readonly measured: number;
@@ -12,10 +11,10 @@ export interface Figure {
   readonly beside?: { readonly what: string; readonly measured: number } | undefined;
 }
 
-/** Names the file that {@link printFigures} adds its figures to, a line for each, as `npm run bench` wants them. */
+/** For `npm run bench`: names the file that {@link printFigures} appends to. */
 export const tableVariable = "FIREDRILL_BENCH_TABLE";
 
-/** Prints the figures as a table. Sets the exit code to 1 when a limit is missed. */
+/** Sets the exit code to 1 if a limit is missed. */
 export function printFigures(figures: readonly Figure[]): void {
   process.stdout.write(tableOf(figures));
   if (!figures.every(isMet)) process.exitCode = 1;
@@ -23,7 +22,6 @@ export function printFigures(figures: readonly Figure[]): void {
   if (file) appendFileSync(file, figures.map((figure) => `${JSON.stringify(figure)}\n`).join(""));
 }
 
-/** What {@link printFigures} wrote. */
 export function readFigures(file: string): Figure[] {
   const lines = readFileSync(file, "utf8").split("\n").filter(Boolean);
   // JSON has no Infinity, which stands for what could not be measured.
@@ -36,7 +34,6 @@ export function isMet({ measured, limit, atLeast = false }: Figure): boolean {
   return atLeast ? measured >= limit : measured <= limit;
 }
 
-/** The columns: name, figure, the peer's figure, the ratio, the limit, and whether it is met. */
 export function tableOf(figures: readonly Figure[]): string {
   const rows = figures.map((figure) => {
     const { what, measured, limit, unit, atLeast = false, beside } = figure;

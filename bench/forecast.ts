@@ -1,7 +1,7 @@
 /**
- * What a forecast of 10,000 pods on 500 nodes costs, the smallest failures of all services included (`forecast cost`),
- * and how often forecasts are right: simulated platforms with random weaknesses are forecast and then broken (`forecast
- * calibration`). With `forecast labs 10` the same is done ten times in a real lab, with other services each time.
+ * `forecast cost`: the cost of a forecast of 10,000 pods on 500 nodes, including the smallest failures. `forecast
+ * calibration`: how often forecasts are right, on simulated platforms with random weaknesses. `forecast labs 10`: the
+ * same ten times in a real lab.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -42,7 +42,7 @@ async function cost(): Promise<Figure[]> {
   try {
     await fillCluster(server.store, size);
     const [seconds, megabytes]: [number[], number[]] = [[], []];
-    // The first fills the cache of compiled code.
+    // The first run fills the compile cache.
     for (let run = 0; run <= runs; run += 1) {
       const took = await forecastOnce(server.kubeconfig, join(folder, "forecast.json"), run === 0 || run === runs);
       if (run === 0 || run === runs) megabytes.push(took.megabytes);

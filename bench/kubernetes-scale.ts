@@ -85,7 +85,6 @@ async function compare(): Promise<void> {
   }
 }
 
-/** The command line as a user starts it. */
 function startPlan(folder: string): {
   readonly child: ChildProcessByStdio<null, null, Readable>;
   readonly ended: Promise<void>;

@@ -14,7 +14,7 @@ const main = join(import.meta.dirname, "../cli/main.js");
 const name = `bench-${process.pid}`;
 const rounds = 3;
 
-/** Runs the command line to its end, where the environment file may be left. Returns how long it took. */
+/** Runs the command line in `folder`, and returns how long it took. */
 function firedrill(folder: string, ...args: string[]): number {
   const startMs = performance.now();
   const { status, stdout, stderr } = spawnSync(

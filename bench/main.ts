@@ -1,7 +1,6 @@
 /**
- * `npm run bench [-- name…]`: runs the benchmarks, all of them by default, and prints all of their figures at the end.
- * Fails when a limit is missed, or a benchmark crashes, as they do when an answer is wrong. After the name of one that
- * has parts comes the part: `npm run bench -- forecast cost`.
+ * `npm run bench [-- name…]` runs the benchmarks, all by default, and fails if one misses a limit or crashes, as they
+ * do on a wrong answer. A part follows its benchmark's name: `npm run bench -- forecast cost`.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

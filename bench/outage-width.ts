@@ -1,7 +1,7 @@
 /**
- * How narrow the interval is in which firedrill puts an outage of etcd, and whether the outage is in it. Three members,
- * and then nine, lose their leader again and again: it is killed, or hangs. The probe `etcd-write` asks every 20 ms,
- * and somebody else writes beside it. Nine members keep two processors busy, and answer as late as they then do.
+ * How narrow firedrill's interval for an etcd outage is, and whether it contains the outage. Clusters of three and nine
+ * repeatedly lose their leader to a kill or a hang, while `etcd-write` probes every 20 ms and a witness writes too.
+ * Nine members saturate two cores, and answer correspondingly late.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -71,7 +71,6 @@ async function loseLeader(etcd: LocalEtcd, fleet: EtcdFleet, how: Loss["how"]): 
   return { how, fromMs, toMs };
 }
 
-/** What the probe records, as the judge reads it. */
 async function watch(context: ProbeContext): Promise<() => Promise<readonly Outage[]>> {
   const probe = await etcdWrite.open({ kind: "etcd-write", via: "any" }, context);
   const read = emptyStream();
@@ -160,7 +159,7 @@ function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonl
   let missed = 0;
   let outside = 0;
   for (const loss of lost) {
-    // The first that was written by the next leader: sent after the last was gone, or kept waiting.
+    // The first write that the next leader acknowledged: sent after the loss, or kept waiting.
     const back = seen.find(([, doneMs]) => doneMs > loss.toMs + 50);
     // A busy machine stutters before and after.
     const [one] = outages

@@ -1,7 +1,6 @@
 /**
- * Commands that look at earlier runs, in a folder of 2,000 to which one has just been added: processor time of whole
- * processes, as other work on the machine makes little difference to it; medians, alternating with an empty folder,
- * which shows the start-up cost.
+ * The commands that read earlier runs, in a folder of 2,000 with one new one. Median CPU time of whole processes,
+ * alternating with an empty folder for the start-up cost.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

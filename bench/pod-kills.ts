@@ -1,4 +1,4 @@
-/** A whole run on 3,000 pods, 50 of which are killed at once: the longest time for which firedrill doesn't look. */
+/** The longest blind spot in a run on 3,000 pods, 50 of which are killed at once. */
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

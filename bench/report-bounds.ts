@@ -1,7 +1,6 @@
 /**
- * The journal of an hour's drill with 1,000 observations a second: how large it is, and what it takes to judge it and
- * to write its reports. CPU time is compared with the limit, as other work on the machine makes no difference to it;
- * the elapsed time is printed beside it.
+ * The journal of a one-hour drill with 1,000 observations a second: its size, and the cost of judging it and writing
+ * its reports. The limit applies to CPU time, which other load doesn't affect.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -46,7 +46,7 @@ try {
     checkout: [join(root, "cli/main.js"), "validate", "pod-kill"],
   };
   const names = Object.keys(calls) as (keyof typeof calls)[];
-  // The first of each leaves its compiled program for the others.
+  // The first run of each fills the compile cache.
   for (const name of names) once(calls[name]);
   const taken = Array.from(
     { length: rounds },

@@ -9,7 +9,7 @@ export interface Question {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** How long the other side may be silent, in milliseconds. */
+  /** Idle timeout. */
   readonly withinMs: number;
 }
 
@@ -21,11 +21,10 @@ export interface Answer {
 const headEnd = "\r\n\r\n";
 
 /**
- * One HTTP request on its own connection: a kept-alive one may belong to a machine that is gone. Uses HTTP/1.0, where a
- * response ends at its length or when the connection closes: etcd leaves some open. Node's own client takes longer to
- * load than Node itself, and nine machines boot at once.
- *
- * @throws when there is no complete response, or none in time; the connection's own error
+ * One HTTP/1.0 request on its own connection: a kept-alive one may belong to a dead machine. A response ends at its
+ * length or on close, as etcd leaves some open. Node's own client takes longer to load than Node itself, and nine
+ * machines boot at once.
+ * @throws without a complete response in time
  */
 export function askOnce({
   host,
@@ -78,7 +77,7 @@ function answerIn(bytes: Buffer, connection: "open" | "closed"): Answer | undefi
 
 const answerWithinMs = 2_000;
 
-/** What the instance metadata service says under `/latest/meta-data/`. @throws when it doesn't know, or is silent */
+/** Reads a path under `/latest/meta-data/`. */
 export async function instanceMetadata(path: string): Promise<string> {
   const token = await send("PUT", "/latest/api/token", { "x-aws-ec2-metadata-token-ttl-seconds": "60" });
   return send("GET", `/latest/meta-data/${path}`, { "x-aws-ec2-metadata-token": token });

@@ -42,9 +42,7 @@ export function sweepCgroups({ memory, cpu, unified }: CgroupTrees = cgroupTrees
 }
 
 /**
- * Removes a control group and those below it: the kernel lets only folders be removed, and only when nothing runs in
- * them.
- *
+ * The kernel only allows removing folders, and only once nothing runs in them.
  * @returns whether it is gone
  */
 export function removeCgroup(path: string): boolean {

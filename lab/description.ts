@@ -23,7 +23,6 @@ import type { WorldConfig } from "./world/config.ts";
 import { buildNodes } from "./world/kubernetes.ts";
 
 export interface LabDescription {
-  /** The content of its environment file. */
   readonly environment: object;
   /** Opens an HTTP connection to its AWS, in memory. */
   dialAws(): Duplex;

@@ -1,12 +1,10 @@
 // The command line loads this file without the rest of the lab, so it imports nothing from there.
 
 /**
- * The arguments of `nsenter` that run a command in a lab's network and files, in the current working folder, and the
- * variables that it needs there.
+ * The `nsenter` arguments and the variables that run a command in a lab's network and files.
  *
- * @param pid a process in the lab's namespaces
- * @param seesProcesses whether it also joins the lab's processes, so that an id from `ps` works with `kill`. nsenter
- *   then forks, and `setpriv` ends the command with it; otherwise the command replaces nsenter.
+ * @param pid a process in the lab
+ * @param seesProcesses also joins its PID namespace; nsenter then forks, and `setpriv` ends the command with it
  */
 export function entering(
   pid: number,

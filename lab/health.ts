@@ -26,7 +26,6 @@ export interface ClusterHealth {
   readonly clusterId: string | undefined;
 }
 
-/** Asks every member, at once. */
 export async function clusterHealth(addressOf: (name: string) => string | undefined): Promise<ClusterHealth> {
   const answers = await Promise.all(members.map((member) => memberHealth(member, addressOf(member.name))));
   const clusters = new Set(answers.map((each) => each.clusterId));
@@ -100,12 +99,7 @@ const answerWithinMs = 1_500;
 /** Auth tokens from the members of an etcd that requires a login, by address. */
 const tokens = new Map<string, string>();
 
-/**
- * One request to etcd's JSON gateway, with a login if etcd requires one; a client library would cost a quarter of a
- * second at start.
- *
- * @throws when there is no response, or an error response
- */
+/** Uses etcd's JSON gateway, logging in if required: a client library would add a quarter of a second at start. */
 export async function askEtcd(
   host: string,
   method: "GET" | "POST",

@@ -1,10 +1,9 @@
 /**
- * What the lab's AWS needs of the machinery below it. `lab/aws/` decides *that* an instance starts or dies, and when;
- * a hypervisor makes it so with real namespaces and processes. Ids are AWS ids (`i-0abc…`, `vol-0abc…`).
+ * `lab/aws/` decides when an instance starts or dies; a hypervisor makes that happen with real namespaces and
+ * processes. Ids are AWS ids.
  */
 export interface MachineSpec {
   readonly instanceId: string;
-  /** An availability zone such as `eu-west-1a`. */
   readonly zone: string;
   readonly subnetId: string;
   /** The private IPv4 address chosen by EC2 from the subnet. */
@@ -24,7 +23,6 @@ export interface MachineExit {
   readonly reason: string;
 }
 
-/** A packet rule, independent of AWS: who may (or may not) talk to whom. */
 export interface PacketRule {
   /** An IANA protocol number, such as 6 for TCP; undefined is any protocol. */
   readonly protocol: number | undefined;
@@ -52,7 +50,6 @@ export interface AddressGroup {
   readonly egress: readonly PacketRule[];
 }
 
-/** All rules of the network at one moment. */
 export interface NetworkRules {
   /** Network ACLs, stateless: each packet is judged by itself, even on established connections. */
   readonly borders: readonly SubnetBorder[];
@@ -81,8 +78,8 @@ export interface Hypervisor {
   /** The volume appears as `device` (`/dev/xvdf`) in the machine; mounting it is the machine's own business. */
   attachVolume(volumeId: string, instanceId: string, device: string): Promise<void>;
   /**
-   * Removes the device, mounts of it included; any process with open files on it is killed, as if by the bus error that
-   * it gets when a disk is pulled out. Idempotent; also called after the machine has died.
+   * Removes the device and its mounts, and kills any process with open files on it, as a bus error would. Idempotent,
+   * and works on a dead machine.
    */
   detachVolume(volumeId: string, instanceId: string): Promise<void>;
   /** Whether the machine has mounted the volume: its kernel then holds on to it unless it is pulled out by force. */
@@ -91,18 +88,11 @@ export interface Hypervisor {
   eraseVolume(volumeId: string): Promise<void>;
   /** Restores the volume from its saved copy, if there is one. It must not be attached. */
   restoreVolume(volumeId: string): Promise<void>;
-  /**
-   * Packets for these addresses go to the machine from now on, and those for other addresses that were its own no
-   * longer do. They are lost with the machine. Does nothing when it doesn't run.
-   */
+  /** Replaces the machine's secondary addresses, which are lost with it. Does nothing if it isn't running. */
   routeAddresses(instanceId: string, addresses: readonly string[]): Promise<void>;
   /** Replaces all rules atomically. When many updates come together, the last one wins. */
   applyNetwork(rules: NetworkRules): Promise<void>;
-  /**
-   * Runs a script on a machine, like an agent that fetches it from AWS.
-   *
-   * @returns undefined when the machine couldn't reach AWS within this time, in milliseconds
-   */
+  /** Runs a script like an agent that fetches it from AWS; undefined if the machine couldn't reach AWS in time. */
   run(
     instanceId: string,
     script: string,

@@ -1,7 +1,4 @@
-/**
- * The lab's public interface, for the command line, tests and benchmarks. A lab is the platform in miniature, real
- * etcd on machines made of Linux namespaces under an emulated AWS, in a world of its own.
- */
+/** The lab is the platform in miniature: real etcd on machines made of Linux namespaces, under an emulated AWS. */
 import { join } from "node:path";
 import type { LabDescription } from "./description.ts";
 import { askLab, labFolder, listLabs, requireLab, streamLab, type LabEntry } from "./host/registry.ts";
@@ -20,17 +17,12 @@ export { members, type Member } from "./names.ts";
 
 export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, RunningLab, SabotageState };
 
-/**
- * A lab for the calling process alone: it ends with {@link RunningLab.end}, or with the caller, however that dies.
- *
- * @throws LabError when a lab can't run here
- */
+/** A private lab, which ends with {@link RunningLab.end} or with the calling process, however that dies. */
 export function labForCaller(options: Partial<LabUpOptions>): Promise<RunningLab> {
   const name = options.name ?? `own-${process.pid}`;
   return makeLab({ name, environmentFile: join(labFolder(name), "environment.yaml"), ...options });
 }
 
-/** What a new lab would contain, without starting one. */
 export async function describeLab(
   parts: Pick<WorldConfig, "kubernetes" | "specimen" | "events">,
 ): Promise<LabDescription> {
@@ -38,15 +30,13 @@ export async function describeLab(
 }
 
 /**
- * Ends a lab; nothing of it is left then.
- *
- * @throws LabError when it isn't up
+ * Leaves nothing behind.
+ * @throws LabError if it isn't up
  */
 export async function labDown(name: string): Promise<void> {
   await endLab(requireLab(name));
 }
 
-/** @throws LabError when the lab isn't up or doesn't answer */
 export function labStatus(name: string): Promise<LabStatus> {
   requireLab(name);
   return askLab<LabStatus>(name, "/status");
@@ -55,22 +45,16 @@ export function labStatus(name: string): Promise<LabStatus> {
 /** This user's running labs. What dead ones left is swept away. */
 export const labList = (): LabEntry[] => listLabs();
 
-/**
- * The environment file of a lab that is up, written afresh into the lab's own folder.
- *
- * @returns its path
- * @throws LabError when the lab isn't up
- */
+/** Writes a running lab's environment file into the lab's own folder, and returns its path. */
 export async function labEnvironmentFile(name: string): Promise<string> {
   const entry = requireLab(name);
   return writeEnvironmentFile(join(labFolder(name), "environment.yaml"), await labStatus(name), entry.process);
 }
 
 /**
- * How to run a program inside the lab: where its addresses exist, set up for `etcdctl` and `aws`.
+ * How to run a program inside the lab, set up for `etcdctl` and `aws`.
  *
- * @param machine for a program on one of its machines, named as for {@link labLogs}, or by its node's name
- * @throws LabError when the lab isn't up, or the machine doesn't run
+ * @param machine runs it on a machine, named as for {@link labLogs} or by its node's name
  */
 export async function labExec(name: string, argv: readonly string[], machine?: string): Promise<Entrance> {
   const lab = requireLab(name);
@@ -91,10 +75,8 @@ export function labLogs(
 }
 
 /**
- * Switches one kind of sabotage on or off.
- *
- * @param which its name, for some with a number: `api-down:10`
- * @returns all switches as they are now
+ * @param which for some with a number: `api-down:10`
+ * @returns the state of all switches
  */
 export function labSabotage(name: string, which: string, on: boolean): Promise<SabotageState[]> {
   requireLab(name);
@@ -123,22 +105,20 @@ export async function labCatchUp(name: string): Promise<void> {
   await askLab(name, "/catch-up");
 }
 
-/** The whole state of the lab's AWS. */
 export function labSnapshot(name: string): Promise<unknown> {
   requireLab(name);
   return askLab(name, "/snapshot");
 }
 
 /**
- * The state of the lab's AWS without whatever changes when a group replaces an instance: what a drill has to leave as
- * it was. Its keys are sorted, so two of them can be compared as they are.
+ * The lab's AWS without what changes when a group replaces an instance: what a drill must leave unchanged. Its keys are
+ * sorted, for comparison.
  */
 export function labNormalForm(name: string): Promise<unknown> {
   requireLab(name);
   return askLab(name, "/snapshot", { form: "normal" });
 }
 
-/** How much memory a lab takes now. */
 export async function labFootprint(name: string): Promise<Footprint> {
   const entry = requireLab(name);
   const { bytes } = await askLab<{ bytes: number }>(name, "/disk");

@@ -29,7 +29,6 @@ export const walledSubnets = [
   },
 ] as const;
 
-/** All that machines can be plugged into. */
 export const networks = [...zones, ...walledSubnets] as const;
 export type Network = (typeof networks)[number];
 

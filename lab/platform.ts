@@ -16,15 +16,15 @@ export function bootPatience(timing: Timing): BootPatience {
 }
 
 /**
- * A new member of etcd asks every other one, in turn and for a second each, whether the cluster already exists; one
- * that has just begun to listen doesn't answer. So nine that start at once wait for each other for eight seconds. All
- * ask peer-1 first: they are launched once it answers, or after this time.
+ * A new etcd member asks each other one, for a second each, whether the cluster exists, and one that has just begun to
+ * listen doesn't answer: nine that start at once wait eight seconds. All ask peer-1 first, so they are launched once it
+ * answers, or after this time.
  */
 const longestHeadStartMs = 5_000;
 
 /**
- * Makes the platform: a security group, and for each member of etcd a volume, and a group of one with its launch
- * template. Without a DNS zone, as in the lab's description, no machine runs, so none is waited for.
+ * Creates a security group, and a volume and a group of one for each etcd member. Without a DNS zone, as in the lab's
+ * description, no machine runs, so none is waited for.
  */
 export async function buildPlatform(
   aws: Aws,
@@ -66,7 +66,7 @@ export async function buildPlatform(
   for (const other of others) other.create();
 }
 
-/** Terminates instances the way anybody would: with a call of the API. Their groups notice and replace them. */
+/** Through the API, as anybody would; their groups replace them. */
 export async function terminateInstances(ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
   const ec2 = { endpoint: `http://${awsHosts[0]}`, service: "ec2", version: apiVersions.ec2, region };

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { systemCode } from "./errors.ts";
 
-/** A process, and when it started: together they distinguish it from a later process with the same id. */
+/** The start time tells it apart from a later process with the same id. */
 export interface ProcessRef {
   readonly pid: number;
   /** Field 22 of `/proc/<pid>/stat`, in clock ticks since boot. */
@@ -48,10 +48,7 @@ export function isAlive(ref: ProcessRef): boolean {
   return stat !== null && stat.startTime === ref.startTime && stat.state !== "Z" && stat.state !== "X";
 }
 
-/**
- * Whether that very process has surely ended. What runs inside a lab, as a command of `lab exec` does, sees only the
- * lab's processes in /proc, and knows nothing of others.
- */
+/** Only if that is certain: inside a lab, as under `lab exec`, /proc doesn't show outside processes. */
 export function hasEnded(ref: ProcessRef): boolean {
   return !isAlive(ref) && !isInLab();
 }
@@ -70,7 +67,6 @@ export function childrenOf(pid: number): number[] {
   return listProcesses().filter((candidate) => readStat(candidate)?.parent === pid);
 }
 
-/** A process and all its current descendants. */
 export function familyOf(pid: number): ProcessRef[] {
   const parents = new Map(
     listProcesses()

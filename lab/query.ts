@@ -1,7 +1,6 @@
 import { askOnce } from "./ask-once.ts";
 import { platformKey } from "./names.ts";
 
-/** An error that AWS answered with: its code and its message. */
 export class QueryError extends Error {
   override readonly name = "QueryError";
   readonly code: string;
@@ -30,10 +29,9 @@ export const apiVersions = {
 const answerWithinMs = 10_000;
 
 /**
- * One call over AWS's query protocol, without an SDK: machines boot in milliseconds with it.
+ * Calls AWS's query protocol without an SDK, so that machines boot in milliseconds. Returns the XML.
  *
- * @returns the XML of the answer
- * @throws QueryError when AWS answers with an error; the connection's own error when there is no answer
+ * @throws QueryError for an error response
  */
 export async function query(
   api: QueryApi,

@@ -9,7 +9,6 @@ import { kubernetesSabotages, type KubernetesSabotage } from "./kubernetes/sabot
 
 export type SabotageName = AwsSabotage | KubernetesSabotage;
 
-/** Ways in which the lab can be sabotaged while it runs, and what each does. */
 export const sabotages: Readonly<Record<SabotageName, string>> = { ...awsSabotages, ...kubernetesSabotages };
 
 const sabotageAmounts: Readonly<Partial<Record<SabotageName, SabotageAmount>>> = awsAmounts;
@@ -35,14 +34,12 @@ export interface SabotageRegistry {
   isDenied(right: string): boolean;
   /** @param amount for those that take one; their default when omitted */
   set(name: SabotageName, on: boolean, amount?: number | string): void;
-  /** Switches everything off. */
   clear(): void;
   /** Called at each change; returns a function to unsubscribe. */
   onChange(listener: () => void): () => void;
   list(): SabotageState[];
 }
 
-/** A sabotage as the command line names it. */
 export interface SabotageChoice {
   readonly name: SabotageName;
   readonly amount: number | string | undefined;
@@ -57,12 +54,7 @@ export class SabotageError extends Error {
   override readonly name = "SabotageError";
 }
 
-/**
- * Reads `no-volume` or `api-down:10`.
- *
- * @param on to switch one off its name is enough
- * @throws SabotageError
- */
+/** Reads `no-volume` or `api-down:10`. To switch one off, its name is enough. */
 export function readSabotage(text: string, on = true): SabotageChoice {
   const [name = "", number, ...rest] = text.split(":");
   if (!isSabotageName(name)) {

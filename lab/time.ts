@@ -1,4 +1,3 @@
-/** Waits, or returns early when the signal aborts. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve();
@@ -12,5 +11,4 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** Now, in whole seconds, as Kubernetes writes times. */
 export const rfc3339 = (): string => `${new Date().toISOString().slice(0, 19)}Z`;

@@ -1,10 +1,9 @@
 /**
  * node scripts/build.ts [folder]
  *
- * Makes `dist/`, what the package runs: firedrill with what it uses of other packages, bundled into a few files. So
- * nothing else has to be installed, and Node finds it all at once. What is loaded by its path keeps its place: kinds,
- * formats, the programs of the lab's machines, and the functions of the report page. Beside it are the types of what
- * can be imported, the licences, and a list of its components. `schema/` is written next to `dist/`.
+ * Bundles firedrill and what it uses of other packages into `dist/`, so that nothing else has to be installed. What is
+ * loaded by path keeps its place: kinds, formats, the lab machines' programs, and the report page's functions. Also
+ * writes the types, the licences, a list of components, and `schema/`.
  */
 import { spawnSync } from "node:child_process";
 import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -45,7 +44,7 @@ const apart: Plugin = {
     }));
   },
 };
-/** Schemas are made as their file is loaded: without this, whatever uses core's door would get zod with them. */
+/** Schemas are built at load time: without this, everything that imports core's index would pull in zod. */
 const onlyWhatIsUsed: Plugin = {
   name: "only-what-is-used",
   setup({ onResolve }) {

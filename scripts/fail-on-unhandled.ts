@@ -1,5 +1,5 @@
-// Mocha hands a rejected promise that nobody waits for back to the process, where it would be lost without a
-// listener. Thrown from here it becomes an uncaught exception, which fails the test that is running.
+// Mocha passes unhandled rejections back to the process, where they would be lost. Rethrown, they fail the current
+// test.
 process.on("unhandledRejection", (reason) => {
   throw reason instanceof Error
     ? reason

@@ -1,7 +1,6 @@
 import { posix } from "node:path";
 import type { Import } from "./read-imports.ts";
 
-/** A source file as the check sees it: its path from the root of the checkout, and its imports. */
 export interface SourceFile {
   path: string;
   imports: Import[];
@@ -112,12 +111,7 @@ const KEPT: { packages: RegExp; place: string; why: string }[] = [
   },
 ];
 
-/**
- * Judges the imports of all files: who may import whom, rooms by their doors only, some packages in one place only,
- * published code on packages that are meant for it, no cycles.
- *
- * @param dependencies names in package.json's `devDependencies`: the build takes them into the published package
- */
+/** @param dependencies the `devDependencies` of package.json, which the build bundles into the package */
 export function checkImports(files: SourceFile[], dependencies: string[]): Violation[] {
   const violations: Violation[] = [];
   for (const file of files) {
@@ -260,7 +254,6 @@ function topFolder(path: string): string {
   return path.split("/")[0]!;
 }
 
-/** Undefined for what is not in a room. */
 function roomOf(path: string): string | undefined {
   return /^runner\/([^/]+)\//.exec(path)?.[1];
 }

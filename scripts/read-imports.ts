@@ -1,6 +1,5 @@
 import { stripTypeScriptTypes } from "node:module";
 
-/** One import, re-export or `import()` of a literal, as written. */
 export interface Import {
   specifier: string;
   /** Vanishes when the types are stripped: `import type`, or `import('…').Name` in a type. */
@@ -13,23 +12,23 @@ export interface Import {
   line: number;
 }
 
-// Statements start a line; the class between keyword and `from` has no quote, bracket or `=`, so it can't run on.
+// Statements start a line. The class between the keyword and `from` excludes quotes, brackets and `=`, so it can't run
+// on.
 const STATEMENT =
   /^[ \t]*(?:import|export)\b(?:(?:[\w\s{},*$]|\/\/[^\n]*\n|\/\*[^*]*\*\/)*?\bfrom)?\s*(['"])(?<specifier>[^'"\n]+)\1/gm;
 const CALL = /\bimport\(\s*(['"`])(?<specifier>[^'"`\n]+)\1/g;
 
 /**
- * Lists the imports of a TypeScript module, type imports included.
- *
- * @throws SyntaxError when the types can't be stripped from `source`
+ * Includes type imports.
+ * @throws SyntaxError if the types can't be stripped
  */
 export function readImports(source: string): Import[] {
   const values = new Map<string, number>();
   for (const { specifier } of scan(stripTypeScriptTypes(source)))
     values.set(specifier, (values.get(specifier) ?? 0) + 1);
 
-  // What disappears when the types are stripped was a type import. Type imports come first in the count, because
-  // of two imports of one module the statement at the top is the one people write as a type.
+  // Whatever disappears when the types are stripped was a type import. Of two imports of one module the first counts as
+  // the type import, as that is how people write them.
   return scan(source)
     .reverse()
     .map(({ specifier, ...rest }) => {

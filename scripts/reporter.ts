@@ -3,7 +3,6 @@ import Mocha from "mocha";
 
 /** How many lines of a failure are shown as it happens: all of it comes at the end. */
 const mostLines = 60;
-/** How many lines from each end of a failure are shown in the summary. */
 const fewLines = 7;
 
 function indented(lines: readonly string[]): string {
@@ -21,9 +20,8 @@ function textOf(error: unknown): string {
 }
 
 /**
- * Mocha's own "spec" report, with each failure printed at once, not just at the end of an hour; and the true counts and
- * the failures in short as JSON in the file that the reporter option `counts` names, for `npm test` to add up, with
- * what each suite took, hooks and all. A failed hook counts as a failure, as in mocha's own figures.
+ * Mocha's "spec" report, but prints each failure at once. Writes the counts, failures and suite times as JSON to the
+ * file in the reporter option `counts`, for `npm test`. A failed hook counts as a failure, as in mocha.
  */
 export default class CountingReporter extends Mocha.reporters.Spec {
   constructor(runner: Mocha.Runner, options: Mocha.MochaOptions) {

@@ -23,14 +23,13 @@ import type { Passed } from "../test/simulation/worker.ts";
 const usualCount = 1_000;
 /** Within this many seeds each mistake has to be found. */
 const seedsForMutant = 1_000;
-/** For more mistakes than this it pays to look first which seeds can show which. */
+/** With more mistakes than this, it pays to find out first which seeds reach which. */
 const searchedPlainly = 5;
 /**
  * A killed process never finishes what it waited for, and Node holds on to that: ending the thread frees it, as ending
  * a process would.
  */
 const livesPerThread = 1_000;
-/** How many failures are reported. */
 const told = 10;
 const tellEveryMs = 1_000;
 /** A log of a whole night has no progress bar: it gets a line after this many lives. */
@@ -84,7 +83,7 @@ function readArguments(): {
   return process.exit(2);
 }
 
-/** Tells the story of one seed; of one that fails, that of the smallest life that fails in the same way. */
+/** For a seed that fails, tells the story of the smallest life that fails in the same way. */
 async function tellOne(one: number): Promise<boolean> {
   const kinds = await loadKinds();
   const whole = drawLife(one, kinds);
@@ -113,11 +112,10 @@ function inWords({ of, says }: Violation): string {
 }
 
 /**
- * Spread over the processors, a seed at a time.
+ * Spreads the seeds over the processors.
  *
  * @param before lives and seeds that go first
- * @param hear is called with each result; after `stop` no more are started, after `to the seeds` only those drawn from
- *   a seed
+ * @param hear gets each result; `stop` starts no more, `to the seeds` only those drawn from a seed
  */
 async function spread(
   {

@@ -41,7 +41,7 @@ interface Tally {
 const root = join(import.meta.dirname, "..");
 const { rounds, drills, isWhole, sabotage, expected, runOptions, impatient } = readArguments();
 const lab = `soak-${process.pid}`;
-/** They stay, for whoever wants to know why one did not pass. */
+/** Kept, for investigating failures. */
 const runs = new RunsFolder(join(root, "runs", lab));
 const everyWay = "test/e2e/faults-by-every-way.test.ts";
 const tallies = new Map(
@@ -64,7 +64,6 @@ const byLab = new Map<string, string[]>([
   ["--specimen", []],
   ["--events", []],
 ]);
-/** What each drill is run with. */
 const optionsOf = new Map<string, string[]>();
 for (const drill of drills) {
   const { scenario } = await chooseDrill(drill, kinds, {});

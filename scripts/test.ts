@@ -11,7 +11,6 @@ import { all } from "../test/e2e/sample.ts";
 interface Counts {
   passed: number;
   failed: number;
-  /** Each in short. */
   failures?: readonly string[];
   /** What each suite took, hooks and all. */
   suites?: readonly { title: string; tookMs: number }[];
@@ -19,7 +18,6 @@ interface Counts {
 
 interface Section {
   readonly title: string;
-  /** What it prints goes to `output`. */
   run(output: Output): Promise<Counts>;
 }
 
@@ -41,7 +39,7 @@ const sections: readonly (readonly Section[])[] = [
   [{ title: "Unit tests of the lab", run: (output) => mocha("test:lab", output) }],
   [
     { title: "End-to-end tests", run: (output) => mocha("test:e2e", output, leftOut("test/e2e")) },
-    // Needs nothing but processors, and takes what the others leave of them.
+    // Needs only CPU time, and takes what the others leave.
     {
       title: "Drills in simulated time",
       run: async (output) =>
@@ -60,7 +58,7 @@ const sections: readonly (readonly Section[])[] = [
       run: (output) => mocha("test:in-cluster", output, leftOut("test/in-cluster")),
     },
   ],
-  // Alone: what is asked there has to be answered in time.
+  // Run alone, as these tests depend on timely answers.
   ...(all ? [[{ title: "In the lab, alone", run: (output: Output) => mocha("test:alone", output) }]] : []),
   ...(all
     ? releases.map((release) => [
@@ -70,9 +68,9 @@ const sections: readonly (readonly Section[])[] = [
 ];
 
 /**
- * What only `npm run test:all` runs, so that `npm test` answers within a quarter of an hour: labs for minutes, and
- * tests of the lab itself. Of long tables it takes some rows (`test/e2e/sample.ts`). Runs that are killed at any step,
- * and the drills of the catalogue, it has in simulated time.
+ * Only for `npm run test:all`, so that `npm test` finishes within a quarter of an hour: long-running labs, and tests of
+ * the lab itself. `npm test` samples long tables (`test/e2e/sample.ts`), and covers killed runs and the catalogue in
+ * simulated time.
  */
 const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
   "test/e2e": [
@@ -190,9 +188,8 @@ const sum = (a: Counts, b: Counts): Counts => ({
 const check = async (script: string, output: Output): Promise<Counts> => counted(await npmRun(script, output));
 
 /**
- * Runs a mocha script and reads the counts its reporter left. A run that left none, or counts nothing, has failed.
- *
- * @param left files that are not run
+ * A run that leaves no counts, or counts nothing, has failed.
+ * @param left files to skip
  */
 async function mocha(
   script: string,
@@ -233,7 +230,7 @@ function readCounts(path: string): Counts | undefined {
   }
 }
 
-/** As many of the slowest suites are named at the end: an hour of tests should be known by its parts. */
+/** This many of the slowest suites are listed at the end. */
 const slowestNamed = 12;
 
 const startedAt = performance.now();
@@ -257,7 +254,7 @@ async function runSection({ title, run }: Section, output: Output): Promise<void
 
 const headline = ({ title }: Section): void => console.log(`\n── ${title} ${"─".repeat(60 - title.length)}`);
 
-/** The first is seen as it runs, the others when all have ended. */
+/** The first one's output is shown live, the others' at the end. */
 async function runTogether([first, ...others]: readonly Section[]): Promise<void> {
   const files = others.map((_, index) => join(scratch, `output-${index}`));
   headline(first!);

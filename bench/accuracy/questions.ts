@@ -3,7 +3,6 @@ import { connect, type Socket } from "node:net";
 import type { Answer } from "../../runner/core/answer.ts";
 import type { ProbeStream } from "../../runner/kinds/probe.ts";
 
-/** Probes the HTTP target over keep-alive connections. */
 export function httpStream(port: number): ProbeStream {
   const agent = new Agent({ keepAlive: true, maxSockets: Number.POSITIVE_INFINITY });
   return {

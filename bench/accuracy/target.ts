@@ -1,7 +1,6 @@
 /**
- * A service in a process of its own whose outages are known: `node target.ts <http|tcp> <outages> <seed>`. Reports its
- * port, waits to be told to go, goes through the outages, and reports when each began and ended, on the machine's
- * monotonic clock, which is the same in all processes.
+ * `node target.ts <http|tcp> <outages> <seed>`: a service with known outages. Reports its port, waits for the go-ahead,
+ * and reports each outage on the monotonic clock, which all processes share.
  */
 import { constants, setPriority } from "node:os";
 import { createServer as createHttpServer } from "node:http";
@@ -18,7 +17,7 @@ export interface TrueOutage {
   readonly from: number;
   /** The first answer went out after this. */
   readonly to: number;
-  /** How long the change itself took, for the machine may halt the process in the middle of it. */
+  /** How long the switch itself took: the machine may stall the process in the middle of it. */
   readonly fuzzMs: number;
 }
 
@@ -47,7 +46,6 @@ let state: Kind | "fine" = "fine";
 let waiting: (() => void)[] = [];
 const sockets = new Set<Socket>();
 
-/** Answers, refuses, keeps waiting or forgets one request. */
 function handle(answer: (ok: boolean) => void): void {
   if (state === "fine") answer(true);
   else if (state === "error") answer(false);

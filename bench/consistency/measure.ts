@@ -26,10 +26,7 @@ export interface Measured {
 const keyCount = 20;
 const clients = 8;
 
-/**
- * A store that is linearizable, under puts, gets, ranges, deletions and compare-and-set; nearly all operations overlap
- * others.
- */
+/** A linearizable history of puts, gets, ranges, deletes and compare-and-sets, nearly all overlapping. */
 function* etcdHistory(operations: number, lost: number): Generator<OperationRecord> {
   const rng = seeded(11);
   const names = Array.from({ length: keyCount }, (_, index) => `k${String(index).padStart(2, "0")}`);

@@ -19,7 +19,7 @@ type Raw = any;
 const looksForMs = 120_000;
 const lookEveryMs = 500;
 
-/** A platform with weaknesses of its own: members unevenly spread or unhealthy, services with randomly placed pods. */
+/** Members unevenly spread or unhealthy, and pods placed at random. */
 async function weakPlatform(seed: number): Promise<Scene> {
   const chance = new Chance(seeded(seedFor(seed, "platform")));
   const cluster = {
@@ -97,16 +97,15 @@ function tellOfMesh({ platform }: Scene, chance: Chance): void {
       withContainer("deployments", object, { env: chance.happens(0.8) ? [nodeIp, proxy] : [nodeIp] });
 }
 
-/** Something that is lost, and what the forecast says of it. */
 interface Failure {
-  /** Of machines, by their numbers; of a node, only its linkerd. */
+  /** Machines by number, or the node whose linkerd is lost. */
   readonly lost: readonly number[] | string;
   readonly cells: readonly Claimed[];
 }
 
 /**
- * Forecasts a platform, then loses each zone, machines of each role and daemons of the mesh, on a platform of its own
- * for each, and counts how often the forecast was right.
+ * Forecasts a platform, then loses each zone, machines of each role and mesh daemons, each on a fresh copy, and counts
+ * how often the forecast was right.
  */
 export async function calibrate(seed: number, tally: Tally): Promise<void> {
   const first = await weakPlatform(seed);
@@ -138,7 +137,7 @@ export async function calibrate(seed: number, tally: Tally): Promise<void> {
   }
 }
 
-/** How many replicas of a service answer, as the platform itself knows, whatever its APIs say. */
+/** From the simulation's own state, not from its APIs. */
 function answering({ platform }: Scene, id: string): number {
   if (id === "etcd") return platform.etcd.votersAtWork();
   if (id.startsWith("group/"))

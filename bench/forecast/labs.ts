@@ -11,8 +11,8 @@ import { drawServices, namespace } from "./labs/draw.ts";
 import { count, figuresOf, newTally, tallyText, type Tally } from "./tally.ts";
 
 /**
- * Brings up one lab with linkerd. Each time it gets other services, is forecast by the command that users have, and
- * loses the linkerd of a node, a zone and a machine; after each, all services are asked directly.
+ * In one lab with linkerd: each round deploys different services, runs `firedrill forecast`, and loses a node's
+ * linkerd, a zone and a machine. After each loss, all services are asked directly.
  */
 export async function calibrateLabs(times: number): Promise<Figure[]> {
   const lab = `bench-forecast-${process.pid}`;
@@ -45,7 +45,7 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
   ];
 }
 
-/** Once, in a lab that is healthy; it has to be restored afterwards. */
+/** One round. Needs a healthy lab, and leaves it to be restored. */
 export async function calibrateLab(lab: string, folder: string, seed: number, tally: Tally): Promise<void> {
   const made = await forecastWithServices(lab, folder, seed);
   const { stdout } = await expectInside(
@@ -69,7 +69,6 @@ export async function calibrateLab(lab: string, folder: string, seed: number, ta
   }
 }
 
-/** @returns the file of the forecast */
 async function forecastWithServices(lab: string, folder: string, seed: number): Promise<string> {
   const { stdout } = await expectInside(lab, "kubectl", "get", "nodes", "-o", "json");
   const { items } = JSON.parse(stdout) as { items: { metadata: { name: string; labels: Record<string, string> } }[] };

@@ -3,14 +3,11 @@ import type { Figure } from "../figures.ts";
 
 type Service = Forecast["services"][number];
 
-/** What a forecast says that can be right or wrong. */
 const claims = ["down", "cut off", "weaker", "fine"] as const;
 type Claim = (typeof claims)[number];
 
-/** How often cells of each kind were right. */
 export type Tally = Record<Claim, { right: number; all: number }> & { unknown: number };
 
-/** A cell of the what-if table, and its service. */
 export interface Claimed {
   readonly service: Pick<Service, "id">;
   readonly cell: { readonly state: Service["zones"][number]["state"]; readonly cutOff?: true };
@@ -28,10 +25,8 @@ export function newTally(): Tally {
 
 /**
  * Counts a cell.
- *
- * @param before how many replicas worked before
- * @param least how many did after the failure
- * @returns what was wrong, for people; undefined where it was right, or said nothing
+ * @param least working replicas after the failure
+ * @returns what was wrong, if anything
  */
 export function count(
   tally: Tally,
@@ -51,7 +46,7 @@ export function count(
   return isRight ? undefined : `${id}: ${claim} was forecast, and ${least} of ${before} kept working`;
 }
 
-/** The least share that has to be right, in percent: a false "fine" is the worst of all. */
+/** The minimum share that must be right, in percent: a false "fine" is the worst. */
 const limits: Readonly<Record<Claim, number>> = { down: 95, "cut off": 95, weaker: 95, fine: 99 };
 
 export function figuresOf(tally: Tally, where: string): Figure[] {

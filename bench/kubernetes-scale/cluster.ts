@@ -11,9 +11,7 @@ const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 const writesAtOnce = 64;
 const createdAt = "2026-11-23T01:42:36Z";
 
-/**
- * A cluster as large as real ones get, as objects without any process behind them, put where an API server finds them.
- */
+/** Writes a very large cluster straight into the API server's etcd, with no processes behind it. */
 export async function fillCluster(etcd: Etcd3, { nodes, deployments, podsOfEach }: Size = size): Promise<void> {
   const writes: [string, object][] = [
     [
@@ -102,7 +100,7 @@ function deploymentObject(index: number, replicas: number) {
   };
 }
 
-/** As large as a pod is on a real cluster: some five kilobytes, of which the field managers' notes are a good part. */
+/** As large as a real pod: about 5 KB, much of it managed fields. */
 function podObject(deployment: number, pod: number, node: number, ready = true) {
   const name = podName(deployment, pod);
   const owner = `service-${deployment}-${hash}`;

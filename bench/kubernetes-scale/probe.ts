@@ -33,7 +33,7 @@ export interface ProbeCost {
   readonly notes: readonly string[];
 }
 
-/** @param measureMs how long, after all is listed */
+/** @param measureMs counted from the end of the initial list */
 export async function measureProbe(kubeconfig: string, measureMs: number): Promise<ProbeCost> {
   keepHeapSmall();
   const folder = mkdtempSync(join(tmpdir(), "firedrill-bench-"));
@@ -104,7 +104,7 @@ export async function measureProbe(kubeconfig: string, measureMs: number): Promi
   return cost;
 }
 
-/** The most memory that a process has had, in megabytes, as far as the kernel has counted it. */
+/** From the kernel's own count. */
 export function peakMb(pid: number): number {
   return Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1e3;
 }

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** What sending requests has taken, once it was under way. */
 export interface Measured {
   readonly answeredPerSecond: number;
   /** Of one core. */
@@ -11,7 +10,6 @@ export interface Measured {
 
 const settleMs = 3_000;
 
-/** @param answered how many requests were answered so far */
 export async function measure(seconds: number, answered: () => number): Promise<Measured> {
   await sleep(settleMs);
   const before = { answered: answered(), cpu: process.cpuUsage(), ms: performance.now() };

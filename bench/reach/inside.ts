@@ -10,10 +10,10 @@ import type { MachineRef } from "../../runner/platform/machines/way.ts";
 export interface Reached {
   readonly commandMs: number;
   readonly forceMs: number;
-  /** On one alone, which has the processors to itself. */
+  /** A single machine, with the processors to itself. */
   readonly oneForceMs: number;
   readonly planMs: number;
-  /** What the hundred connections took of the processors at this end, ssh included. */
+  /** CPU time of the hundred connections at this end, including ssh. */
   readonly ownPlanMs: number;
 }
 
@@ -33,10 +33,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs;
 }
 
-/**
- * Processor time of this process and of its children that have ended, which the kernel counts in hundredths of a
- * second.
- */
+/** Of this process and its finished children; the kernel counts in hundredths of a second. */
 function usedMs(): number {
   const fields = readFileSync("/proc/self/stat", "utf8")
     .replace(/^.*\) /, "")
@@ -66,7 +63,7 @@ const oneForceMs = await timed(() => client.begin(ten[0]!, change));
 await client.restore(ten[0]!, change);
 await world.close();
 
-// A hundred connections, as ssh makes one for each machine that it is told of.
+// ssh opens one connection per machine name, so this makes a hundred.
 const others = connected();
 const many = Array.from({ length: 100 }, (_, index): MachineRef => ({
   ...machines[index % machines.length]!,

@@ -2,9 +2,7 @@ import { refill } from "./refill.ts";
 
 /** The machines' role. Policies are JSON strings, as they were received. */
 export interface MachineRole {
-  /** Who may assume it. */
   readonly trust: string;
-  /** Inline policies, by name. */
   readonly inline: Readonly<Record<string, string>>;
   /** The ARNs of attached policies. */
   readonly attached: readonly string[];
@@ -16,7 +14,7 @@ export interface Bucket {
   readonly publicAccessBlock: Readonly<Record<string, boolean>> | undefined;
 }
 
-/** Who may do what, by names. What is in the maps is never changed in place. */
+/** By name. The values are never changed in place. */
 export interface Access {
   /** Each with an instance profile of its name. */
   readonly roles: Map<string, MachineRole>;

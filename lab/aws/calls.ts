@@ -1,4 +1,3 @@
-/** One call that was answered, as an audit trail would keep it. */
 export interface Call {
   readonly at: Date;
   readonly service: string;

@@ -5,7 +5,6 @@ import type { SabotageSwitches } from "./sabotage.ts";
 import type { AclEntry, Instance, State } from "./state.ts";
 import type { Timers } from "./timers.ts";
 
-/** Everything that an action or a transition works with; one object per lab. */
 export interface Cloud {
   readonly region: string;
   readonly accountId: string;
@@ -33,7 +32,7 @@ export interface Cloud {
     readonly borders: Map<string, readonly AclEntry[]>;
     readonly groups: Map<string, readonly string[]>;
   };
-  /** Grows with everything that is made, so that lists have an order that is stable for pagination. */
+  /** Gives lists a stable order for pagination. */
   nextSequence(): number;
   /** Called at each change of an instance's state: the groups and the DNS follow it. */
   instanceChanged(instance: Instance): void;

@@ -23,7 +23,6 @@ export function serviceOf(version: string | null, scope: string | undefined): Fo
   );
 }
 
-/** @throws AwsError where the service has no such action, or none is named */
 export function actionNamed(service: FormService, name: string): Action {
   if (name === "") throw new AwsError("MissingAction", "The request is missing an action parameter");
   const action = Object.hasOwn(service.actions, name) ? service.actions[name] : undefined;
@@ -32,7 +31,6 @@ export function actionNamed(service: FormService, name: string): Action {
   return action;
 }
 
-/** @throws AwsError for a parameter that the action doesn't have */
 export function checkParameters(action: Action, params: Params): void {
   const known = [...action.parameters, ...(action.accepted ?? []), ...everywhere];
   const unknown = params.names().find((name) => !known.includes(name) && !name.startsWith("X-Amz-"));

@@ -3,7 +3,7 @@ import { AwsError } from "./protocol/errors.ts";
 
 export type IdPrefix = "i" | "vol" | "subnet" | "vpc" | "lt" | "r" | "sg" | "acl" | "aclassoc" | "eni" | "eni-attach";
 
-/** A new id of 17 hexadecimal digits, as AWS gives today: `i-0123456789abcdef0`. */
+/** `i-0123456789abcdef0`. */
 export function newId(prefix: IdPrefix): string {
   return `${prefix}-0${randomBytes(8).toString("hex")}`;
 }
@@ -20,7 +20,7 @@ const idKinds = {
   eni: { malformed: "InvalidNetworkInterfaceID.Malformed", word: "networkInterface" },
 } as const;
 
-/** Throws the malformed-id error of the kind, in EC2's words, when the id isn't 8 or 17 hexadecimal digits. */
+/** An id has 8 or 17 hexadecimal digits. */
 export function checkId(prefix: keyof typeof idKinds, id: string): void {
   if (new RegExp(`^${prefix}-([0-9a-f]{8}|[0-9a-f]{17})$`).test(id)) return;
   const kind = idKinds[prefix];

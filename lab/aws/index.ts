@@ -46,7 +46,6 @@ export { lags, profiles, shutdownMs } from "./timing.ts";
 export type { PolicyDocument } from "./iam/policy.ts";
 export type { AwsStatus, Call, Json, PlatformBalancer, PlatformGroup, PlatformSecurityGroup, PlatformVolume };
 
-/** An instance at a change of its state. */
 export interface InstanceChange {
   readonly instanceId: string;
   readonly name: string | undefined;
@@ -58,7 +57,7 @@ export interface InstanceChange {
 
 export interface AwsOptions {
   readonly hypervisor: Hypervisor;
-  /** What makes the nodes of load balancers run; without it, they only exist in the API. */
+  /** Runs the nodes of load balancers; without it, they only exist in the API. */
   readonly balancers?: BalancerFleet;
   readonly timing: Timing;
   readonly region: string;
@@ -68,57 +67,42 @@ export interface AwsOptions {
   readonly policies?: ReadonlyMap<string, readonly PolicyDocument[]>;
   /** The access keys that are sessions of roles, with the role's path and name, such as `teams/drills`. */
   readonly roles?: ReadonlyMap<string, string>;
-  /** The DNS follows this: called at each change of an instance's state, `pending` included. */
+  /** Called at each change of state, including `pending`; the DNS follows this. */
   readonly onInstanceChange?: (change: InstanceChange) => void;
   /** A background failure that no caller waits for, such as a volume that couldn't be detached. */
   readonly onTrouble?: (what: string, error: unknown) => void;
   /** What `slow-replacement` adds to a group's launch; 30 s when not given. */
   readonly slowLaunchExtraMs?: number;
-  /** Where CloudTrail's records of calls that changed something go, one per line; nowhere when not given. */
+  /** Gets a CloudTrail record for each call that changed something. */
   readonly trailFile?: string;
   /** Whether the VPC has IPv6, and an IPv6-only subnet. It carries no packets: it only exists in the API. */
   readonly ipv6?: boolean;
-  /** VPCs besides the first. */
   readonly peers?: readonly PeerVpc[];
-  /**
-   * How long an operating system may take to shut down when its instance is stopped or terminated; without this, its
-   * power is cut.
-   */
+  /** The time allowed for an orderly shutdown; without it, the power is cut. */
   readonly shutdownMs?: number;
-  /**
-   * Whether machines are launched, booted and given their volumes without delay until the platform is ready: nobody
-   * looks before.
-   */
+  /** Skips all launch, boot and attach delays until the platform is ready: nobody looks before then. */
   readonly isBuiltAtOnce?: boolean;
   /** How long changes stay invisible once the platform is ready; no lag by default. */
   readonly lag?: Lag;
 }
 
 export interface Aws {
-  /** Answers the calls of all services, on one address. */
   handle(request: IncomingMessage, response: ServerResponse): void;
-  /** Makes a volume; resolves with its id when it is available. */
+  /** Resolves with the volume's id once it is available. */
   createVolume(volume: PlatformVolume): Promise<string>;
-  /** Attaches a volume, as a machine does when it boots. */
   attachVolume(volumeId: string, instanceId: string, device: string): void;
-  /** Makes a security group; resolves with its id. */
+  /** Resolves with the group's id. */
   createSecurityGroup(group: PlatformSecurityGroup): Promise<string>;
-  /** Makes a group and its launch template. */
   createGroup(group: PlatformGroup): void;
-  /**
-   * Makes a load balancer that sends to one target group, which has no targets yet; resolves with the ARN of the
-   * latter.
-   */
+  /** Resolves with the ARN of its target group, which is still empty. */
   createBalancer(balancer: PlatformBalancer): Promise<string>;
-  /**
-   * The addresses that a load balancer's DNS name leads to now, by that name or its own; undefined when there is none.
-   */
+  /** By its DNS name or its own name; undefined if there is no such load balancer. */
   balancerAddresses(name: string): string[] | undefined;
   /** Saves the current state as the healthy baseline; call it when everything is set up. */
   markWhole(): void;
   /**
-   * Restores the network's rules, sizes, tags, launch templates and suspended processes to their state at {@link
-   * markWhole}, drops history, and leaves the rest to the groups. Does nothing before `markWhole`.
+   * Restores network rules, sizes, tags, launch templates and suspended processes to {@link markWhole}, drops history,
+   * and leaves the rest to the groups. Does nothing before `markWhole`.
    */
   reset(): void;
   /** Makes all changes so far visible to describe calls. */
@@ -126,11 +110,9 @@ export interface Aws {
   /** What differs from a healthy platform, in words; empty when healthy. */
   missing(): string[];
   status(): AwsStatus;
-  /** The whole state as JSON with its keys in order. */
   snapshot(): Json;
   /** The same without whatever changes when an instance is replaced: see `normalForm`. */
   normalForm(): Json;
-  /** The last calls, oldest first. */
   calls(): Call[];
   /** How many calls there were, by `service:Action`. */
   callCounts(): Record<string, number>;
@@ -138,7 +120,6 @@ export interface Aws {
   close(): void;
 }
 
-/** An AWS with one region, one VPC and three zones, empty otherwise. */
 export function createAws(options: AwsOptions): Aws {
   const { hypervisor, region } = options;
   let sequence = 0;

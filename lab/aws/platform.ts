@@ -10,7 +10,6 @@ import { Params } from "./protocol/params.ts";
 import type { XmlObject } from "./protocol/xml.ts";
 import { wafActions } from "./waf/actions.ts";
 
-/** A volume of the platform, found by its name afterwards. */
 export interface PlatformVolume {
   readonly name: string;
   readonly zone: string;
@@ -18,9 +17,7 @@ export interface PlatformVolume {
   readonly tags?: Readonly<Record<string, string>>;
 }
 
-/**
- * A security group that lets some ports in from one network, or from the members of another group, and everything out.
- */
+/** Lets some ports in from one network or another group, and everything out. */
 export interface PlatformSecurityGroup {
   readonly name: string;
   readonly description: string;
@@ -30,7 +27,7 @@ export interface PlatformSecurityGroup {
   readonly ports: readonly { readonly from: number; readonly to: number }[];
 }
 
-/** A group of a fixed size (one, when not given) in some zones, with a launch template of its own. */
+/** A group of fixed size (one by default), with its own launch template. */
 export interface PlatformGroup {
   readonly name: string;
   readonly zones: readonly string[];
@@ -62,7 +59,7 @@ export interface PlatformBalancer {
 
 const imageId = `ami-0${randomBytes(8).toString("hex")}`;
 
-/** Makes the volume and resolves with its id when it is `available`. Rejects when the hypervisor couldn't make it. */
+/** Resolves with its id once it is `available`. */
 export async function createPlatformVolume(cloud: Cloud, wanted: PlatformVolume): Promise<string> {
   const { volume, made } = addVolume(cloud, {
     zone: wanted.zone,
@@ -77,7 +74,6 @@ export async function createPlatformVolume(cloud: Cloud, wanted: PlatformVolume)
   return volume.id;
 }
 
-/** Makes the security group. @returns its id */
 export async function createPlatformSecurityGroup(cloud: Cloud, wanted: PlatformSecurityGroup): Promise<string> {
   const { groupId } = await runAction(cloud, securityGroupActions.CreateSecurityGroup!, "ec2", {
     GroupName: wanted.name,
@@ -98,7 +94,7 @@ export async function createPlatformSecurityGroup(cloud: Cloud, wanted: Platform
   return String(groupId);
 }
 
-/** Makes the load balancer, its listener and its target group. @returns the ARN of the last */
+/** With its listener and target group; returns the target group's ARN. */
 export async function createPlatformBalancer(
   cloud: Cloud,
   { name, zones, port, targetPort, healthPath, drainSeconds, webAcl }: PlatformBalancer,
@@ -164,7 +160,7 @@ export async function createPlatformBalancer(
   return TargetGroupArn;
 }
 
-/** Makes the group and its launch template, which has the same name. The group begins to launch at once. */
+/** Its launch template has the same name. The group starts launching at once. */
 export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
   const subnets = wanted.zones.map((zone) => {
     const subnet = [...cloud.state.subnets.values()].find(
@@ -179,7 +175,7 @@ export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
     run(cloud, launchTemplateActions.CreateLaunchTemplate!, "ec2", {
       LaunchTemplateName: wanted.name,
       "LaunchTemplateData.ImageId": imageId,
-      // What a machine calls the API with, as those that attach their own volumes have on AWS.
+      // Machines that attach their own volumes need a role, as on AWS.
       "LaunchTemplateData.IamInstanceProfile.Name": "machine",
       "LaunchTemplateData.InstanceType": wanted.instanceType ?? "t3.medium",
       "LaunchTemplateData.UserData": Buffer.from(wanted.userData).toString("base64"),

@@ -1,4 +1,4 @@
-/** Puts back what was in a map, in its order. It stays the same map object. */
+/** Restores a map's entries in order, in place. */
 export function refill<Thing>(now: Map<string, Thing>, whole: ReadonlyMap<string, Thing>): void {
   now.clear();
   for (const [key, thing] of whole) now.set(key, thing);

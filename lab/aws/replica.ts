@@ -5,7 +5,6 @@ import { copyOfBalancing } from "./load-balancing/state.ts";
 import type { Group, State } from "./state.ts";
 import { copyOfWaf } from "./waf/state.ts";
 
-/** How long changes stay invisible to describe calls. */
 export interface Lag {
   readonly statesMs: number;
   /** Filters by a tag, and tags themselves, take longer than the rest. */
@@ -13,17 +12,15 @@ export interface Lag {
 }
 
 /**
- * What describe calls read: the state as it was a moment ago, as AWS is eventually consistent. Calls that change
- * something work on the state as it is.
+ * AWS is eventually consistent: describe calls read the state of a moment ago, while changes work on the current one.
  */
 export interface Replica {
   /** The cloud as the call sees it. */
   seenBy(action: string, caller: Caller): Cloud;
-  /** Called before a change, so that what was there is what will be seen for a while. */
+  /** Call before a change, so that the old state stays visible for a while. */
   beforeChange(): void;
   /** From now on the usual lag applies; before, only a sabotage causes one. */
   begin(): void;
-  /** Makes all changes visible at once. */
   catchUp(): void;
 }
 
@@ -62,7 +59,7 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
     );
   }
 
-  /** The newest that is old enough; before there is one, what was there when it began. */
+  /** Falls back to the first snapshot if none is old enough. */
   const asOf = (ageMs: number): State => {
     if (ageMs === 0) return cloud.state;
     const now = performance.now();

@@ -7,7 +7,7 @@ import { copyOfBalancing, restoreBalancing, type Balancing } from "./load-balanc
 import type { AclAssociation, Group, NetworkAcl, SecurityGroup, Tags } from "./state.ts";
 import { copyOfWaf, restoreWaf, type Waf } from "./waf/state.ts";
 
-/** What a platform looks like when it is healthy: taken once it is set up, restored by a reset. */
+/** The healthy state: taken once the platform is set up, restored by a reset. */
 export interface Baseline {
   readonly groups: ReadonlyMap<string, GroupBaseline>;
   readonly volumes: ReadonlyMap<string, { readonly name: string; readonly tags: Tags }>;
@@ -52,8 +52,8 @@ export function takeBaseline(cloud: Cloud): Baseline {
 }
 
 /**
- * Undoes what calls changed since the baseline, and drops history: activities, terminated instances, waits after
- * failed launches. The groups then repair the rest by themselves; what they can't bring back, {@link missing} names.
+ * Undoes changes since the baseline, and drops history: activities, terminated instances, launch back-offs. The groups
+ * repair the rest; {@link missing} names what they can't.
  */
 export function restore(cloud: Cloud, baseline: Baseline): void {
   const { groups, volumes, launchTemplates, instances } = cloud.state;
@@ -111,7 +111,6 @@ export function missing(cloud: Cloud, baseline: Baseline): string[] {
   return found;
 }
 
-/** The rules of the network, and the tags of all that makes it up, as they were. */
 interface NetworkBaseline {
   readonly acls: ReadonlyMap<string, Pick<NetworkAcl, "entries">>;
   readonly associations: ReadonlyMap<string, AclAssociation>;

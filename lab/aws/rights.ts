@@ -7,9 +7,8 @@ import type { Params } from "./protocol/params.ts";
 import type { LaunchData } from "./state.ts";
 
 /**
- * Rights that a call needs besides its own, and what IAM is told of them: EC2 passes on the role, and asks for the key.
- *
- * @param context what else is known, such as the launch template
+ * The extra rights that a call needs: EC2 passes on the role, and uses the key.
+ * @param context such as the launch template
  */
 function besides({ region, accountId }: Cloud, right: string, context: Question["context"]): Question {
   const general = { "aws:RequestedRegion": region, ...context };
@@ -51,7 +50,6 @@ export function mayLaunchWith(cloud: Cloud, caller: Caller, data: LaunchData): b
   );
 }
 
-/** A call that is to be made, and the rights that it needs besides its own. */
 export interface Asked {
   readonly service: string;
   readonly action: string;
@@ -59,12 +57,7 @@ export interface Asked {
   readonly needs: readonly string[];
 }
 
-/**
- * Makes sure that the caller may make a call: nobody has taken the right away, and the policies of the access key allow
- * it, where it has any.
- *
- * @throws EC2's `UnauthorizedOperation`, or `AccessDenied` as the other services say it
- */
+/** Checks that the right isn't denied by sabotage, and that the key's policies allow it, if it has any. */
 export function checkRights(
   cloud: Cloud,
   caller: Caller,

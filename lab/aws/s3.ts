@@ -3,7 +3,6 @@ import type { Cloud } from "./cloud.ts";
 import { AwsError } from "./protocol/errors.ts";
 import { renderXml } from "./protocol/xml.ts";
 
-/** An S3 request: identified by its method, path and query string. */
 export interface BucketCall {
   readonly method: string;
   /** As in the request: `/backups?policy`. */
@@ -51,7 +50,6 @@ const verbs: Readonly<Record<string, string>> = { GET: "Get", PUT: "Put", DELETE
 /** The lab's S3 has buckets and their access settings, but no objects. */
 export const bucketActions = { CreateBucket: true, ...operations } as const;
 
-/** What a call is, and about which bucket. */
 export function bucketCallOf({ method, url }: BucketCall): { readonly action: string; readonly name: string } {
   const { pathname, searchParams } = new URL(url, "http://s3");
   const name = decodeURIComponent(pathname.slice(1).replace(/\/$/, ""));
@@ -64,7 +62,6 @@ export function bucketCallOf({ method, url }: BucketCall): { readonly action: st
   };
 }
 
-/** @throws AwsError as S3 says it */
 export function answerBucketCall(
   {
     state: {

@@ -1,4 +1,4 @@
-/** Ways in which the lab's AWS can be sabotaged while it runs. A drill that passes with one of them on is a bug. */
+/** A drill that passes with one of these on is a bug. */
 export const sabotages = {
   "no-replacement": "groups notice a loss but every launch fails for lack of capacity",
   "no-volume": "no volume can be attached to an instance any more",

@@ -234,7 +234,7 @@ async function readText(request: IncomingMessage): Promise<string> {
   if (request.method === "GET") return request.url?.split("?", 2)[1] ?? "";
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
-  // What is too large is read to its end and dropped: an answer sent before that may be lost with the connection.
+  // Read an oversized body to its end: an answer sent earlier may be lost with the connection.
   request.on("data", (chunk: Buffer) => {
     sizeBytes += chunk.byteLength;
     if (sizeBytes <= largestBodyBytes) chunks.push(chunk);

@@ -36,13 +36,11 @@ export interface Service {
   readonly actions: Readonly<Record<string, unknown>>;
 }
 
-/** One whose calls are forms and whose answers are XML. */
 export interface FormService extends Service {
   readonly protocol: Protocol;
   readonly actions: Actions;
 }
 
-/** Systems Manager speaks JSON, as CloudTrail does. */
 export const ssm = {
   name: "ssm",
   version: "2014-11-06",
@@ -51,7 +49,6 @@ export const ssm = {
   actions: commandActions,
 } as const satisfies Service;
 
-/** So does WAF. */
 export const waf = {
   name: "wafv2",
   version: "2019-07-29",
@@ -60,7 +57,7 @@ export const waf = {
   actions: wafActions,
 } as const satisfies Service;
 
-/** S3 has no names for its calls but method and path. */
+/** S3's calls are told apart by method and path. */
 export const s3 = {
   name: "s3",
   version: "2006-03-01",
@@ -69,7 +66,7 @@ export const s3 = {
   actions: bucketActions,
 } as const satisfies Service;
 
-/** ARC speaks JSON as well, and its calls are told apart by their paths. */
+/** ARC's calls are told apart by their paths. */
 export const arc = {
   name: "arc-zonal-shift",
   version: "2022-10-30",
@@ -78,7 +75,6 @@ export const arc = {
   actions: zonalShiftActions,
 } as const satisfies Service;
 
-/** CloudTrail speaks JSON. */
 export const cloudTrail = {
   name: "cloudtrail",
   version: "2013-11-01",

@@ -10,7 +10,6 @@ export function snapshot(cloud: Cloud): Json {
   return toJson(cloud.state);
 }
 
-/** Any value as plain JSON, maps as objects with their keys in order. */
 export function toJson(value: unknown): Json {
   if (value === null || value === undefined) return null;
   if (typeof value === "string" || typeof value === "number" || typeof value === "boolean") return value;
@@ -27,9 +26,8 @@ function fromEntries(entries: readonly (readonly [string, unknown])[]): Json {
 }
 
 /**
- * The state without whatever changes when an instance is replaced by its group: instances are named by what they are,
- * not by their ids, and history (activities, times, ids of associations, instances that are gone) is left out. What a
- * drill must leave as it was is all there: compare two of them as text.
+ * The state without what changes when a group replaces an instance: instances are named by what they are, and history
+ * is left out. It holds everything that a drill must leave unchanged, and compares as text.
  */
 export function normalForm(cloud: Cloud): Json {
   const { subnets, aclAssociations, instances, interfaces, volumes, groups, balancing, waf, ...rest } = cloud.state;

@@ -10,7 +10,7 @@ interface Invocation {
   readonly output: string;
 }
 
-/** As much of an output as the service keeps. */
+/** The service truncates output here. */
 const mostOutput = 24_000;
 const mostKept = 1_000;
 
@@ -30,10 +30,7 @@ interface Sent {
   readonly TimeoutSeconds?: number;
 }
 
-/**
- * `SendCommand`, of the one document that runs a shell's script, for one instance at a time. The agent fetches it by
- * the instance's own network.
- */
+/** Only for the shell script document and one instance. The agent fetches it over the instance's own network. */
 function sendCommand(cloud: Cloud, body: unknown): object {
   const { DocumentName, InstanceIds = [], Parameters, TimeoutSeconds = 3_600 } = body as Sent;
   if (DocumentName !== "AWS-RunShellScript")

@@ -1,4 +1,4 @@
-/** All that the lab's AWS knows. Maps keep the order in which things were made; `sequence` says it too. */
+/** The state of the lab's AWS. Maps are in creation order, as is `sequence`. */
 import type { Access } from "./access.ts";
 import type { Balancing } from "./load-balancing/state.ts";
 import type { Waf } from "./waf/state.ts";
@@ -21,7 +21,7 @@ export interface Instance {
   readonly subnetId: string;
   readonly vpcId: string;
   readonly address: string;
-  /** What its interface has on top of that, in the order of assignment; they go with the instance. */
+  /** In order of assignment; they go with the instance. */
   secondaryAddresses: readonly string[];
   /** Its first network interface, which lives as long as it does. */
   readonly interfaceId: string;
@@ -295,7 +295,6 @@ export interface State {
   readonly aclAssociations: Map<string, AclAssociation>;
   readonly securityGroups: Map<string, SecurityGroup>;
   readonly instances: Map<string, Instance>;
-  /** The secondary interfaces. */
   readonly interfaces: Map<string, FurtherInterface>;
   readonly volumes: Map<string, Volume>;
   readonly launchTemplates: Map<string, LaunchTemplate>;

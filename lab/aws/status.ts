@@ -3,7 +3,6 @@ import { addressesOf } from "./load-balancing/follow.ts";
 import { sendersTo } from "./load-balancing/lookup.ts";
 import type { InstanceState } from "./state.ts";
 
-/** The platform at a glance, for `lab status`. */
 export interface AwsStatus {
   readonly vpcId: string;
   readonly subnets: readonly { readonly id: string; readonly zone: string; readonly cidr: string | undefined }[];
@@ -15,7 +14,6 @@ export interface AwsStatus {
     readonly state: InstanceState;
     /** Its user data has been started. */
     readonly booted: boolean;
-    /** The group it is a member of. */
     readonly group: string | undefined;
   }[];
   readonly volumes: readonly {

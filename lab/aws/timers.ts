@@ -1,4 +1,3 @@
-/** The timers of one lab, so that all of them end with it. */
 export interface Timers {
   after(delayMs: number, action: () => void): void;
 

@@ -5,7 +5,7 @@ import type { Service } from "./services.ts";
 const slowestMs = 3_000;
 const quickestMs = 1_000;
 
-/** The bad weather of an API: what happens to a call before it is handled. It is the same in each lab, call by call. */
+/** Delays, throttling and corrupted responses. Deterministic: the same in each lab, call by call. */
 export interface Weather {
   isDown(): boolean;
   /** Delays or throttles a call. Throws the throttling error of EC2 or of the other services. */
@@ -40,7 +40,6 @@ export function createWeather(cloud: Cloud): Weather {
 
 const page = "<html><head><title>Maintenance</title></head><body>Back soon</body></html>";
 
-/** What an answer may become on its way. */
 export const spoilt: readonly ((answer: RawAnswer) => RawAnswer)[] = [
   () => ({ status: 200, body: page }),
   () => ({ status: 200, body: "" }),
@@ -49,7 +48,6 @@ export const spoilt: readonly ((answer: RawAnswer) => RawAnswer)[] = [
   () => ({ status: 200, body: "<DescribeNothingResponse></DescribeNothingResponse>" }),
 ];
 
-/** The service's throttling error. */
 export function tooMany({ protocol }: Pick<Service, "protocol">): AwsError {
   return protocol === "ec2"
     ? new AwsError("RequestLimitExceeded", "Request limit exceeded.", 503)

@@ -35,7 +35,6 @@ export function statusOf({ cancelled, endsAtMs }: ZonalShift): "ACTIVE" | "EXPIR
   return cancelled ? "CANCELED" : Date.now() >= endsAtMs ? "EXPIRED" : "ACTIVE";
 }
 
-/** The one that is in force for a load balancer. */
 export function shiftOf({ state }: Cloud, { arn }: Pick<LoadBalancer, "arn">): ZonalShift | undefined {
   return [...state.balancing.shifts.values()].find((shift) => shift.resource === arn && statusOf(shift) === "ACTIVE");
 }
@@ -62,7 +61,6 @@ function shiftAt({ state }: Cloud, id: string | undefined): ZonalShift {
   return found;
 }
 
-/** The zonal shifts of the Application Recovery Controller. */
 export const zonalShiftActions = {
   StartZonalShift(cloud, { resourceIdentifier, awayFrom = "", expiresIn, comment }) {
     if (comment === undefined || comment.length > 128)
@@ -145,12 +143,7 @@ interface Routed {
   readonly asked: Asked;
 }
 
-/**
- * Which call a request is: here it has no name of its own.
- *
- * @param text the body, or the query string of a `GET`
- * @throws AwsError where there is none
- */
+/** @param text the body, or the query string of a `GET` */
 export function routeOf(method: string, url: string, text: string): Routed {
   const path = url.split("?", 1)[0]!;
   for (const route of routes) {

@@ -9,11 +9,7 @@ import type { ProcessRef } from "../procfs.ts";
 
 import type { LabStatus } from "../world/status.ts";
 
-/**
- * Writes the file by which the command line finds this lab's platform.
- *
- * @returns its path
- */
+/** Writes the lab's environment file, and returns its path. */
 export function writeEnvironmentFile(path: string, status: LabStatus, lab: ProcessRef): string {
   // While the platform can't report its identity, keep the previous one.
   const before = beforeOf(path, lab);

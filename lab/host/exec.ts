@@ -8,7 +8,6 @@ import { paths } from "../world/mounts.ts";
 import { labFolder, runtimeFolder, type LabEntry } from "./registry.ts";
 import { findProgram, programPath } from "./requirements.ts";
 
-/** A program by its full path and its arguments, ready to be started. */
 export interface Entrance {
   readonly program: string;
   readonly args: readonly string[];

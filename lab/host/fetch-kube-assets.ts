@@ -32,8 +32,7 @@ export interface Fetching {
 }
 
 /**
- * Fetches the programs of a master, from conda-forge or as Kubernetes releases them.
- *
+ * From conda-forge or the Kubernetes releases.
  * @returns why each source failed; nothing if one succeeded
  */
 export async function fetchKubeAssets({

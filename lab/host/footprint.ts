@@ -9,7 +9,6 @@ export interface Footprint {
   readonly totalBytes: number;
 }
 
-/** Adds up a process and all its descendants. */
 export function footprint(pid: number, diskBytes: number): Footprint {
   const family = familyOf(pid);
   const processBytes = family.reduce((sum, each) => sum + proportionalBytes(each.pid), 0);

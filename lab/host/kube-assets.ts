@@ -20,10 +20,8 @@ export interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micr
 }
 
 /**
- * Finds the programs that a Kubernetes master runs: in the folder that the user names, else in
- * `KUBEBUILDER_ASSETS`, else on the PATH, else in the user's cache, where they are fetched to if they aren't found.
- *
- * @throws LabError that says what is wrong with a folder that was named, or what to put where
+ * Looks in the named folder, `KUBEBUILDER_ASSETS`, the PATH and the user's cache, in that order, and otherwise fetches
+ * the programs into the cache.
  */
 export async function findKubeAssets({ folder, path = programPath, ...fetching }: Wanted): Promise<KubeAssets> {
   const variable = process.env.KUBEBUILDER_ASSETS;
@@ -64,13 +62,7 @@ function cacheFolder(): string {
   return isOwn(home) ? join(home!, ".cache/firedrill") : join(runtimeFolder(), ".cache");
 }
 
-/**
- * Makes sure, before anything is started, that a folder has the programs of a Kubernetes release, and that they run
- * here.
- *
- * @param folder relative to the working folder, or absolute
- * @throws LabError that names what is wrong with each
- */
+/** Checks, before anything starts, that a folder has a Kubernetes release's programs and that they run here. */
 export function checkKubeAssets(folder: string): KubeAssets {
   const path = folderAt(folder);
   const obstacles = kubePrograms.flatMap((program) => named(program, obstacle(join(path, program))));
@@ -101,7 +93,6 @@ function folderAt(folder: string): string {
   return realpathSync(folder);
 }
 
-/** Why a program can't be started, judging by its file. */
 function obstacle(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) return "is missing";

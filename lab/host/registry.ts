@@ -44,7 +44,6 @@ export function belongsToUs(found: Stats | undefined): boolean {
 
 const canBeName = (name: string): boolean => /^[a-z0-9][a-z0-9-]{0,30}$/.test(name);
 
-/** @throws LabError when this can't be the name of a lab */
 export function checkName(name: string): void {
   if (canBeName(name)) return;
   throw new LabError(
@@ -57,7 +56,7 @@ export const labFolder = (name: string): string => join(runtimeFolder(), name);
 export const socketOf = (name: string): string => join(labFolder(name), controlSocket);
 export const logOf = (name: string): string => join(labFolder(name), logFile);
 
-/** The lab of this name, if it runs. What a dead one has left is removed. */
+/** Also cleans up after a dead lab of this name. */
 export function findLab(name: string): LabEntry | undefined {
   checkName(name);
   const entry = readEntry(labFolder(name));
@@ -69,7 +68,6 @@ export function findLab(name: string): LabEntry | undefined {
   return undefined;
 }
 
-/** @throws LabError when no lab of this name runs */
 export function requireLab(name: string): LabEntry {
   const entry = findLab(name);
   if (entry) return entry;
@@ -79,7 +77,7 @@ export function requireLab(name: string): LabEntry {
   throw new LabError("not-up", `lab ${name} is not up (${which}); start it with: firedrill lab up${flag}`);
 }
 
-/** All labs of this user that run. What dead ones have left is removed. */
+/** This user's running labs. Also cleans up after dead ones. */
 export function listLabs(): LabEntry[] {
   // Again, as something may still have been running in them when the lab was forgotten.
   sweepCgroups();
@@ -98,9 +96,9 @@ function readEntry(folder: string): LabEntry | undefined {
 }
 
 /**
- * Claims the name: first for the process that makes the lab, later ({@link writeEntry}) for the lab itself.
+ * Claims the name for the process that creates the lab; {@link writeEntry} later hands it to the lab.
  *
- * @throws LabError when a lab of this name is up or coming up
+ * @throws LabError if a lab of this name is up or starting
  */
 export function claim(entry: LabEntry): void {
   const found = findLab(entry.name);
@@ -134,7 +132,6 @@ export function writeEntry(entry: LabEntry): void {
   renameSync(`${path}.new`, path);
 }
 
-/** Removes what is on disk about a lab, and its control groups. */
 export function forget(name: string): void {
   discard(labFolder(name));
   sweepCgroups();
@@ -154,11 +151,7 @@ export interface LabEntry {
 
 const answerWithinMs = 10_000;
 
-/**
- * Asks a running lab.
- *
- * @throws LabError with the lab's own message, or when it doesn't answer
- */
+/** @throws LabError with the lab's own message, or if it doesn't answer */
 export async function askLab<T>(
   name: string,
   path: string,
@@ -232,8 +225,8 @@ function explain(name: string, error: unknown): unknown {
 }
 
 /**
- * Removes a lab's folder. It is renamed first: if this process dies during the removal, no partial lab is left under
- * the lab's name. Does nothing when another was faster.
+ * Renames the folder first, so that a crash leaves no partial lab under its name. Does nothing if another process was
+ * faster.
  */
 export function discard(folder: string): void {
   const gone = join(dirname(folder), `.gone-${basename(folder)}-${process.pid}-${Date.now()}`);

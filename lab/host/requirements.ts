@@ -4,7 +4,6 @@ import { delimiter, dirname, join } from "node:path";
 import { LabError } from "../errors.ts";
 import { readProc } from "../procfs.ts";
 
-/** Programs the lab runs, and the packages they come in. */
 const programs = [
   { name: "etcd", debian: "etcd-server", fedora: "etcd" },
   { name: "ip", debian: "iproute2", fedora: "iproute" },
@@ -29,7 +28,6 @@ export const programPath = [
   .filter((folder, index, all) => folder !== "" && all.indexOf(folder) === index)
   .join(delimiter);
 
-/** The full path of a program; undefined when it isn't installed. */
 export function findProgram(name: string): string | undefined {
   return programPath
     .split(delimiter)
@@ -79,11 +77,8 @@ const thisSystem: System = {
 };
 
 /**
- * Makes sure that a lab can run here.
- *
- * @param brought programs that the user gives, which needn't be installed
- * @param hasEvents whether it has to have an event log
- * @throws LabError that says what is missing and how to get it
+ * @param brought programs that the user supplies
+ * @throws LabError saying what is missing and how to get it
  */
 export function checkRequirements(
   system: System = thisSystem,
@@ -136,7 +131,6 @@ function namespaceAdvice(system: System): string {
   );
 }
 
-/** The etcd that a lab's members run instead of the system's. */
 export interface EtcdProgram {
   /** Its real path, outside the lab. */
   readonly etcd: string;
@@ -169,12 +163,7 @@ const aNatsServer: Kind = {
   oldest: [2, 9],
 };
 
-/**
- * Makes sure, before anything is started, that a program is an etcd which runs here.
- *
- * @param path relative to the working folder, or absolute
- * @throws LabError that says what is wrong with it
- */
+/** Checks, before anything starts, that a program is an etcd that runs here. */
 export function checkEtcd(path: string): EtcdProgram {
   const { program: etcd, version } = check(path, anEtcd);
   // Look next to the given name first: a link may lead to a layout where each program has its own folder.
@@ -222,7 +211,6 @@ function check(path: string, kind: Kind): { program: string; version: string } {
   return { program, version };
 }
 
-/** Why a program can't be started, judging by its file. */
 function obstacle(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) return "there is no such file";

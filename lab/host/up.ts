@@ -32,14 +32,10 @@ import { checkEtcd, checkNats, checkRequirements, findProgram, programPath, warn
 export interface LabUpOptions {
   readonly name: string;
   readonly timing?: Timing["name"];
-  /** With a Kubernetes cluster on machines of its own; off by default. */
   readonly kubernetes?: boolean;
-  /**
-   * With the specimen on it: linkerd on each worker, and six services that call one another through it. Implies
-   * Kubernetes.
-   */
+  /** linkerd on each worker, and six services that call one another through it. Implies Kubernetes. */
   readonly specimen?: boolean;
-  /** With three brokers, over which services of the specimen publish and consume events. Implies the specimen. */
+  /** Three brokers for the specimen's events. Implies the specimen. */
   readonly events?: boolean;
   /**
    * A folder with the programs of a Kubernetes release, which masters run; by default they are searched for or fetched.
@@ -55,7 +51,7 @@ export interface LabUpOptions {
   /** Where the environment file goes; `environments/lab.yaml` below the working folder for the lab named "lab". */
   readonly environmentFile?: string;
   readonly onProgress?: (line: string) => void;
-  /** Takes the half-made lab down again. */
+  /** Aborting takes the half-built lab down. */
   readonly signal?: AbortSignal;
 }
 
@@ -76,10 +72,10 @@ const program = fileURLToPath(new URL(`../world/main${extension}`, import.meta.u
 const app = resolve(program, "../../..");
 
 /**
- * Makes a lab that lives as long as this process, or until it is told to stay: it holds the reading end of a pipe,
- * which the kernel closes however this process ends. Resolves when nine healthy members of etcd agree on a leader.
+ * The lab lives as long as this process unless it is told to stay: it holds the reading end of a pipe, which the kernel
+ * closes however this process ends. Resolves when nine healthy etcd members agree on a leader.
  *
- * @throws LabError when a lab can't run here, the name is taken, or it doesn't come up
+ * @throws LabError if a lab can't run here, the name is taken, or it doesn't come up
  */
 export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
   const {
@@ -168,12 +164,10 @@ export async function labUp(options: LabUpOptions): Promise<RunningLab> {
   return lab;
 }
 
-/** Where `lab up` writes the environment file of a lab. */
 export function environmentFileOf(name: string): string {
   return resolve("environments", name === "lab" ? "lab.yaml" : `lab-${name}.yaml`);
 }
 
-/** @throws LabError when they can't be used */
 async function assetsFor(
   { kubeAssets: folder, signal }: LabUpOptions,
   kubernetes: boolean,
@@ -317,11 +311,9 @@ async function allGone(family: readonly ProcessRef[]): Promise<void> {
 }
 
 /**
- * Makes the keys of a lab's machines. An SSH server needs users and groups besides root, which only root can give to a
- * namespace.
+ * Creates the machines' keys. An SSH server needs users and groups besides root, which only root can map.
  *
- * @param folder the lab's own
- * @returns the path of the server's program; null where machines have none
+ * @returns the server's path; null if machines have none
  */
 function prepareSsh(folder: string): string | null {
   const server = findProgram("sshd");
@@ -354,9 +346,8 @@ export const onceMapped = [
 const everyone = "0 0 4294967295";
 
 /**
- * Gives the user namespace of a process all users and groups of this system, as SSH servers need them. Only root may.
- *
- * @param unshare a process that is about to enter its own namespace
+ * Maps all users and groups, as SSH servers need them; only root may.
+ * @param unshare about to enter its namespace
  */
 export async function mapEveryone(unshare: ProcessRef): Promise<void> {
   const namespaceOf = (pid: number | "self"): string => readlinkSync(`/proc/${pid}/ns/user`);

@@ -7,7 +7,6 @@ import type { ClusterSecrets } from "./secrets.ts";
 
 /** A load balancer for TCP, like AWS's: it knows which targets answer, and drops those that don't. */
 export interface LoadBalancer {
-  /** The addresses that get connections now. */
   healthy(): string[];
   close(): void;
 }
@@ -25,7 +24,6 @@ export interface LoadBalancerOptions {
   readonly relay: (client: Socket, server: Socket) => void;
 }
 
-/** This many failed checks in a row make a target unhealthy. */
 const threshold = 2;
 const answerWithinMs = 1_000;
 
@@ -38,7 +36,7 @@ interface Target {
   readonly connections: Set<Socket>;
 }
 
-/** Listens and forwards bytes. A connection whose target is unhealthy or gone is closed, so that the client notices. */
+/** Closes connections whose target is unhealthy or gone, so that clients notice. */
 export async function startLoadBalancer({
   host,
   port,
@@ -100,7 +98,6 @@ export async function startLoadBalancer({
     );
   }
 
-  /** Healthy targets in turn. */
   async function forward(client: Socket): Promise<void> {
     client.on("error", () => client.destroy());
     const candidates = [...known].filter(([, target]) => target.healthy);
@@ -141,9 +138,8 @@ export async function startLoadBalancer({
 }
 
 /**
- * The proxy in front of the API servers. It terminates TLS and passes the bytes on unchanged, so clients talk to
- * kube-apiserver itself, in HTTP/1.1 or HTTP/2. Under `stale-watch` and `mesh-stale-endpoints` it keeps watches open
- * and forwards none of their events, until the sabotage is switched off.
+ * Terminates TLS in front of the API servers and passes the bytes on unchanged, in HTTP/1.1 or HTTP/2. Under
+ * `stale-watch` and `mesh-stale-endpoints` it keeps watches open but holds back their events.
  */
 export function createApiProxy(
   secrets: Pick<ClusterSecrets, "ca" | "serverKey" | "serverCertificate">,

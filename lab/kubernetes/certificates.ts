@@ -21,12 +21,7 @@ export interface ClusterCertificates {
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const oneDayMs = 86_400_000;
 
-/**
- * Makes a certificate authority and issues a certificate for the API servers of a cluster. The authority's key is
- * thrown away.
- *
- * @param names the servers' host names and addresses
- */
+/** Creates a CA and a certificate for these host names and addresses. The CA's key is thrown away. */
 export async function createClusterCertificates(
   names: readonly string[],
   nowMs: number = Date.now(),

@@ -28,8 +28,8 @@ export interface CloudController {
 }
 
 /**
- * What a cloud provider adds to Kubernetes: deletes the nodes that aren't ready and whose instances are gone, and makes
- * a volume for each claim. All masters do it, without an election: neither can be done twice.
+ * Deletes unready nodes whose instances are gone, and creates a volume for each claim. All masters do this without an
+ * election, as both are idempotent.
  */
 export async function runCloudController(controller: CloudController): Promise<never> {
   const { client, timing, log } = controller;
@@ -68,7 +68,6 @@ async function provide(
   }
 }
 
-/** @throws when EC2 or the API can't be asked */
 export async function deleteIfGone(
   { metadata: { name, uid }, spec, status }: Node,
   { client, timing, isGone, log }: CloudController,

@@ -44,11 +44,7 @@ export interface PodGlance {
   readonly mirror: boolean;
 }
 
-/**
- * Looks at the cluster through its API. Never throws: an API that doesn't answer is reported in the result.
- *
- * @param specimens what it has from the start
- */
+/** Never throws: an API that doesn't answer is reported in the result. */
 export async function clusterStatus(client: Client, specimens: readonly Specimen[]): Promise<ClusterStatus> {
   try {
     const [system, nodeList, podList] = await Promise.all([
@@ -74,7 +70,6 @@ export async function clusterStatus(client: Client, specimens: readonly Specimen
   }
 }
 
-/** The version that the API server reports; null when it doesn't answer. */
 export async function apiServerVersion(client: Client): Promise<string | null> {
   try {
     const { gitVersion } = (await client.raw("GET", "/version")) as { gitVersion?: string };
@@ -85,9 +80,7 @@ export async function apiServerVersion(client: Client): Promise<string | null> {
   }
 }
 
-/**
- * Whether a master leads as this program, and has renewed its lease in time; false, too, when the API doesn't answer.
- */
+/** Whether this program's lease is held and fresh; false if the API doesn't answer. */
 export async function hasLeader(client: Client, name: Exclude<KubeProgram, "kube-apiserver">): Promise<boolean> {
   try {
     const {
@@ -147,7 +140,7 @@ function podGlance(pod: Pod): PodGlance {
   };
 }
 
-/** Makes the specimen workloads where they are missing. @throws when the API refuses */
+/** Creates the specimen workloads that are missing. */
 export async function makeSpecimens(client: Client, specimens: readonly Specimen[]): Promise<void> {
   for (const { resource, object } of specimens) {
     try {

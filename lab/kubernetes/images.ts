@@ -1,13 +1,10 @@
-/**
- * The images that a node of the lab knows. There is no registry to pull from: a name that isn't here can't be pulled,
- * like a name that isn't in a registry.
- */
+/** The only images that the lab's nodes can pull: there is no registry. */
 import { createHash } from "node:crypto";
 import { join, relative } from "node:path";
 import { paths } from "../world/mounts.ts";
 import { usualPath } from "./kubelet/runtime/root-folder.ts";
 
-/** What a node has instead of a container image: a program of the host's, run in a root of its own. */
+/** Instead of a container image: a program of the host, run in its own root. */
 export interface Image {
   /** Looks like an image reference, without a tag. */
   readonly name: string;
@@ -19,7 +16,6 @@ export interface Image {
   readonly files: Readonly<Record<string, string>>;
   /** Files and folders of the machine that appear in it, read-only. */
   readonly mounts?: readonly { readonly source: string; readonly target: string }[];
-  /** Its size, as a node reports it. */
   readonly sizeBytes: number;
 }
 
@@ -48,8 +44,7 @@ export const programOf = ({ entrypoint }: Image): readonly string[] => entrypoin
 const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
 
 /**
- * An image whose program is one of the lab's own, run by the lab's Node. It sees everything at the same paths as the
- * machines: Node's compile cache is keyed by path.
+ * One of the lab's own programs, at the same paths as on the machines: Node's compile cache is keyed by path.
  *
  * @param program its path below lab/, without an extension
  */
@@ -70,7 +65,6 @@ const nodeProgram = (name: string, program: string): Image => ({
   sizeBytes: 120_000_000,
 });
 
-/** The etcd that the lab's members run. */
 export const etcd: Image = {
   name: "quay.io/coreos/etcd",
   entrypoint: [],
@@ -131,7 +125,6 @@ while :; do read -r nothing; done <> /tmp/pause
   sizeBytes: 686_720,
 };
 
-/** The host's shell and all that is in its /usr. */
 const shell: Image = {
   name: "docker.io/library/busybox",
   entrypoint: [],
@@ -141,16 +134,14 @@ const shell: Image = {
   sizeBytes: 2_213_888,
 };
 
-/** The stand-in for linkerd 1.x. */
 export const linkerd = nodeProgram("lab/linkerd", "specimen/linkerd/main");
 
 /** The services of the specimen: the argument says which. */
 export const specimen = nodeProgram("lab/specimen", "specimen/services/main");
 
 /**
- * A tiny web server, in the Perl that every Debian has: 2 MB for each one that runs, where a Node would take 40. It
- * serves any number of keep-alive connections, in one process. `/` tells which pod answers; `/healthz` is 503 while
- * /tmp/unready is there.
+ * A tiny keep-alive web server in Perl, which every Debian has: 2 MB each, where Node would take 40. `/` names the pod;
+ * `/healthz` is 503 while /tmp/unready exists.
  */
 const program = String.raw`use strict;
 use Socket;
@@ -212,7 +203,6 @@ export const web: Image = {
 
 const images: readonly Image[] = [etcd, firedrill, linkerd, nats, pause, shell, specimen, web];
 
-/** Their aliases. */
 const aliases: Readonly<Record<string, Image>> = {
   pause,
   busybox: shell,

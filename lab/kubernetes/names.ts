@@ -1,4 +1,3 @@
-/** What the lab's Kubernetes is called, its addresses, and its timings. */
 import type { Timing } from "../hypervisor.ts";
 import { region, zones } from "../names.ts";
 
@@ -11,9 +10,8 @@ export const apiPort = 6443;
 export const apiUrl = `https://${apiHost}:${apiPort}`;
 
 /**
- * Where a kubelet serves logs (`/containerLogs/<namespace>/<pod>/<container>`) and exec (`/exec/…`, WebSocket
- * v5.channel.k8s.io and v4), over HTTPS with a certificate that isn't issued for it: callers don't check it, and need
- * no token.
+ * Serves `/containerLogs/…` and `/exec/…` (WebSocket v5.channel.k8s.io and v4) over HTTPS. The certificate isn't issued
+ * for the kubelet: callers don't check it, and need no token.
  */
 export const kubeletPort = 10_250;
 
@@ -109,10 +107,8 @@ export const clusterTimings: Readonly<Record<Timing["name"], ClusterTiming>> = {
   },
 };
 
-/** The proxies of the specimen. */
 export const mesh = { namespace: "mesh", proxy: "linkerd", proxyPort: 4140, adminPort: 9990 } as const;
 
-/** The services of the specimen. */
 export const bank = {
   namespace: "bank",
   port: 8080,

@@ -1,9 +1,5 @@
-/**
- * The objects of the Kubernetes API as far as the lab's own parts read or write them. What isn't named here is still
- * there at run time: objects are kept and sent back whole.
- */
+/** Only the fields that the lab uses. The rest is still there at run time: objects are sent back whole. */
 
-/** Where an object is found: its name, and its namespace unless its kind has none. */
 export interface ObjectReference {
   readonly name: string;
   readonly namespace?: string | undefined;
@@ -237,7 +233,6 @@ export interface Namespace extends KubeObject {
   status?: { phase?: "Active" | "Terminating"; conditions?: Condition[] };
 }
 
-/** An Event of core/v1. */
 export interface KubeEvent extends KubeObject {
   involvedObject: {
     kind: string;

@@ -43,7 +43,6 @@ export function podRequests(spec: PodSpec): Record<string, number> {
   return total;
 }
 
-/** The total requests of the pods that are scheduled. */
 export function sumRequests(pods: readonly Pod[]): Record<string, number> {
   const total: Record<string, number> = {};
   for (const { spec } of pods)

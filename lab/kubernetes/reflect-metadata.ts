@@ -1,5 +1,5 @@
-// The certificate library's own dependency injection needs the metadata half of `Reflect`, and throws at import without
-// it. It stores a few values about classes and reads them again; a package for that would be one more dependency.
+// The certificate library's dependency injection throws at import without `Reflect`'s metadata API. It only stores a
+// few values about classes, which isn't worth another dependency.
 
 interface MetadataReflect {
   defineMetadata?(key: unknown, value: unknown, target: object): void;

@@ -32,18 +32,11 @@ const cleared: readonly Resource[] = [
   configMaps,
 ];
 
-/** Namespaces that every cluster has. */
 const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 /** What the cluster itself puts into each of its namespaces. */
 const ownedByCluster = ["ConfigMap kube-root-ca.crt", "Service kubernetes"];
 
-/**
- * Restores a cluster to its initial state: nodes take pods, extra objects are gone, and the specimens are as they
- * were. The controllers then repair the rest.
- *
- * @param specimens what it has from the start
- * @throws when the API refuses
- */
+/** Uncordons nodes, deletes extra objects, and resets the specimens. The controllers repair the rest. */
 export async function restoreCluster(client: Client, specimens: readonly Specimen[]): Promise<void> {
   const own = namespacesIn(specimens);
   for (const node of (await client.list(nodes)).items) await restoreNode(client, node);
@@ -57,10 +50,8 @@ export async function restoreCluster(client: Client, specimens: readonly Specime
 }
 
 /**
- * Deletes the namespaces that weren't there at the start, and hurries those that are terminating, which takes
- * Kubernetes seconds.
- *
- * @returns those that were still there
+ * Deletes extra namespaces, and speeds up their termination, which takes seconds.
+ * @returns those still there
  */
 export async function clearNamespaces(client: Client, specimens: readonly Specimen[]): Promise<string[]> {
   const kept = [...systemNamespaces, ...namespacesIn(specimens)];

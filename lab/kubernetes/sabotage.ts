@@ -1,6 +1,3 @@
-/**
- * Ways in which the specimen can be sabotaged while it runs: linkerd and the services that call one another through it.
- */
 export const specimenSabotages = {
   "mesh-no-retries": "linkerd never retries a request",
   "mesh-stale-endpoints":
@@ -17,7 +14,6 @@ export const specimenSabotages = {
 
 export type SpecimenSabotage = keyof typeof specimenSabotages;
 
-/** Ways in which the lab's Kubernetes can be sabotaged while it runs. */
 export const kubernetesSabotages = {
   "no-reschedule": "the schedulers are stopped: new pods stay Pending",
   "slow-start": "containers are reported ready half a minute late",

@@ -3,10 +3,7 @@ import { join } from "node:path";
 import { paths } from "../world/mounts.ts";
 import type { ClusterUser } from "./names.ts";
 
-/**
- * What the machines of a cluster must know and nobody else: made by the world at its start, and bound into each
- * machine, as an operator would hand it out through a bucket of secrets. It is gone with the lab.
- */
+/** Created when the world starts and bound into each machine, as an operator would hand them out through a bucket. */
 export interface ClusterSecrets {
   /** PEM. */
   readonly ca: string;

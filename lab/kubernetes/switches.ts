@@ -15,8 +15,8 @@ const retryMs = 1_000;
 export const switchesPath = "/lab/sabotage";
 
 /**
- * Follows the lab's switches: the world writes a line with the names of all that are on, now and at each change. Out of
- * band of everything that is under test. While the world is unreachable, the last known state applies.
+ * The world sends a line with the active switches at each change, out of band of everything under test. While it is
+ * unreachable, the last known state applies.
  */
 export function followSwitches(log: (line: string) => void): Switches {
   const closing = new AbortController();

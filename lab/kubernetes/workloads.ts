@@ -2,8 +2,6 @@ import { defineResource, namespaces, services, type Resource } from "./client/in
 import { shop, workerCount } from "./names.ts";
 import type { KubeObject, PodTemplate } from "./objects.ts";
 
-/** Workloads and Services, as far as the lab reads them. */
-
 interface Deployment extends KubeObject {
   spec: { replicas?: number; template: PodTemplate };
   status?: {
@@ -95,8 +93,8 @@ const service = (name: string, port: number): Specimen => ({
 });
 
 /**
- * What a cluster has from the start: a service of six pods spread over the zones, of which four must stay, and a daemon
- * on each worker. In the order in which they are made.
+ * A cluster's initial objects, in creation order: a service of six pods across the zones, of which four must stay, and
+ * a daemon on each worker.
  */
 export const specimens: readonly Specimen[] = [
   { resource: namespaces, object: { metadata: { name: namespace } } },

@@ -39,10 +39,7 @@ const remembered = { questions: 500, answers: 40 };
 /** One in this many watch responses with events is dropped. */
 const leaveOutEvery = 7;
 
-/**
- * A layer in front of one member of etcd, as a proxy that somebody has put there: it forwards everything, and lies
- * where it is told to. HTTP/1, such as health checks, passes through as it is.
- */
+/** A proxy in front of one etcd member that lies where it is told to. HTTP/1, such as health checks, passes through. */
 export async function startEtcdLayer({ host, port, target, lies }: EtcdLayerOptions): Promise<EtcdLayer> {
   const sockets = new Set<Socket>();
   const past = new Past();
@@ -178,7 +175,6 @@ function plain(fields: IncomingHttpHeaders): Record<string, string | string[] | 
   );
 }
 
-/** What was answered before. */
 class Past {
   readonly #answers = new Map<string, { atMs: number; answer: Buffer }[]>();
 
@@ -214,7 +210,6 @@ export function framesIn(bytes: Buffer): { readonly frames: readonly Buffer[]; r
   return { frames, left: bytes.subarray(at) };
 }
 
-/** Whether a watch response contains events. */
 export function hasEvents(frame: Buffer): boolean {
   let at = prefixBytes;
   const varint = (): number => {

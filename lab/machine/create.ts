@@ -15,12 +15,10 @@ import {
 } from "./machine.ts";
 import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolume, unplug } from "./volumes.ts";
 
-/** The hypervisor, and what the lab itself wants to know of its machines. */
 export interface LabHypervisor extends Hypervisor {
   machines(): readonly Machine[];
   /** The machine that has this address, as its primary or a secondary one. */
   machineAt(address: string): MachineSpec | undefined;
-  /** The volumes that are plugged into a machine. */
   volumesOf(instanceId: string): readonly string[];
   consoleOf(instanceId: string): Console | undefined;
   /** The newest machine, dead ones included, that had this `Name` tag or began with it and a dot. */
@@ -158,13 +156,11 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
   };
 }
 
-/** The router's routes to the machines' secondary addresses. */
 interface AddressRoutes {
   /** These addresses are behind this machine from now on, replacing its previous ones. */
   set(machine: MachineSpec, addresses: readonly string[]): Promise<void>;
   /** The machine is gone, and its addresses with it. */
   drop(machine: MachineSpec): Promise<void>;
-  /** The addresses that are behind a machine. */
   of(instanceId: string): readonly string[];
 }
 
@@ -185,7 +181,7 @@ export function createAddressRoutes(change: (lines: readonly string[]) => Promis
     routed.set(machine.instanceId, addresses);
     const { bridge } = networkOf(machine.address);
     for (const address of before.filter((each) => !addresses.includes(each))) {
-      // By its machine: another one may have the address by now, and keeps it.
+      // Name the machine: another one may have the address by now, and must keep it.
       await quietly(change, `route del ${address}/32 via ${machine.address} dev ${bridge}`);
     }
     const added = addresses.filter((each) => !before.includes(each));
@@ -220,12 +216,7 @@ async function quietly(change: (lines: readonly string[]) => Promise<unknown>, l
 const asksAws = `timeout 2 bash -c 'exec 3<> /dev/tcp/${awsAddress}/80' 2> /dev/null`;
 const again = "sleep 0.3";
 
-/**
- * Runs a script on a machine, as the Systems Manager agent does: once the machine can reach AWS over its own network.
- *
- * @param first the machine's first process
- * @returns undefined when it didn't within this time, in milliseconds
- */
+/** Like the Systems Manager agent, waits until the machine can reach AWS; undefined on timeout. */
 async function runScript(
   first: number,
   script: string,

@@ -1,16 +1,14 @@
 import { etcdDataDir } from "../names.ts";
 import { paths } from "../world/mounts.ts";
 
-/** Where machines find {@link initScript}. */
 export const initScriptPath = `${paths.tools}/machine-init`;
 
 /**
- * What a machine's kernel and firmware would do, as the first program in its namespaces: its own `/dev`, `/run` and
- * `/var/lib`, then its network card as soon as it is plugged in, then it execs the user data.
+ * The first program in a machine's namespaces: sets up `/dev`, `/run`, `/var/lib` and the network card, then execs the
+ * user data.
  *
- * Arguments: instance id, address, router. It reports on descriptor 3 that its namespaces exist, and waits on its
- * standard input for the card. All its traffic goes to the router, even within its own subnet: security groups stand
- * between any two machines.
+ * Arguments: instance id, address, router. It reports on descriptor 3 that its namespaces exist, and waits on standard
+ * input for the card. All traffic goes through the router, even within a subnet, so that security groups always apply.
  */
 export const initScript = `
 set -e

@@ -64,8 +64,8 @@ export async function startMachine(spec: MachineSpec, console: Console): Promise
 }
 
 /**
- * SIGTERM to all that runs in the machine, as when its power button is pressed. Resolves when everything has exited
- * except the first process, which the kernel shields from signals that it doesn't handle; or on timeout.
+ * SIGTERM to everything, like the power button. Resolves on timeout, or when only the first process is left, which the
+ * kernel shields from unhandled signals.
  */
 export async function shutDownMachine(machine: Pick<Machine, "shepherd">, withinMs: number): Promise<void> {
   const [first] = childrenOf(machine.shepherd);

@@ -59,10 +59,7 @@ function removeContent(volumeId: string): boolean {
 const copies = `${paths.volumes}-before`;
 
 /**
- * Keeps a copy of every volume as it is now, replacing earlier copies. The programs that write to them are
- * paused meanwhile: a copy is what a crash would have left.
- *
- * @param program what writes to them, such as `etcd`
+ * Replaces the saved copy of every volume. `program` is paused meanwhile, so a copy is what a crash would have left.
  */
 export async function copyVolumes(program: string): Promise<void> {
   const writers = listProcesses().filter((pid) => readProc(`/proc/${pid}/comm`)?.trim() === program);
@@ -89,9 +86,8 @@ export async function restoreVolume(volumeId: string): Promise<void> {
 }
 
 /**
- * Whether a running machine has mounted the volume; merely having the device doesn't count.
- *
- * @param shepherd the process whose child is the machine's first one
+ * Merely having the device doesn't count.
+ * @param shepherd the parent of the machine's first process
  */
 export function isMountedIn(volumeId: string, shepherd: number): boolean {
   const first = childrenOf(shepherd)[0];
@@ -99,13 +95,12 @@ export function isMountedIn(volumeId: string, shepherd: number): boolean {
 }
 
 /**
- * Takes the volume away from a machine, even if the machine has mounted it. A process with open files on it is killed,
- * as by the bus error that it would get for mapped pages which can't be read any more: left alone it would go on
- * writing, unseen, to a disk that is in another machine already. (A real bus error makes a Go program write all its
- * stacks, which is more than a console keeps.)
+ * Removes the volume even if it is mounted. Processes with open files on it are killed, as a bus error would: otherwise
+ * they would keep writing to a disk that is already in another machine. (A real bus error makes Go dump more stacks
+ * than a console keeps.)
  *
- * @param shepherd the process whose child is the machine's first one; undefined when the machine is dead
- * @returns the names of the programs that were killed
+ * @param shepherd the parent of the machine's first process; undefined if the machine is dead
+ * @returns the names of the killed programs
  */
 export async function unplug(
   volumeId: string,
@@ -153,9 +148,8 @@ function mountsOf(volumeId: string, pid: number): Mount[] {
 }
 
 /**
- * What the machine mounted itself, in contrast to the device that was plugged into it. A machine that was started with
- * the volume plugged in, as after a reboot, has the device a second time, out of its own reach: where the world keeps
- * all devices.
+ * What the machine mounted itself, as opposed to the plugged-in device. After a reboot it also has the device a second
+ * time, out of its reach, where the world keeps all devices.
  */
 const isOwnMount = ({ place }: Mount): boolean => !place.startsWith("/dev/") && !place.startsWith(`${paths.machines}/`);
 

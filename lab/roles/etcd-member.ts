@@ -15,8 +15,7 @@ export interface BootPatience {
 }
 
 /**
- * The user data of a machine that hosts one member of etcd, as the public recipe's: find my volume by its name, attach
- * and mount it, then keep etcd running under its DNS name.
+ * As in the public recipe: find the volume by name, attach and mount it, then keep etcd running under its DNS name.
  *
  * @param clusterToken etcd derives the cluster's id from it, so that two labs are two clusters
  */

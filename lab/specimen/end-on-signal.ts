@@ -1,8 +1,4 @@
-/**
- * Exits when its pod is terminated: once, and only after work in progress has finished.
- *
- * @param close resolves when that is done
- */
+/** Exits when its pod is terminated, once `close` has finished the work in progress. */
 export function endOnSignal(close: () => Promise<unknown>, log: (line: string) => void): void {
   let ending = false;
   for (const signal of ["SIGTERM", "SIGINT"] as const) {

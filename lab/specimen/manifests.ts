@@ -20,8 +20,8 @@ const roles = defineResource(`${rbac}/v1`, "Role", "roles");
 const roleBindings = defineResource(`${rbac}/v1`, "RoleBinding", "rolebindings");
 
 /**
- * Dead endpoints are tried again sooner than linkerd 1.x does, which leaves them alone for 5 s to 5 min. A pod whose
- * machine died under a connection never answers: unlike by default, a read is then sent to another.
+ * Dead endpoints are retried sooner than linkerd 1.x's 5 s to 5 min. A pod whose machine died mid-connection never
+ * answers, so unlike by default, a read then goes to another.
  */
 const proxyArguments = [
   `--namespace=${bank.namespace}`,
@@ -185,11 +185,7 @@ function serviceOf(name: string, replicas: number): readonly Specimen[] {
   ];
 }
 
-/**
- * All objects of the specimen, in the order in which they are made.
- *
- * @param hasEvents whether there are brokers, and services that consume events
- */
+/** All objects of the specimen, in creation order. */
 export const specimenWith = (hasEvents: boolean): readonly Specimen[] => [
   ...proxies,
   { resource: namespaces, object: { metadata: { name: bank.namespace } } },

@@ -11,11 +11,10 @@ const answerWithinMs = 2_000;
 type View = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Checks that each proxy sends requests to the addresses that the services have now, and to no others. Pods can be
- * ready before the proxies have heard of it.
+ * Checks that each proxy has exactly the services' current addresses: pods can be ready before the proxies know.
  *
- * @param proxies the addresses and ports of their admin servers
- * @returns what differs, in one line; null when nothing does
+ * @param proxies their admin servers
+ * @returns what differs; null if nothing does
  */
 export async function meshTrouble(client: Client, proxies: readonly string[]): Promise<string | null> {
   const { items } = await client.list(endpoints);

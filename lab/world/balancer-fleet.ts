@@ -18,8 +18,8 @@ interface FleetNode {
 }
 
 /**
- * Runs the nodes of load balancers: each is a machine with an address in its zone, so that network ACLs apply to it.
- * AWS talks to them over a socket in the file system, which works whatever happens to that network.
+ * Each node is a machine in its zone, so that network ACLs apply to it. AWS talks to them over a Unix socket, which
+ * works whatever happens to the network.
  */
 export async function createBalancerFleet(log: (line: string) => void): Promise<BalancerFleet> {
   const nodes = new Map<string, FleetNode>();

@@ -1,11 +1,8 @@
 import { spawn } from "node:child_process";
 
 /**
- * Runs a system program to completion.
- *
- * @param input written to its standard input
- * @returns what it wrote to its standard output
- * @throws with its own error output when it fails
+ * Runs a program and returns its standard output.
+ * @throws with its error output
  */
 export function command(program: string, args: readonly string[], input = ""): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -36,10 +33,7 @@ export function ip(lines: readonly string[]): Promise<string> {
   return command("ip", ["-batch", "-"], batch(lines));
 }
 
-/**
- * The same, and then more lines in a network namespace, which the first ones may have made. All in one shell: a program
- * of the size of Node pays 30 ms of CPU time for each process that it starts.
- */
+/** The same, then more lines in a network namespace. All in one shell: each process costs Node 30 ms of CPU time. */
 export function ipHereAndIn(namespace: string, here: readonly string[], inside: readonly string[]): Promise<string> {
   const script = 'printf %s "$2" | ip -batch -; printf %s "$3" | ip -n "$1" -batch -';
   return command("sh", ["-ec", script, "sh", namespace, batch(here), batch(inside)]);

@@ -7,11 +7,9 @@ import type { WorldConfig } from "./config.ts";
 import { paths } from "./mounts.ts";
 
 /**
- * Loads each program that machines and pods will run, one after the other, so that Node leaves it compiled for them:
- * otherwise nine machines or two dozen pods do that work at the same time, each for itself. It is done while the first
- * machines boot, when the processors have nothing to do.
- *
- * @throws LabError as soon as one doesn't load: no machine that runs it would ever come up
+ * Fills Node's compile cache while the first machines boot and the processors are idle: otherwise nine machines or two
+ * dozen pods each compile the same programs at once.
+ * @throws LabError if one doesn't load
  */
 export async function compileAhead({ kubernetes, specimen }: WorldConfig): Promise<void> {
   const programs = [

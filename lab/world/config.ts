@@ -3,18 +3,15 @@ import type { EtcdProgram } from "../host/requirements.ts";
 import type { Timing } from "../hypervisor.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 
-/** The configuration that the world's creator passes to its first program, as JSON in the first argument. */
+/** Passed to the world's first program as JSON in its first argument. */
 export interface WorldConfig {
   readonly name: string;
   readonly timing: Timing["name"];
   readonly kubernetes: boolean;
-  /** Whether the specimen runs on it: linkerd on each worker, and six services. */
   readonly specimen: boolean;
-  /** Whether services of the specimen publish and consume events, over brokers of NATS. */
   readonly events: boolean;
   /** The programs that its masters run; null without Kubernetes. */
   readonly kubeAssets: KubeAssets | null;
-  /** Whether its VPC has IPv6. */
   readonly ipv6: boolean;
   /** The etcd that all run instead of the system's. */
   readonly etcd: EtcdProgram | null;
@@ -43,12 +40,9 @@ export const keptLog = ({ runtime, name }: Pick<WorldConfig, "runtime" | "name">
 
 /** The file in the lab's folder with the changes to its AWS, one CloudTrail record per line. */
 export const cloudTrailFile = "cloudtrail.ndjson";
-/** The folder in the lab's folder with the audit logs of Kubernetes' API servers. */
 export const kubernetesAuditFolder = "kubernetes-audit";
 /** Where the lab's folder has the keys to its machines, and the configuration for `ssh`. */
 export const sshFolder = "ssh";
 export const sshConfigFile = join(sshFolder, "config");
-/** Where the lab's folder has the kubeconfig of a lab with Kubernetes. */
 export const kubeconfigFile = "kubeconfig";
-/** The context in it. */
 export const contextOf = (name: string): string => `lab-${name}`;

@@ -2,9 +2,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { once } from "node:events";
 import { messageOf } from "../errors.ts";
 
-/** One path of the control API: takes the request's parameters, returns what is sent back as JSON. */
 export type ControlRoute = (params: URLSearchParams) => unknown;
-/** A streaming path: checks the request, then returns a writer that runs until it returns or the client is gone. */
+/** Checks the request, then returns a writer that runs until it is done or the client is gone. */
 export type ControlStream = (
   params: URLSearchParams,
 ) => (write: (text: string) => void, gone: AbortSignal) => Promise<void>;

@@ -12,9 +12,8 @@ const loadIntoKernel = async (script: string): Promise<void> => {
 };
 
 /**
- * Loads rules one transaction after the other. Updates that arrive during a load are batched into the next, which
- * loads the newest: many changes at once cost two transactions, and none is lost.
- *
+ * Updates that arrive during a load are batched into the next, which loads the newest: many changes at once cost two
+ * transactions.
  * @param load replaced in tests
  */
 export function createFirewall(load: (script: string) => Promise<void> = loadIntoKernel): Firewall {
@@ -43,10 +42,7 @@ const tcp = 6;
 const udp = 17;
 const icmp = 1;
 
-/**
- * The rules in nft's language: one transaction that empties the four chains and fills them again, so that no packet
- * sees only half of them.
- */
+/** One nft transaction that empties and refills the four chains, so that no packet sees only half of the rules. */
 export function renderRules({ borders, groups, guarded }: NetworkRules): string {
   const chains: Readonly<Record<string, readonly string[]>> = {
     acl_egress: borders.flatMap((border) => borderLines(border, "egress")),

@@ -22,11 +22,8 @@ const mostMoved = 12;
 const patienceMs = (lab: Lab): number => 20_000 + lab.timing.bootMs;
 
 /**
- * Brings the Kubernetes of a lab back to what it was at its start, once etcd is healthy. Machines that don't recover
- * are replaced by their groups.
- *
- * @returns the instances that had to be replaced
- * @throws when it doesn't become healthy
+ * Restores the cluster once etcd is healthy.
+ * @returns the instances that didn't recover and were replaced
  */
 export async function healKubernetes(lab: Lab, kubernetes: LabKubernetes): Promise<string[]> {
   const startedAt = Date.now();
@@ -56,7 +53,7 @@ export async function healKubernetes(lab: Lab, kubernetes: LabKubernetes): Promi
   }
 }
 
-/** What keeps a cluster whose pods are all ready from being as it was at its start. */
+/** What still differs from the initial state once all pods are ready. */
 async function whatElse(
   { aws, config }: Lab,
   { client, specimens, masters, areFinalizersApplied }: LabKubernetes,
@@ -127,8 +124,8 @@ const services = [
 ];
 
 /**
- * A pod that shares its zone with another of its service while there is none in some zone: the replacements for a lost
- * zone's pods stay where they are when that zone is back. Undefined if all are spread as at the start.
+ * A pod that shares a zone with another of its service while some zone has none: replacements don't move back when a
+ * lost zone returns.
  */
 export function crowdedPod({ nodes, pods }: Pick<ClusterStatus, "nodes" | "pods">): PodGlance | undefined {
   const zoneOf = new Map(nodes.map(({ name, zone }) => [name, zone]));

@@ -23,11 +23,8 @@ const lookEveryMs = 200;
 const etcdPatienceMs = 25_000;
 
 /**
- * Restores the lab to health: no sabotage, nine working groups, nine healthy members with their data. Machines that
- * don't recover by themselves are replaced by their groups; if that doesn't do it, etcd is rebuilt on empty volumes.
- * The cluster's id stays what it was.
- *
- * @throws when even that doesn't help
+ * Switches off all sabotage and restores nine healthy members. Machines that don't recover are replaced; failing that,
+ * etcd is rebuilt on empty volumes, with the same cluster id.
  */
 export async function heal(lab: Lab): Promise<Healing> {
   const startedAt = performance.now();
@@ -64,10 +61,8 @@ async function healMore(lab: Lab): Promise<string[]> {
 }
 
 /**
- * Replaces machines that don't recover by themselves.
- *
- * @returns the members that were replaced; undefined when etcd doesn't become healthy although every machine and every
- *   volume has long been in its place
+ * @returns the replaced members; undefined if etcd stays unhealthy although all machines and volumes have long been in
+ * place
  */
 async function replaceUntilWhole(lab: Lab): Promise<Set<string> | undefined> {
   const { terminateMs, groupPeriodMs, launchMs } = lab.timing;

@@ -35,7 +35,6 @@ import { followStuckTerminating } from "./stuck-finalizer.ts";
 /** Less than half of what the control socket's callers wait: a connection that was closed is tried again. */
 const impatientMs = 4_000;
 
-/** How often the load balancer looks at its targets. */
 const checkEveryMs = { fast: 500, aws: 5_000 } as const;
 
 /** Hands the secrets out, opens the API's one address, and begins to launch masters and workers. */
@@ -73,7 +72,6 @@ export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): P
   };
 }
 
-/** Makes the groups of masters and workers, and the specimen's vault. */
 export async function buildNodes(
   aws: Aws,
   hasSpecimen: boolean,
@@ -138,14 +136,10 @@ function mastersOf(aws: Aws): string[] {
     .instances.flatMap((each) => (each.group === masterGroup && each.state === "running" ? [each.address] : []));
 }
 
-/**
- * The lab's first process as it is known outside, which can't be seen from here: its creator wrote it down right after
- * the start.
- */
+/** The lab's first process as seen from outside. That isn't visible here, so its creator wrote it down. */
 const ownProcess = ({ folder }: WorldConfig): ProcessRef =>
   (JSON.parse(readFileSync(join(folder, stateFile), "utf8")) as { process: ProcessRef }).process;
 
-/** For `kubectl` and firedrill. */
 function writeKubeconfig({ name, folder }: WorldConfig, { ca, tokens }: ClusterSecrets): void {
   const path = join(folder, kubeconfigFile);
   writeFileSync(`${path}.new`, kubeconfigText({ name: contextOf(name), server: apiUrl, ca, token: tokens.admin }), {

@@ -9,7 +9,6 @@ import type { DnsZone } from "./dns.ts";
 import type { Progress } from "./progress.ts";
 import type { SpecimenSabotage } from "./specimen.ts";
 
-/** One running lab, as its parts see each other. */
 export interface Lab {
   readonly config: WorldConfig;
   readonly timing: Timing;
@@ -22,7 +21,6 @@ export interface Lab {
   readonly clusterToken: string;
   /** Set as soon as the network exists. */
   aws?: Aws;
-  /** The lies of etcd, as the sabotage wants them. */
   etcdLies?: { settled(): Promise<void> };
   /** In a lab with Kubernetes, as soon as its machines begin to launch. */
   kubernetes?: LabKubernetes;
@@ -33,9 +31,7 @@ export interface LabKubernetes {
   readonly client: Client;
   /** The same, for status checks: times out well before their caller does. */
   readonly impatientClient: Client;
-  /** What it has from the start. */
   readonly specimens: readonly Specimen[];
-  /** In a lab with the specimen. */
   readonly specimenSabotage: SpecimenSabotage | undefined;
   /** Whether the pods are as `stuck-terminating` wants them. */
   areFinalizersApplied(): boolean;

@@ -1,6 +1,6 @@
 /**
- * The world's first program: process 1 in its namespaces. It builds the VPC, serves DNS, metadata, AWS and the control
- * API, and is the hypervisor of the machines. When it ends, the kernel ends everything in the world with it.
+ * Process 1 of the world: builds the VPC, serves DNS, metadata, AWS and the control API, and is the hypervisor. When it
+ * ends, the kernel ends everything in the world.
  */
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";

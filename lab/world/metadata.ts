@@ -5,10 +5,7 @@ import { switchesPath } from "../kubernetes/switches.ts";
 import { metadataAddress, region } from "../names.ts";
 import type { SabotageRegistry } from "../sabotage.ts";
 
-/**
- * The instance metadata service: a machine asks it who it is, and is known by the address it asks from. Version 1 and
- * version 2; a session token is given to whoever wants one and never required.
- */
+/** Identifies a machine by its source address. Serves versions 1 and 2, but never requires a session token. */
 export async function serveMetadata(
   machineAt: (address: string) => MachineSpec | undefined,
   sabotage: SabotageRegistry,
@@ -21,10 +18,7 @@ export async function serveMetadata(
   await once(server, "listening");
 }
 
-/**
- * What a real metadata service doesn't have: which sabotage is on, a line now and at each change, for as long as
- * somebody listens.
- */
+/** A lab extension: streams the active sabotages, a line at each change. */
 function tellSwitches(response: ServerResponse, sabotage: SabotageRegistry): void {
   const tell = (): void =>
     void response.write(`${JSON.stringify(sabotage.list().flatMap(({ name, on }) => (on ? [name] : [])))}\n`);

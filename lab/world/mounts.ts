@@ -5,9 +5,8 @@ import { command } from "./commands.ts";
 import { kubernetesAuditFolder } from "./config.ts";
 
 /**
- * The folder that holds a program and all the packages it imports. Package managers put those beside the program, or
- * further up, so it is the outermost one in which Node would look for them; the file system's own root is visible
- * everywhere.
+ * The outermost folder in which Node would look for the program's packages. The file system's root doesn't count: it is
+ * visible everywhere.
  */
 export function installRoot(program: string, exists: (path: string) => boolean = existsSync): string {
   let root = program;
@@ -49,7 +48,6 @@ export const paths = {
   programs: "/run/firedrill/bin",
   /** The SSH server of machines, with its keys; empty where they have none. */
   ssh: "/run/firedrill/ssh",
-  /** The programs that masters run. */
   kubeAssets: "/run/firedrill/kube-assets",
   /**
    * Where masters write who has changed what in Kubernetes: a folder of the lab outside, so that it is there when they
@@ -72,15 +70,10 @@ export interface WorldFolders {
   /** The folder that holds the folders of all labs. */
   readonly runtime: string;
   readonly node: string;
-  /** The root of this package. */
   readonly app: string;
-  /** A folder with the programs of a Kubernetes release. */
   readonly kubeAssets: { readonly folder: string } | null;
-  /** An SSH server for machines. */
   readonly sshd: string | null;
-  /** An etcd of the user's own. */
   readonly etcd: { readonly etcd: string; readonly etcdctl: string | null } | null;
-  /** A nats-server of the user's own. */
   readonly nats: string | null;
 }
 

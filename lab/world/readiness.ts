@@ -29,11 +29,7 @@ export async function waitUntilMachinesRun(lab: Lab): Promise<void> {
   }
 }
 
-/**
- * Waits until all nine members of etcd are healthy and follow one leader.
- *
- * @throws when that takes too long; the message says who is missing and why
- */
+/** Waits until all nine etcd members are healthy and follow one leader. On timeout, says who is missing and why. */
 export async function waitUntilWhole(lab: Lab): Promise<ClusterHealth> {
   const deadline = performance.now() + wholeWithinMs(lab.timing);
   let healthy = 0;
@@ -58,12 +54,7 @@ export async function wantLogin({ zone }: Lab): Promise<void> {
   await enableAuth(zone.addressOf(members[0]!.name)!);
 }
 
-/**
- * Waits until the API answers, all workers are ready and the specimen workloads run; makes those where they are
- * missing.
- *
- * @throws when that takes too long; the message says what is missing
- */
+/** Waits until the API answers, all workers are ready and the specimen workloads run, creating those if needed. */
 export async function waitUntilClusterWhole(lab: Lab, kubernetes: LabKubernetes): Promise<ClusterStatus> {
   const deadline =
     performance.now() + wholeWithinMs(lab.timing) + mastersExtraMs + (lab.config.specimen ? specimenExtraMs : 0);
@@ -89,7 +80,7 @@ export async function waitUntilClusterWhole(lab: Lab, kubernetes: LabKubernetes)
   }
 }
 
-/** Waits until customers are served in all zones. @throws when that takes too long; the message says what is missing */
+/** Waits until customers are served in all zones. */
 export async function waitUntilServed(aws: Aws, { timing, progress }: Pick<Lab, "timing" | "progress">): Promise<void> {
   const deadline = performance.now() + wholeWithinMs(timing);
   for (let trouble = edgeTrouble(aws); trouble !== null; trouble = edgeTrouble(aws)) {
@@ -142,7 +133,6 @@ async function specimensMade(lab: Lab, { client, specimens }: LabKubernetes): Pr
   }
 }
 
-/** In one line: who is not healthy, and why. */
 export function whoIsMissing(cluster: ClusterHealth): string {
   const missing = cluster.members.filter((each) => !each.healthy);
   if (missing.length === 0) return "the members do not agree on a leader";

@@ -34,11 +34,11 @@ export function labRoutes(lab: Lab, life: { stay(): void; end(): void }): Contro
   };
 }
 
-/** A switch that is a cluster object is applied within this time, unless the API doesn't answer. */
+/** The time allowed to apply a switch that is a cluster object. */
 const appliedWithinMs = 4_000;
-/** And pods that it replaces have been replaced, unless the cluster can't. */
+/** The time allowed to replace the pods that it affects. */
 const rolledOutWithinMs = 60_000;
-/** And the control plane has followed, unless it is down. */
+/** The time allowed for the control plane to follow. */
 const inForceWithinMs = 20_000;
 
 async function untilInForce(
@@ -102,10 +102,7 @@ function consoleStream(lab: Lab): ControlStream {
 }
 
 /**
- * The id of the machine that somebody means, the newest of its name, dead ones included: an instance id, an address, a
- * node's name, `peer-3`, or a `Name` tag.
- *
- * @throws ControlError when no such machine ever existed
+ * The newest machine, dead or alive, with this instance id, address, node name, short name (`peer-3`) or `Name` tag.
  */
 function machineNamed(lab: Lab, asked: string): string {
   const id = asked.startsWith("i-")
@@ -115,12 +112,7 @@ function machineNamed(lab: Lab, asked: string): string {
   throw new ControlError("unknown-instance", `lab ${lab.config.name} has no machine "${asked}"; ${choices(lab)}`);
 }
 
-/**
- * The first process of a running machine; its namespaces are the machine's.
- *
- * @returns its id in the world
- * @throws ControlError when the machine doesn't exist, or isn't running
- */
+/** The id in the world of a running machine's first process, whose namespaces are the machine's. */
 function firstProcessOf(lab: Lab, asked: string): { pid: number } {
   const id = machineNamed(lab, asked);
   const machine = lab.hypervisor.machines().find(({ spec }) => spec.instanceId === id);

@@ -11,7 +11,6 @@ import { messageOf } from "../errors.ts";
 /** The programs of the specimen, each as a command that loads it and does nothing. */
 export const specimenPrograms = (): string[][] => [linkerd, services].map((image) => [...programOf(image), "--check"]);
 
-/** Puts into the cluster what the switches of the specimen ask for. */
 export interface SpecimenSabotage {
   /**
    * Resolves when all switches so far are in the cluster, or on timeout; then they follow as soon as the API lets them.
@@ -21,7 +20,6 @@ export interface SpecimenSabotage {
   rolledOut(withinMs: number): Promise<void>;
 }
 
-/** The parts of the cluster that the switches control. */
 interface Switched {
   readonly data: Readonly<Record<string, string>>;
   readonly replicas: number;

@@ -23,13 +23,11 @@ export interface MemberStatus {
 export interface LabStatus {
   readonly name: string;
   readonly timing: string;
-  /** It has come up. */
   readonly ready: boolean;
   /** All members are healthy and agree on a leader, now. */
   readonly whole: boolean;
   /** Hexadecimal; null while nobody answers. */
   readonly clusterId: string | null;
-  /** What its members run. */
   readonly etcd: EtcdStatus;
   readonly members: readonly MemberStatus[];
   readonly sabotage: readonly SabotageState[];
@@ -59,7 +57,6 @@ export interface EtcdStatus {
 export interface ApiServerStatus {
   /** As it reports it, such as `v1.36.2`; null while it doesn't answer. */
   readonly version: string | null;
-  /** The folder that it comes from. */
   readonly assets: string;
 }
 

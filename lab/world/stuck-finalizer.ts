@@ -7,10 +7,9 @@ const finalizer = "firedrill.lab/stuck";
 const periodMs = 250;
 
 /**
- * The sabotage `stuck-terminating`: while it is on, every pod gets a finalizer that nobody removes, as from a
- * controller that never cleans up. When it is switched off the finalizers go, and the deleted pods with them.
+ * `stuck-terminating`: every pod gets a finalizer that nobody removes until the sabotage is switched off.
  *
- * @returns whether the pods are as the switch wants them
+ * @returns whether the pods match the switch
  */
 export function followStuckTerminating(
   sabotage: SabotageRegistry,

@@ -11,13 +11,9 @@ interface Name {
 }
 
 /**
- * The types that a program importing firedrill sees, without the compiler's other output: imports bypass the rooms'
- * doors, which export everything in them. zod's types are included, as the schemas use them.
- *
- * @param folder with the compiler's declarations
- * @param entry the file that is imported, in there
- * @param zod the folder of that package
- * @returns the texts by their paths below the folder
+ * Only the declarations that the library's users can reach: imports bypass the index files, which export everything.
+ * Includes zod's types, which the schemas use.
+ * @returns the texts by path below `folder`
  */
 export function declarations(folder: string, entry: string, zod: string): Map<string, string> {
   const found = new Map<string, string>();

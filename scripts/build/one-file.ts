@@ -6,12 +6,7 @@ import { patch } from "./patch.ts";
 /** What `runner/kinds/kinds.ts` loads a kind with: by its file's path, below `runner/`. */
 const own = "require(`../${folder}/${file}`)";
 
-/**
- * For a single-file command: each kind is bundled, and initialised on demand. Such a command reaches no platform, so
- * the platform clients are left out.
- *
- * @param root the checkout
- */
+/** For a single-file command: bundles each kind, initialised on demand, and leaves out the platform clients. */
 export const oneFile = (root: string): Plugin => ({
   name: "one-file",
   setup({ onResolve, onLoad }) {

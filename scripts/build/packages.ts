@@ -11,12 +11,7 @@ const isBuiltIn = new Set(builtinModules);
 const builtIn = (path: string): string | undefined =>
   [path.replace(/^node:/, ""), path].find((name) => isBuiltIn.has(name));
 
-/**
- * How packages are bundled: only what is used of each, and without any files that they would look for next to
- * themselves.
- *
- * @param root the checkout
- */
+/** Bundles only what is used of each package, and inlines the files they would look for next to themselves. */
 export const packages = (root: string): Plugin => ({
   name: "packages",
   setup({ onResolve, onLoad, resolve }) {
@@ -46,7 +41,7 @@ export const packages = (root: string): Plugin => ({
       resolve("@platformatic/wasm-utils/bundled", { kind, resolveDir }),
     );
 
-    // And of the rest what is used, without its registries of schemas.
+    // Of the rest, only what is used: not its schema registries.
     onResolve({ filter: /^\.\.?\/.+\.js$/ }, ({ path, importer, resolveDir }) =>
       importer.includes("/@platformatic/kafka/dist/") ? { path: join(resolveDir, path), sideEffects: false } : null,
     );

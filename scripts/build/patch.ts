@@ -1,11 +1,9 @@
 /**
- * Changes the text of one known file as it is bundled, where esbuild can't do the job: to bundle what is loaded by a
- * computed path (one-file.ts), and to leave out what a package never needs here (packages.ts).
+ * Patches a known file as it is bundled, where esbuild can't do the job.
  *
- * @param file for the message
  * @param from a text, replaced once, or a pattern
  * @param to taken literally
- * @throws when the file doesn't contain it, so that a new version can't silently break the package
+ * @throws if the file doesn't contain it, so that a new version can't silently break the package
  */
 export function patch(
   file: string,

@@ -14,12 +14,7 @@ export function packagesIn(metafiles: readonly Metafile[]): string[] {
   return [...new Set(folders)].sort();
 }
 
-/**
- * The licences of packages, each text once, below the names of those that it is for.
- *
- * @param root the checkout
- * @param folders of the packages, from there
- */
+/** Each licence text once, below the names of its packages. */
 export function licences(root: string, folders: readonly string[]): string {
   const texts = folders.flatMap((folder) => {
     const { name, license, author } = JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")) as {
@@ -53,10 +48,8 @@ interface Installed extends Omit<Manifest, "name"> {
 }
 
 /**
- * What the package is made of, in CycloneDX: the same text for the same packages, wherever and whenever it is made.
- *
- * @param root the checkout, whose packages are installed
- * @param folders of those that are in the package, such as `node_modules/zod`
+ * A reproducible CycloneDX bill of materials.
+ * @param folders of the bundled packages, such as `node_modules/zod`
  */
 export function softwareBill(root: string, folders: readonly string[]): string {
   const read = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), "utf8")) as T;

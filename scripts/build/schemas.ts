@@ -3,11 +3,7 @@ import { join } from "node:path";
 import { schemaKinds } from "../../cli/reference/command.ts";
 import { schemaText } from "../../cli/reference/schema.ts";
 
-/**
- * Writes `schema/`. Users' files point editors at these paths, so the names never change.
- *
- * @param root of the package or the checkout
- */
+/** Users' files point editors at these paths, so the names must never change. */
 export async function writeSchemas(root: string): Promise<void> {
   mkdirSync(join(root, "schema"), { recursive: true });
   for (const kind of schemaKinds)

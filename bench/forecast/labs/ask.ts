@@ -3,13 +3,12 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { World } from "../../../runner/platform/world.ts";
 import { gateway, namespace } from "./draw.ts";
 
-/** Where one replica of a service can be asked whether it works. */
 export interface Door {
-  /** Of the service, as a forecast has it. */
+  /** The service's id in the forecast. */
   readonly id: string;
-  /** It is alive. */
+  /** Whether it is alive. */
   works(signal: AbortSignal): Promise<boolean>;
-  /** It gets answers from others, where that is what it is for. */
+  /** Only for services that call others. */
   reachesOthers?(signal: AbortSignal): Promise<boolean>;
 }
 
@@ -64,10 +63,9 @@ export async function doorsOf(world: World): Promise<Door[]> {
 }
 
 /**
- * How many replicas of each service answer. Those that don't are retried until the timeout: on a busy computer an
- * answer may be late.
+ * Retries silent replicas until the timeout: on a busy computer an answer may be late.
  *
- * @param what the check; replicas that don't support it are skipped
+ * @param what replicas that don't support this check are skipped
  */
 export async function countAnswers(
   doors: readonly Door[],

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { Cloud } from "../cloud.ts";
 import type { Activity, Group, Subnet } from "../state.ts";
 
-/** AWS keeps six weeks of them; the lab keeps this many for each group. */
+/** Per group; AWS keeps six weeks of them. */
 const mostActivities = 200;
 
 /** A moment as it appears in causes: to the second, in UTC. */

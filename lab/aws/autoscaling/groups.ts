@@ -30,7 +30,6 @@ const settingsParameters = [
   "HealthCheckGracePeriod",
 ] as const;
 
-/** Throws the `ValidationError` that Auto Scaling answers for a name that no group has. */
 export function groupNamed(cloud: Cloud, params: Params): Group {
   const name = params.required("AutoScalingGroupName");
   const group = cloud.state.groups.get(name);
@@ -234,7 +233,6 @@ function groupView(cloud: Cloud, group: Group): XmlObject {
   };
 }
 
-/** A member as it appears in its group. */
 function memberView(cloud: Cloud, member: GroupMember): XmlObject {
   const { id: LaunchTemplateId, name: LaunchTemplateName, version: Version } = member.launchTemplate;
   return {

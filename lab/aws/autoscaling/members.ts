@@ -45,7 +45,7 @@ function removeMember(group: Group, member: GroupMember): void {
   group.members.delete(member.instanceId);
 }
 
-/** EC2 changed an instance's state: its group's immediate reaction, without waiting for the next reconciliation. */
+/** A group reacts to a change of state at once, without waiting for its next reconciliation. */
 export function followInstance(cloud: Cloud, instance: Instance): void {
   const found = memberOf(cloud, instance.id);
   if (found === undefined) return;
@@ -64,7 +64,7 @@ export function followInstance(cloud: Cloud, instance: Instance): void {
 /** Failed launches are retried at growing intervals, up to this many of the group's periods. */
 const longestBackoffPeriods = 8;
 
-/** A launch has failed: the next one waits, longer with each consecutive failure. */
+/** Backs off after a failed launch, longer with each consecutive failure. */
 export function delayLaunches(cloud: Cloud, group: Group): void {
   group.launchFailures++;
   const periods = Math.min(2 ** (group.launchFailures - 1), longestBackoffPeriods);

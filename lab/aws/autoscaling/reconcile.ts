@@ -10,8 +10,8 @@ import { beginActivity, causeTime, endActivity, takeCause } from "./activities.t
 import { delayLaunches, standing, terminateMember } from "./members.ts";
 
 /**
- * One reconciliation of a group. Unhealthy members are terminated first; replacements are launched at the next one,
- * so a group of one is empty for a while, as in AWS.
+ * Unhealthy members are terminated first, and replaced in the next round, so a group of one is empty for a while, as in
+ * AWS.
  */
 export function reconcile(cloud: Cloud, group: Group): void {
   if (!group.suspended.has("HealthCheck")) for (const member of standing(group)) checkHealth(cloud, member);
@@ -73,7 +73,6 @@ function chooseForScaleIn(group: Group): GroupMember | undefined {
   return members.find((member) => load(member.zone) === fullest);
 }
 
-/** Launches one instance towards the desired capacity, or records why it couldn't be. */
 function launchMember(cloud: Cloud, group: Group): void {
   const have = standing(group).length;
   const subnet = emptiestSubnet(cloud, group);
@@ -121,7 +120,6 @@ function launchMember(cloud: Cloud, group: Group): void {
   }
 }
 
-/** An EC2 error as it appears in a group's activity. */
 function reasonOf({ code, message }: AwsError): string {
   const ending = "Launching EC2 instance failed.";
   const words = code === "SpotMaxPriceTooLow" ? `Could not launch Spot Instances. ${code} - ${message}` : message;
@@ -135,7 +133,7 @@ function launchDataOf(cloud: Cloud, group: Group): { readonly data: LaunchData; 
   return { data, version: number };
 }
 
-/** Among the group's subnets the one with the fewest members in its zone: the group stays balanced. */
+/** Keeps the group balanced across zones. */
 function emptiestSubnet(cloud: Cloud, group: Group): Subnet {
   const members = standing(group);
   const subnets = group.subnetIds.map((id) => subnetNamed(cloud, id));

@@ -27,11 +27,7 @@ const attributes: Readonly<Record<string, (record: TrailRecord) => readonly stri
   AccessKeyId: ({ userIdentity }) => [userIdentity.accessKeyId],
 };
 
-/**
- * `LookupEvents`: the delivered management events, newest first, page by page.
- *
- * @throws AwsError as the service would
- */
+/** The delivered management events, newest first. */
 export function lookupEvents(trail: Trail, body: unknown): object {
   if (typeof body !== "object" || body === null)
     throw new AwsError("SerializationException", "The request is not a JSON object");

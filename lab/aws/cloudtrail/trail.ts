@@ -6,9 +6,8 @@ import type { Params, ParamTree } from "../protocol/params.ts";
 import type { Xml, XmlObject } from "../protocol/xml.ts";
 
 export interface Trail {
-  /** Records a call; it can be looked up, and is in the file, once it is delivered. */
+  /** The call shows up in lookups and in the file only once it is delivered. */
   add(call: Answered): void;
-  /** What has been delivered, newest first. */
   delivered(): readonly TrailRecord[];
 }
 
@@ -19,10 +18,7 @@ const largestFileBytes = 5_000_000;
 const delayMs = { fast: 1_000, aws: 300_000 } as const;
 const secondMs = 1_000;
 
-/**
- * @param file where records of calls that changed something go, one per line; when it has grown large it is moved to
- *   `<file>.1`, replacing the previous one
- */
+/** @param file gets a line per call that changed something; rotated to `<file>.1` */
 export function createTrail(cloud: Cloud, file: string | undefined): Trail {
   const changes: TrailRecord[] = [];
   const reads: TrailRecord[] = [];

@@ -11,7 +11,6 @@ const protocolNumbers: Readonly<Record<string, string>> = { all: "-1", tcp: "6",
 const withPorts = ["6", "17"];
 const withTypes = ["1", "58"];
 
-/** The parameters that say what one rule of a network ACL is. */
 export const entryParameters = [
   "NetworkAclId",
   "RuleNumber",
@@ -40,7 +39,6 @@ export function readEntryKey(params: Params): EntryKey {
   return { ruleNumber, egress: params.boolean("Egress")! };
 }
 
-/** Reads a whole rule. Throws EC2's errors for invalid input. */
 export function readEntry(params: Params): AclEntry {
   const key = readEntryKey(params);
   const asked = params.required("Protocol").toLowerCase();

@@ -6,13 +6,10 @@ import type { Instance, State, Subnet } from "../state.ts";
 const firstHost = 5;
 const lastHostOf = (cidr: string): number => 2 ** (32 - Number(cidr.split("/")[1])) - 2;
 
-/**
- * The next private address of the subnet. It counts upwards and begins again at the end, so that a new instance doesn't
- * get an address that a dead one had a moment ago.
- */
+/** Counts upwards and wraps around, so that a new instance doesn't get the address of one that just died. */
 export function takeAddress(state: State, subnet: Subnet): string {
   const { cidr } = subnet;
-  // The lab's machines have a network of IPv4.
+  // The lab's machines only have IPv4.
   if (cidr === undefined) throw noFreeAddress(subnet);
   const used = usedAddresses(state, subnet);
   const last = lastHostOf(cidr);
@@ -34,7 +31,6 @@ export function ipv6AddressOf(state: State, { subnetId, address }: Instance): st
   return `${ipv6Cidr.replace("/64", "")}${hostNumber(cidr, address).toString(16)}`;
 }
 
-/** The cursor's value before the first address is taken. */
 export const beforeFirstHost = firstHost - 1;
 
 export function freeAddressCount(state: State, subnet: Subnet): number {
@@ -69,7 +65,6 @@ function hostAddress(cidr: string, host: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }
 
-/** Throws `InvalidParameterValue` in EC2's words when this is not an IPv4 network in CIDR notation. */
 export function checkCidr(cidr: string, parameter: string): void {
   const [address = "", prefix = "", more] = cidr.split("/");
   const numbers = address.split(".");
@@ -82,7 +77,6 @@ export function checkCidr(cidr: string, parameter: string): void {
   if (!sound) throw notValid(cidr, parameter);
 }
 
-/** The same for IPv6. */
 export function checkIpv6Cidr(cidr: string, parameter: string): void {
   const [address = "", prefix = "", more] = cidr.split("/");
   if (more !== undefined || !isIPv6(address) || !/^\d{1,3}$/.test(prefix) || Number(prefix) > 128)

@@ -32,8 +32,8 @@ export function beginAttach(cloud: Cloud, volume: Volume, instance: Instance, de
 }
 
 /**
- * `detaching` at once, `available` after the detach time, when the device is gone. A volume that its machine has
- * mounted is `busy` until the machine lets go of it, or somebody pulls it out by force.
+ * `detaching` at once, `available` after the detach time. A mounted volume is `busy` until it is unmounted or
+ * force-detached.
  */
 export function beginDetach(cloud: Cloud, volume: Volume, attachment: Attachment, force: boolean): void {
   attachment.state = "detaching";
@@ -51,8 +51,8 @@ export function beginDetach(cloud: Cloud, volume: Volume, attachment: Attachment
 }
 
 /**
- * Waits until the machine has unmounted the volume. @returns false when the volume was detached in another way
- * meanwhile
+ * Waits for the unmount.
+ * @returns false if the volume was detached some other way meanwhile
  */
 async function letGo(cloud: Cloud, volume: Volume, attachment: Attachment): Promise<boolean> {
   while (await cloud.hypervisor.isVolumeMounted(volume.id, attachment.instanceId)) {
@@ -70,7 +70,7 @@ export async function eraseVolumes(cloud: Cloud, { id }: Instance): Promise<void
   await Promise.all(held.map((volume) => cloud.hypervisor.eraseVolume(volume.id)));
 }
 
-/** An instance has died: its volumes are free again, or are deleted with it if `DeleteOnTermination` says so. */
+/** Frees a dead instance's volumes, or deletes those with `DeleteOnTermination`. */
 export async function releaseVolumes(cloud: Cloud, instance: Instance): Promise<void> {
   const held = [...cloud.state.volumes.values()].filter((volume) => volume.attachment?.instanceId === instance.id);
   await Promise.all(

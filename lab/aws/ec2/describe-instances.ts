@@ -8,7 +8,7 @@ import { ipv6AddressOf } from "./addresses.ts";
 import { furtherInterfacesOf, furtherView, groupSet, interfaceView } from "./network-interfaces.ts";
 import { tagSet } from "./tags.ts";
 
-/** The instances with these ids, in their order. Throws `InvalidInstanceID.Malformed` and `.NotFound`, naming all. */
+/** In the order of the ids. The errors name all bad ids. */
 export function instancesNamed(cloud: Cloud, ids: readonly string[]): Instance[] {
   for (const id of ids) checkId("i", id);
   const missing = ids.filter((id) => !cloud.state.instances.has(id));
@@ -70,7 +70,7 @@ const stateCodes: Readonly<Record<InstanceState, number>> = {
 
 export const stateView = (state: InstanceState): XmlObject => ({ code: stateCodes[state], name: state });
 
-/** An instance as DescribeInstances and RunInstances show it. A terminated one has lost its place in the network. */
+/** A terminated instance has no network details. */
 export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
   const placed = instance.state !== "terminated";
   const dnsName = `ip-${instance.address.replaceAll(".", "-")}.${cloud.region}.compute.internal`;
@@ -110,7 +110,6 @@ export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
   };
 }
 
-/** The volumes of an instance as they appear in responses. */
 function attachmentsOf(cloud: Cloud, instance: Instance): XmlObject[] {
   const devices: XmlObject[] = [];
   for (const { id, attachment } of cloud.state.volumes.values()) {

@@ -4,21 +4,16 @@ import type { AclEntry, FlowRule, Instance, NetworkAcl, Subnet } from "../state.
 import { orderedEntries } from "./acl-entries.ts";
 import { addressesOf } from "./addresses.ts";
 
-/** The wildcard in a port range. */
 const any = -1;
 const everywhere = "0.0.0.0/0";
 const protocolNumbers: Readonly<Record<string, number>> = { tcp: 6, udp: 17, icmp: 1, icmpv6: 58 };
 
-/**
- * Makes packets follow the network ACLs and security groups as they are now. Resolves when they do.
- *
- * @throws when the machinery couldn't; the previous rules still apply then
- */
+/** Resolves once packets follow the current ACLs and security groups. On failure, the previous rules still apply. */
 export function networkChanged(cloud: Cloud): Promise<void> {
   return cloud.hypervisor.applyNetwork(networkRules(cloud));
 }
 
-/** The same, where no caller waits for it. */
+/** The same, in the background. */
 export function networkFollows(cloud: Cloud): void {
   background(cloud, "a change of the network", () => networkChanged(cloud));
 }

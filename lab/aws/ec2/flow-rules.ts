@@ -14,7 +14,6 @@ const protocolNames: Readonly<Record<string, string>> = {
   "58": "icmpv6",
 };
 
-/** The rules that a call names, one for each peer. Throws EC2's errors for invalid input. */
 export function readFlowRules(cloud: Cloud, params: Params): FlowRule[] {
   const permissions = params.list("IpPermissions");
   if (permissions.length === 0) {
@@ -97,7 +96,6 @@ export const openEgress = (ipv6: boolean): FlowRule[] => [
   ...(ipv6 ? [openRule({ ipv6Cidr: "::/0" })] : []),
 ];
 
-/** Allows all traffic, from or to one place. */
 export function openRule(peer: FlowRule["peer"]): FlowRule {
   return { protocol: "-1", from: undefined, to: undefined, peer, description: undefined };
 }

@@ -150,7 +150,6 @@ export const launchTemplateActions: Actions = {
   DescribeLaunchTemplateVersions: describeLaunchTemplateVersions,
 };
 
-/** The names of the parameters that {@link readLaunchData} reads. */
 export const launchDataParameters = [
   "ImageId",
   "InstanceType",
@@ -166,7 +165,7 @@ export const launchDataParameters = [
 
 const mostUserDataBytes = 16_384;
 
-/** Reads what RunInstances and CreateLaunchTemplate have in common. Throws EC2's errors for invalid input. */
+/** Reads what RunInstances and CreateLaunchTemplate have in common. */
 export function readLaunchData(params: Params): LaunchData {
   const imageId = params.string("ImageId");
   if (imageId !== undefined && !/^ami-([0-9a-f]{8}|[0-9a-f]{17})$/.test(imageId)) {
@@ -226,7 +225,7 @@ function readSpotMaxPrice(options: Params): string | undefined {
   return price;
 }
 
-/** The template with this id or name; one of them must be given, not both. Throws EC2's errors. */
+/** By id or by name, but not both. */
 export function templateNamed(cloud: Cloud, id: string | undefined, name: string | undefined): LaunchTemplate {
   if ((id === undefined) === (name === undefined)) {
     throw new AwsError("MissingParameter", "You must specify either launch template id or launch template name.");

@@ -13,7 +13,7 @@ export interface LaunchOptions {
   readonly extraLaunchMs?: number;
 }
 
-/** Launches instances from launch data. All share one reservation. */
+/** All instances share one reservation. */
 export function launchFrom(cloud: Cloud, data: LaunchData, options: LaunchOptions): Instance[] {
   const { imageId } = data;
   if (imageId === undefined) throw missingParameter("ImageId");
@@ -60,7 +60,7 @@ const spotPrice = 0.0161;
 /** Dollars an hour: EC2 rejects bids up to this. */
 const noBid = 0.001;
 
-/** EC2's validation of launch data, before it checks for capacity. Throws its errors. */
+/** EC2's validation before it checks for capacity. */
 export function checkLaunchable(cloud: Cloud, { imageId, spotMaxPrice, securityGroupIds }: LaunchData): void {
   if (imageId !== undefined) checkImage(imageId);
   if (spotMaxPrice !== undefined && Number(spotMaxPrice) <= noBid) {
@@ -79,13 +79,12 @@ function checkPrice(maxPrice: string | undefined): void {
   );
 }
 
-/** The lab has every image but those whose number is all zeros: so that a missing image can be tested. */
+/** Every image exists except the all-zero one, so that a missing image can be tested. */
 function checkImage(imageId: string): void {
   if (!/^ami-0+$/.test(imageId)) return;
   throw new AwsError("InvalidAMIID.NotFound", `The image id '[${imageId}]' does not exist`);
 }
 
-/** Throws `InvalidSubnetID.NotFound` in EC2's words. */
 export function subnetNamed(cloud: Cloud, id: string): Subnet {
   const subnet = cloud.state.subnets.get(id);
   if (subnet === undefined) throw new AwsError("InvalidSubnetID.NotFound", `The subnet ID '${id}' does not exist`);

@@ -55,7 +55,7 @@ export function launchInstance(cloud: Cloud, request: LaunchRequest): Instance {
   return instance;
 }
 
-/** From `pending` to `running` to a machine that boots; unless it was terminated or stopped meanwhile. */
+/** Boots the machine, unless it was terminated or stopped meanwhile. */
 function comeUp(cloud: Cloud, instance: Instance, extraLaunchMs: number, fail?: () => void): void {
   const { launchedAt } = instance;
   const isThisTime = (state: InstanceState): boolean => instance.state === state && instance.launchedAt === launchedAt;
@@ -70,9 +70,8 @@ function comeUp(cloud: Cloud, instance: Instance, extraLaunchMs: number, fail?: 
 }
 
 /**
- * A stopped instance starts again: the same address and volumes, all processes new. Does nothing in other states.
- *
- * @param failure why it will be stopped again instead of running
+ * Keeps its address and volumes. Does nothing unless it is stopped.
+ * @param failure why it will stop again instead of running
  */
 export function startInstance(cloud: Cloud, instance: Instance, failure?: Reason): void {
   if (instance.state !== "stopped") return;
@@ -82,10 +81,7 @@ export function startInstance(cloud: Cloud, instance: Instance, failure?: Reason
   comeUp(cloud, instance, 0, failure && (() => change(cloud, instance, "stopped", failure)));
 }
 
-/**
- * The operating system starts again: the same state, address and volumes, all processes new. Does nothing to one that
- * isn't running.
- */
+/** Keeps its state, address and volumes. Does nothing unless it is running. */
 export function rebootInstance(cloud: Cloud, instance: Instance): void {
   if (instance.state !== "running" || !instance.booted || instance.rebooting) return;
   instance.rebooting = true;
@@ -128,11 +124,11 @@ async function startGuarded(cloud: Cloud, machine: MachineSpec): Promise<void> {
   await networkChanged(cloud);
   await cloud.hypervisor.start(machine);
   const { secondaryAddresses = [] } = cloud.state.instances.get(machine.instanceId) ?? {};
-  // One that was stopped has kept them.
+  // A stopped instance keeps its secondary addresses.
   if (secondaryAddresses.length > 0) await cloud.hypervisor.routeAddresses(machine.instanceId, secondaryAddresses);
 }
 
-/** AWS's own fault: the instance is terminated without having been of use. */
+/** An internal AWS error: the instance is terminated before it ever runs. */
 function failLaunch(cloud: Cloud, instance: Instance): void {
   const reason = { code: "Server.InternalError", message: "Server.InternalError: Internal error on launch" };
   end(cloud, instance, reason, `Server.InternalError (${gmt()})`, 0);
@@ -146,7 +142,7 @@ const byUser = {
 /** Whether the operating system may shut down before its power is cut. */
 export type Ending = "orderly" | "power-cut";
 
-/** A user's or a group's termination: what runs in it ends now, the state follows. Does nothing the second time. */
+/** Its processes end now, and the state follows. Idempotent. */
 export function terminateInstance(cloud: Cloud, instance: Instance, ending: Ending = "orderly"): void {
   if (isGoing(instance)) return;
 
@@ -188,7 +184,7 @@ export function machineExited(cloud: Cloud, instanceId: string): void {
   stop(cloud, instance, reason, `Instance initiated (${gmt()})`);
 }
 
-/** A user's stop: what runs in it ends now. Does nothing to one that is stopping or stopped. */
+/** Its processes end now. Does nothing if it is stopping or stopped. */
 export function stopInstance(cloud: Cloud, instance: Instance, ending: Ending = "orderly"): void {
   if (instance.state !== "running") return;
 

@@ -5,11 +5,9 @@ import type { SecurityGroup, State, Subnet, Vpc } from "../state.ts";
 
 export const vpcsOf = ({ vpc, peers }: Pick<State, "vpc" | "peers">): readonly Vpc[] => [vpc, ...peers];
 
-/** The VPC of an existing resource, such as a subnet. */
 export const vpcOf = ({ state }: Cloud, { vpcId }: { readonly vpcId: string }): Vpc =>
   vpcsOf(state).find(({ id }) => id === vpcId)!;
 
-/** The VPC that a call names. Throws `InvalidVpcID.NotFound` in EC2's words. */
 export function vpcNamed(cloud: Cloud, id: string): Vpc {
   checkId("vpc", id);
   const found = vpcsOf(cloud.state).find((vpc) => vpc.id === id);
@@ -17,10 +15,8 @@ export function vpcNamed(cloud: Cloud, id: string): Vpc {
   return found;
 }
 
-/** The most groups that one network interface can have. */
 const mostGroups = 5;
 
-/** Throws `InvalidGroup.NotFound` and `InvalidGroupId.Malformed`. */
 export function securityGroupNamed(cloud: Cloud, id: string): SecurityGroup {
   checkId("sg", id);
   const group = cloud.state.securityGroups.get(id);
@@ -28,7 +24,7 @@ export function securityGroupNamed(cloud: Cloud, id: string): SecurityGroup {
   throw new AwsError("InvalidGroup.NotFound", `The security group '${id}' does not exist`);
 }
 
-/** The ids as they are, when they can be the groups of an interface, in that subnet where one is given. */
+/** Returns the ids if they are valid for an interface, in `subnet` if one is given. */
 export function checkGroups(cloud: Cloud, ids: readonly string[], subnet?: Subnet): readonly string[] {
   if (ids.length > mostGroups) {
     throw new AwsError(

@@ -15,7 +15,6 @@ import { vpcNamed, vpcOf } from "./lookup.ts";
  */
 const mostEntries = (cloud: Cloud, acl: NetworkAcl): number => (hasIpv6(vpcOf(cloud, acl)) ? 18 : 19);
 
-/** The ACL with this id. Throws `InvalidNetworkAclID.Malformed` and `.NotFound`. */
 function aclNamed(cloud: Cloud, id: string): NetworkAcl {
   checkId("acl", id);
   const acl = cloud.state.networkAcls.get(id);

@@ -13,7 +13,6 @@ import { checkGroups } from "./lookup.ts";
 const interfacesOf = (cloud: Cloud): Instance[] =>
   [...cloud.state.instances.values()].filter((instance) => instance.state !== "terminated");
 
-/** @throws `InvalidNetworkInterfaceID.Malformed` and `.NotFound` */
 export function interfaceNamed(cloud: Cloud, id: string): Instance {
   const all = interfacesOf(cloud).map((instance) => ({ id: instance.interfaceId, instance }));
   return checkThere(id, all).instance;
@@ -26,11 +25,7 @@ function checkThere<T extends { readonly id: string }>(id: string, all: readonly
   throw new AwsError("InvalidNetworkInterfaceID.NotFound", `The networkInterface ID '${id}' does not exist`);
 }
 
-/**
- * Gives an instance other security groups. Resolves when new connections are judged by them.
- *
- * @throws `InvalidGroup.NotFound`, and `InvalidParameterCombination` when there would be none
- */
+/** Resolves once the new groups apply to new connections. */
 async function changeGroups(cloud: Cloud, instance: Instance, groupIds: readonly string[]): Promise<void> {
   if (groupIds.length === 0) {
     throw new AwsError("InvalidParameterCombination", "You must specify at least one security group");
@@ -61,7 +56,7 @@ const modifyNetworkInterfaceAttribute: Action = {
   },
 };
 
-/** An interface with what it is found by: that of an instance, or one that a service of AWS has made. */
+/** An instance's interface, or one that an AWS service created. */
 interface Listed {
   readonly id: string;
   readonly zone: string;
@@ -159,7 +154,6 @@ function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
   });
 }
 
-/** The groups of an instance as they appear in responses. */
 export function groupSet(cloud: Cloud, instance: Instance): XmlObject[] {
   return instance.securityGroupIds.map((groupId) => ({
     groupId,
@@ -302,7 +296,7 @@ const unassignPrivateIpAddresses: Action = {
   },
 };
 
-/** Rules first, then routes: no packet finds an address that nobody guards yet. */
+/** Rules first, then routes, so that no packet reaches an unguarded address. */
 async function follow(cloud: Cloud, instance: Instance): Promise<void> {
   await networkChanged(cloud);
   await cloud.hypervisor.routeAddresses(instance.id, instance.secondaryAddresses);

@@ -8,7 +8,6 @@ import { subnetNamed } from "./launch.ts";
 import { tagSet } from "./tags.ts";
 import { vpcsOf } from "./lookup.ts";
 
-/** A network's IPv6 block, if it has one. */
 function ipv6Blocks({ id, ipv6Cidr }: Vpc | Subnet): XmlObject[] {
   if (ipv6Cidr === undefined) return [];
   return [
@@ -28,10 +27,7 @@ const neighboursOf = ({ state }: Cloud, vpc: Vpc): readonly Vpc[] =>
 const peeringOf = (cloud: Cloud, one: Vpc, other: Vpc): string =>
   (one.id === cloud.state.vpc.id ? other : one).id.replace("vpc-", "pcx-");
 
-/**
- * The one route table of each VPC, which all of its subnets have: to all that is in the VPC, and to those that it is
- * peered with.
- */
+/** Each VPC has one route table, for itself and its peers. */
 const describeRouteTables: Action = {
   parameters: ["Filter", "MaxResults", "NextToken"],
   run(cloud, params) {

@@ -8,7 +8,6 @@ import { vpcsOf } from "./lookup.ts";
 
 const mostTags = 50;
 
-/** Tags as AWS lists them in answers. */
 export function tagSet(tags: ReadonlyMap<string, string>): Xml {
   return [...tags].map(([key, value]) => ({ key, value }));
 }

@@ -18,7 +18,7 @@ interface NewVolume {
   readonly tags: Tags;
 }
 
-/** Makes a volume: `creating` at once, `available` (or `error`) when the hypervisor is done, which `made` waits for. */
+/** `creating` at once, then `available` or `error`; `made` waits for that. */
 export function addVolume(cloud: Cloud, wanted: NewVolume): { readonly volume: Volume; readonly made: Promise<void> } {
   const volume: Volume = {
     ...wanted,

@@ -17,10 +17,9 @@ export interface PeerVpc {
 const ipv6Prefix = "2001:db8:0:c8";
 
 /**
- * The lab's VPC, with one subnet in each of three zones, and those that are peered with it. Each has its default
- * network ACL and security group.
+ * The lab's VPC with a subnet in each of three zones, and its peers.
  *
- * @param ipv6 whether the whole first VPC has IPv6 as well; its first zone then has a second, IPv6-only subnet
+ * @param ipv6 adds IPv6 to the first VPC, and an IPv6-only subnet to its first zone
  */
 export function createNetwork(region: string, ipv6: boolean, peers: readonly PeerVpc[] = []): Network {
   const { vpc, group } = createVpc("lab", "10.200.0.0/16", ipv6 ? `${ipv6Prefix}00::/56` : undefined);

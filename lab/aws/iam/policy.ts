@@ -1,4 +1,3 @@
-/** What IAM is asked: whether one action may be done to one thing. */
 export interface Question {
   /** Such as `ec2:StopInstances`. */
   readonly action: string;
@@ -19,10 +18,9 @@ export interface PolicyDocument {
   }[];
 }
 
-/** As the policy simulator calls it: an explicit denial overrides any allow. */
+/** The policy simulator's terms: an explicit deny overrides any allow. */
 export type Decision = "allowed" | "explicitDeny" | "implicitDeny";
 
-/** What is allowed by a statement, and denied by none. */
 export function isAllowed(policies: readonly PolicyDocument[], question: Question): boolean {
   return decisionOn(policies, question) === "allowed";
 }

@@ -83,11 +83,11 @@ function tagged(params: Params): Thing[] {
   return params.strings("ResourceId").map((id) => [types[id.split("-")[0]!] ?? id.split("-")[0]!, id]);
 }
 
-/** All that IAM has to allow before a call is carried out. */
+/** Everything that IAM must allow before a call is carried out. */
 export function questionsOf(cloud: Cloud, service: string, action: string, params: Params): Question[] {
   const general = { "aws:RequestedRegion": cloud.region };
   if (service === "autoscaling") return aboutGroups(cloud, action, params, general);
-  // IAM is in one region for all.
+  // IAM is global.
   if (service === "iam")
     return [
       { action: `iam:${action}`, resource: ofIam(cloud, params), context: { "aws:RequestedRegion": "us-east-1" } },

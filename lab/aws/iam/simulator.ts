@@ -82,7 +82,6 @@ function contextOf(params: Params): Question["context"] {
   );
 }
 
-/** The access key of a user or role. */
 function keyOf(cloud: Cloud, arn: string): string {
   const [, type, name = ""] = /^arn:aws:iam::\d{12}:(user|role)\/(.+)$/.exec(arn) ?? [];
   if (type === undefined)
@@ -116,7 +115,6 @@ function documentIn(params: Params, name: string): string {
   throw new AwsError("MalformedPolicyDocument", "Syntax errors in policy.");
 }
 
-/** A call that replaces the role that it names. */
 function changing(parameters: readonly string[], change: (role: MachineRole, params: Params) => MachineRole): Action {
   return {
     parameters: ["RoleName", ...parameters],

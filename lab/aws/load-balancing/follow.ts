@@ -17,7 +17,7 @@ const lookEveryMs = 100;
 /** Checks run this much more often when the lab takes seconds instead of minutes. */
 const hurry = { fast: 5, aws: 1 } as const;
 
-/** Where there is no machinery for load balancers: they can be made and described, and nobody listens. */
+/** Load balancers can be created and described, but nothing listens. */
 export const noFleet: BalancerFleet = {
   start: async () => {},
   stop: async () => {},
@@ -26,7 +26,7 @@ export const noFleet: BalancerFleet = {
   isReached: () => false,
 };
 
-/** Makes the nodes of load balancers follow what calls have set, and the states of targets what the nodes find. */
+/** Pushes settings to the load balancers' nodes, and their health checks back to the targets' states. */
 export function followBalancers(cloud: Cloud): void {
   const running = new Map<string, NodePlace>();
   const told = new Map<string, string>();
@@ -69,8 +69,8 @@ function shiftedFrom(cloud: Cloud, balancer: LoadBalancer): string | undefined {
 }
 
 /**
- * The addresses that the name of a load balancer resolves to: its reachable nodes that have a target, in zones that
- * traffic isn't shifted away from; or all nodes if there are no such nodes.
+ * The reachable nodes that have a target, outside any zone that traffic is shifted away from; all nodes if there are
+ * none.
  */
 export function addressesOf(cloud: Cloud, balancer: LoadBalancer): string[] {
   const { arn, nodes } = balancer;
@@ -136,7 +136,7 @@ function checkOf({ timing }: Cloud, { check }: TargetGroup): CheckSettings {
   };
 }
 
-/** What AWS says of the targets of a group: what most of the nodes find. */
+/** A target's state is what most nodes report. */
 function refresh(cloud: Cloud, group: TargetGroup): void {
   const senders = new Set(sendersTo(cloud, group.arn).map(({ balancerArn }) => balancerArn));
   const nodes = [...senders].flatMap((arn) => cloud.state.balancing.balancers.get(arn)?.nodes ?? []);

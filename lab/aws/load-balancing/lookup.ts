@@ -27,11 +27,9 @@ export function groupAt({ state }: Cloud, arn: string): TargetGroup {
   throw new AwsError("TargetGroupNotFound", "One or more target groups not found");
 }
 
-/** The listeners that send to a target group. */
 export const sendersTo = ({ state }: Cloud, group: string): Listener[] =>
   [...state.balancing.listeners.values()].filter(({ action }) => "group" in action && action.group === group);
 
-/** @throws `ValidationError` for one that AWS rejects too */
 export function checkName(name: string, what: string): string {
   if (/^[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,30}[a-zA-Z0-9])?$/.test(name)) return name;
   throw validationError(
@@ -44,11 +42,7 @@ export const readTags = (params: Params): Map<string, string> =>
 
 export const pairs = (values: ReadonlyMap<string, string>): Xml => [...values].map(([Key, Value]) => ({ Key, Value }));
 
-/**
- * Sets what a call names, and nothing when one of its keys isn't known.
- *
- * @throws `ValidationError`
- */
+/** All or nothing: an unknown key is a `ValidationError`. */
 export function setAttributes(attributes: Attributes, params: Params): Xml {
   params.requireList("Attributes");
   const wanted = params

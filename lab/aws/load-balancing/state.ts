@@ -24,7 +24,6 @@ export interface Listener {
   readonly arn: string;
   readonly balancerArn: string;
   port: number;
-  /** A target group by its ARN, or a fixed response. */
   action: { readonly group: string } | FixedAnswer;
   readonly tags: Tags;
 }
@@ -79,7 +78,6 @@ export interface ZonalShift {
   readonly cancelled: boolean;
 }
 
-/** All that Elastic Load Balancing knows, by ARNs; shifts by their ids. */
 export interface Balancing {
   readonly balancers: Map<string, LoadBalancer>;
   readonly listeners: Map<string, Listener>;
@@ -94,7 +92,6 @@ export const noBalancing = (): Balancing => ({
   shifts: new Map(),
 });
 
-/** A copy that later changes don't affect. */
 export function copyOfBalancing({ balancers, listeners, groups, shifts }: Balancing): Balancing {
   const each = <Thing>(things: ReadonlyMap<string, Thing>, copy: (thing: Thing) => Thing): Map<string, Thing> =>
     new Map([...things].map(([key, thing]) => [key, copy(thing)]));
@@ -123,7 +120,7 @@ export function balancingSettings({ balancers, listeners, groups, shifts }: Bala
   };
 }
 
-/** Restores it: what was made since is gone, and what was deleted is back. Targets stay as they are. */
+/** Removes what was created since, and brings back what was deleted. Targets stay as they are. */
 export function restoreBalancing(now: Balancing, whole: Balancing): void {
   const targets = new Map([...now.groups].map(([arn, group]) => [arn, group.targets]));
   const { balancers, listeners, groups, shifts } = copyOfBalancing(whole);

@@ -5,8 +5,8 @@ import type { Params } from "./params.ts";
 import type { XmlObject } from "./xml.ts";
 
 /**
- * One call of an API. A parameter that isn't listed is refused: a lab that ignored one would answer differently from
- * AWS without anybody noticing. `accepted` are those that AWS acts on and that change nothing here.
+ * Unlisted parameters are refused: ignoring one would silently differ from AWS. `accepted` are those that AWS acts on
+ * but that change nothing here.
  */
 export interface Action {
   readonly parameters: readonly string[];
@@ -26,8 +26,8 @@ interface Page<Item> {
 }
 
 /**
- * One page of a list. The token names the last item that was returned, not a position: what is created or deleted
- * between two pages shifts nothing. `keyOf` must grow along the list. An invalid token is `InvalidNextToken`.
+ * The token names the last item returned, not a position, so changes between pages shift nothing. `keyOf` must increase
+ * along the list.
  */
 export function pageOf<Item>(
   items: readonly Item[],
@@ -56,7 +56,6 @@ function readToken(token: string): number | string {
   throw new AwsError("InvalidNextToken", `The token '${token}' is invalid`);
 }
 
-/** One page of an EC2 describe call, by its `MaxResults` and `NextToken`. */
 export function ec2Page<Item>(
   params: Params,
   items: readonly Item[],
@@ -71,10 +70,7 @@ export type FilterTable<Item> = Readonly<Record<string, (item: Item) => readonly
 /** In all filters of a call. */
 const mostValues = 200;
 
-/**
- * EC2's filters: all must match, each with one of its values; `*` and `?` are wildcards, a backslash takes them
- * literally. An unknown name is an `InvalidParameterValue`, as EC2 answers.
- */
+/** All filters must match, each with one of its values. `*` and `?` are wildcards unless escaped with a backslash. */
 export function ec2Filter<Item>(
   params: Params,
   table: FilterTable<Item>,
@@ -109,7 +105,7 @@ function tagFilter<Item>(
   return undefined;
 }
 
-/** A pattern with AWS's wildcards as a regular expression over the whole value; case counts. */
+/** Case-sensitive, and matches the whole value. */
 function wildcard(pattern: string): RegExp {
   const source = pattern.replace(/\\[\s\S]|[\s\S]/g, (token) => {
     if (token === "*") return "[\\s\\S]*";

@@ -1,10 +1,8 @@
 import { renderXml } from "./xml.ts";
 
 export type Protocol = "ec2" | "query";
-/** Includes the protocols whose calls aren't forms. */
 export type AnyProtocol = Protocol | "json" | "rest";
 
-/** An error as AWS would answer it: its code, its HTTP status and its text. */
 export class AwsError extends Error {
   override readonly name = "AwsError";
   readonly code: string;
@@ -42,5 +40,5 @@ export const missingParameter = (name: string): AwsError =>
 
 export const invalidParameterValue = (message: string): AwsError => new AwsError("InvalidParameterValue", message);
 
-/** Auto Scaling's word for a parameter that is missing, of the wrong form, or that names nothing. */
+/** Auto Scaling's error for a missing, malformed or unknown parameter value. */
 export const validationError = (message: string): AwsError => new AwsError("ValidationError", message);

@@ -13,8 +13,8 @@ export interface ParamTree {
 const deepestPath = 16;
 
 /**
- * The parameters of a call, as a tree. On the wire they are flat: `Filter.1.Value.2=x` (EC2) or
- * `Filters.member.1.Values.member.2=x` (query); both read the same here, the word `member` is dropped.
+ * A call's parameters as a tree. EC2's `Filter.1.Value.2=x` and the query protocol's
+ * `Filters.member.1.Values.member.2=x` read the same: `member` is dropped.
  */
 export class Params {
   readonly protocol: Protocol;
@@ -44,12 +44,10 @@ export class Params {
     return new Params(protocol, root, "");
   }
 
-  /** The names at this level, as sent. */
   names(): string[] {
     return [...this.#node.children.keys()];
   }
 
-  /** All of them, as sent. */
   tree(): ParamTree {
     return treeOf(this.#node);
   }
@@ -102,12 +100,12 @@ export class Params {
     return this.integer(name, range)!;
   }
 
-  /** A list of plain values, in the order of their numbers; empty when absent. */
+  /** In numbered order; empty if absent. */
   strings(name: string): string[] {
     return this.#entries(name).map(([, node]) => node.value ?? "");
   }
 
-  /** A list of structures, in the order of their numbers; empty when absent. */
+  /** In numbered order; empty if absent. */
   list(name: string): Params[] {
     return this.#entries(name).map(
       ([index, node]) => new Params(this.protocol, node, `${this.#path}${name}.${index}.`),

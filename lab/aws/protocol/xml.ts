@@ -18,10 +18,7 @@ export function escapeXml(text: string): string {
     .replace(/[&<>"'\r]/g, (character) => escapes[character]!);
 }
 
-/**
- * Renders one element. The two protocols differ in how a list names its entries: `item` in EC2, `member` in the query
- * protocol of Auto Scaling and STS.
- */
+/** List entries are `item` in EC2, and `member` in the query protocol of Auto Scaling and STS. */
 export function renderXml(name: string, value: Xml, entryName: "item" | "member", xmlns?: string): string {
   const open = xmlns === undefined ? `<${name}>` : `<${name} xmlns="${xmlns}">`;
   return `${open}${renderContent(value, entryName)}</${name}>`;

@@ -6,10 +6,7 @@ import type { IpSet, WebAcl } from "./state.ts";
 
 const invalid = (what: string): AwsError => new AwsError("WAFInvalidParameterException", `Error reason: ${what}`);
 
-/**
- * @throws `WAFInvalidParameterException` for what AWS rejects, or the lab doesn't implement: ignoring it would let
- *   through what should be blocked
- */
+/** Also rejects what the lab doesn't implement: ignoring it would let through what should be blocked. */
 function checkRules(rules: unknown): readonly FirewallRule[] {
   const list = (rules ?? []) as readonly Partial<FirewallRule>[];
   const priorities = new Set(list.map(({ Priority }) => Priority));
@@ -197,7 +194,6 @@ const aclView = ({ name, id, arn, description = "", defaultAction, rules, others
   PostProcessFirewallManagerRuleGroups: [],
 });
 
-/** Web ACLs, IP sets, and the load balancers that they protect. */
 export const wafActions = {
   CreateWebACL(cloud, asked) {
     const { waf } = cloud.state;

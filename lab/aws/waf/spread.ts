@@ -7,7 +7,7 @@ import type { LoadBalancer } from "../load-balancing/state.ts";
  * enforcement.
  */
 const spreadMs = { fast: 500, aws: 3_000 } as const;
-/** The same with the sabotage, at all of them. */
+/** With the sabotage: the delay at all nodes. */
 const lateMs = 15_000;
 
 interface Past {

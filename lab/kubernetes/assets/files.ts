@@ -19,11 +19,7 @@ export const filePaths = {
   scheduler: join(folder, "kube-scheduler.kubeconfig"),
 } as const;
 
-/**
- * The content of each of those files.
- *
- * @param server of the API server of the same machine
- */
+/** @param server the API server on the same machine */
 export function controlPlaneFiles(secrets: ClusterSecrets, server: string): Record<keyof typeof filePaths, string> {
   const kubeconfig = (user: ClusterUser): string =>
     kubeconfigText({ name: users[user].name, server, ca: secrets.ca, token: secrets.tokens[user] });
@@ -49,17 +45,13 @@ function tokenFile(tokens: ClusterSecrets["tokens"]): string {
   return lines.join("");
 }
 
-/**
- * The flags of the three programs. They all exist, and mean the same, from Kubernetes 1.26 on, according to its
- * reference; flags that keep their default are omitted.
- */
+/** According to the Kubernetes reference, all these flags mean the same from 1.26 on. */
 
 interface ApiServerFacts {
   /** The 33 of Kubernetes 1.33. */
   readonly minor: number;
   /** Client URLs of etcd's members, without TLS. */
   readonly etcd: readonly string[];
-  /** The machine's own address. */
   readonly address: string;
   readonly port: number;
   readonly serviceCidr: string;

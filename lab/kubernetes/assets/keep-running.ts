@@ -7,7 +7,6 @@ import { pause } from "../../time.ts";
 const againAfterMs = 1_000;
 const lookEveryMs = 100;
 
-/** A program that a machine keeps running. */
 export interface Service {
   readonly name: string;
   readonly program: string;
@@ -20,8 +19,7 @@ export interface Service {
 }
 
 /**
- * Keeps a program running, as a service manager does: it is restarted a second after it exits, for ever. Its output
- * goes to the log under its name, and so does its exit.
+ * Like a service manager: restarts the program a second after each exit, and logs its output and exits under its name.
  */
 export async function keepRunning(service: Service): Promise<never> {
   const { name, log, isStopped } = service;
@@ -35,10 +33,8 @@ export async function keepRunning(service: Service): Promise<never> {
 }
 
 /**
- * It dies with its supervisor: otherwise nobody would restart it, or stop it before another supervisor starts a second
- * one.
- *
- * @returns how it ended; undefined when it was stopped
+ * The program dies with its supervisor, or the next supervisor would start a second copy.
+ * @returns undefined if it was stopped
  */
 function runOnce({ name, program, args, log, output, isStopped }: Service): Promise<string | undefined> {
   const say = (line: string): void => log(`${name}: ${line}`);
@@ -57,13 +53,12 @@ const endOfProgram = (name: string, how: string, afterMs: number): string =>
   `service: restarting=${name} uptime=${(afterMs / 1000).toFixed(1)}s exit=${how}`;
 
 /**
- * A program that exits this often on one machine, each time so soon after its start, before the cluster has come up,
- * will not recover. One that has run for longer may have lost an election on a busy computer.
+ * A program that exits this often, this soon, before the cluster is up, will not recover. One that ran longer may just
+ * have lost an election on a busy computer.
  */
 const endsTooOften = 3;
 const soonSeconds = 15;
 
-/** A program that can't be kept running, and its output. */
 export interface Failure {
   readonly program: string;
   /** How it ended last: an exit code, a signal, or why it could not be started. */
@@ -72,10 +67,7 @@ export interface Failure {
   readonly lines: readonly string[];
 }
 
-/**
- * Looks in a machine's console for a program that exited too often, too soon. One that shares its console with others
- * has its name before each line.
- */
+/** Finds a crash loop in a machine's console. Programs that share a console have their name before each line. */
 export function failureIn(console: string): Failure | undefined {
   const ends = [...console.matchAll(/^service: restarting=(\S+) uptime=([\d.]+)s exit=(.*)/gm)].filter(
     ([, , afterSeconds]) => Number(afterSeconds) < soonSeconds,
@@ -126,8 +118,7 @@ interface AuditLogOptions {
 }
 
 /**
- * Ships the lines of an audit log to `<folder>/<name>.log`. A full file is rotated to `<name>-<time>.log`, as
- * kube-apiserver does it, and the one before it is deleted.
+ * Appends to `<folder>/<name>.log`, and rotates it to `<name>-<time>.log` as kube-apiserver does, keeping one old file.
  */
 export function openAuditLog({ folder, name, maxBytes = 5_000_000, log }: AuditLogOptions): (line: string) => void {
   const path = join(folder, `${name}.log`);

@@ -2,7 +2,6 @@
 export const kubePrograms = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 export type KubeProgram = (typeof kubePrograms)[number];
 
-/** A folder that has them all, as it was found before the lab was started. */
 export interface KubeAssets {
   /** Outside of the lab. */
   readonly folder: string;
@@ -13,7 +12,6 @@ export interface KubeAssets {
 /** The 33 of `v1.33.1`; NaN if it isn't a Kubernetes 1 version. */
 export const minorOf = (version: string): number => Number(/^v1\.(\d+)\.[\w.+-]+$/.exec(version)?.[1] ?? NaN);
 
-/** The oldest minor version of Kubernetes 1 that firedrill supports. */
 export const oldestMinor = 26;
 
 /** The newest whose API server leaves the WebSocket of an exec as it is, which is all that the lab's kubelets take. */

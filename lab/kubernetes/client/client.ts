@@ -39,8 +39,8 @@ export interface DeleteOptions {
 export type PatchType = "merge" | "json" | "strategic";
 
 /**
- * The Kubernetes API as the lab's own parts use it. Every method throws ApiError when the server returns an error and
- * ConnectionError when it doesn't answer; after the latter a write may or may not have happened.
+ * Every method throws ApiError for an error response, and ConnectionError for none; after the latter, a write may or
+ * may not have happened.
  */
 export interface Client {
   get<T extends KubeObject>(resource: Resource<T>, at: ObjectReference): Promise<T>;
@@ -49,7 +49,6 @@ export interface Client {
   create<T extends KubeObject>(resource: Resource<T>, object: Draft<T>): Promise<T>;
   /** Puts the whole object; a conflict when it was changed since it was read. */
   update<T extends KubeObject>(resource: Resource<T>, object: T): Promise<T>;
-  /** @param subresource such as `status` */
   patch<T extends KubeObject>(
     resource: Resource<T>,
     at: ObjectReference,

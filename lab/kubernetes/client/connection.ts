@@ -28,17 +28,9 @@ export interface Call {
 
 /** HTTPS to one API server: a bearer token, keep-alive connections, JSON both ways. */
 export interface Connection {
-  /**
-   * One request and its answer.
-   *
-   * @throws ApiError when the server returns an error, ConnectionError when there is no answer
-   */
+  /** @throws ApiError for an error response, ConnectionError for none */
   call(call: Call): Promise<unknown>;
-  /**
-   * A request whose answer never ends. Resolves once the headers have arrived.
-   *
-   * @throws as `call`
-   */
+  /** For an endless response. Resolves once the headers have arrived, and throws as `call` does. */
   stream(path: string, signal: AbortSignal): Promise<IncomingMessage>;
   close(): void;
 }
@@ -152,7 +144,6 @@ function statusOf(parsed: unknown): Status {
   return typeof parsed === "object" && parsed !== null ? parsed : {};
 }
 
-/** The body of an answer that is not a success, `kind: Status`. */
 export interface Status {
   readonly status?: string;
   readonly message?: string;
@@ -166,7 +157,6 @@ export interface Status {
 
 export class ApiError extends Error {
   override readonly name = "ApiError";
-  /** The HTTP status. */
   readonly code: number;
   /** Such as `NotFound`, `AlreadyExists`, `Conflict`; empty when the answer had none. */
   readonly reason: string;
@@ -208,11 +198,7 @@ export interface WatchEvent<T extends KubeObject> {
   readonly object: T;
 }
 
-/**
- * Reads a watch: one JSON object per line.
- *
- * @throws ApiError for an ERROR event (410: the position is too old), ConnectionError when the stream breaks
- */
+/** @throws ApiError for an ERROR event (410: the position is too old), ConnectionError if the stream breaks */
 export async function* readWatch<T extends KubeObject>(
   response: IncomingMessage,
   what: string,

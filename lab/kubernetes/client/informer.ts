@@ -13,10 +13,7 @@ export interface Handlers<T extends KubeObject> {
   deleted?(object: T): void;
 }
 
-/**
- * Follows a resource: a copy of its objects in memory that is never far behind, and handlers that are called for each
- * change.
- */
+/** An in-memory copy of a resource's objects, with handlers for each change. */
 export interface Informer<T extends KubeObject> {
   /** By `namespace/name`, or the name alone. */
   readonly store: ReadonlyMap<string, T>;
@@ -38,10 +35,7 @@ export interface InformerOptions extends Selection {
 /** A watch that the server should have ended this long ago is dead. */
 const graceForEndMs = 30_000;
 
-/**
- * Lists a resource, then watches it from there for good: resumes where it was after a broken connection, lists again on
- * 410.
- */
+/** Lists, then watches for good: resumes after a broken connection, and lists again on 410. */
 export function startInformer<T extends KubeObject>(
   client: Client,
   resource: Resource<T>,
@@ -153,11 +147,8 @@ export interface WorkQueueOptions {
 }
 
 /**
- * Keys to be looked at, one at a time. A key says only *that* something may be wrong with an object, never what. So one
- * that is added ten times before its turn is worked on once, and one that is added while it is worked on is worked on
- * again.
- *
- * @returns how to add one
+ * Works on keys one at a time. A key that is added repeatedly before its turn is worked on once; one that is added
+ * during its turn is worked on again. Returns the function that adds one.
  */
 export function createWorkQueue({ work, retryMs, log }: WorkQueueOptions): (key: string) => void {
   const waiting = new Set<string>();

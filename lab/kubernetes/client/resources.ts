@@ -21,7 +21,6 @@ export interface Resource<T extends KubeObject = KubeObject> {
   readonly objects?: T;
 }
 
-/** Describes a resource: `defineResource<Pod>('v1', 'Pod', 'pods')`. */
 export function defineResource<T extends KubeObject>(
   apiVersion: string,
   kind: string,

@@ -2,12 +2,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import { allTexts, query, type QueryApi } from "../../query.ts";
 import { messageOf } from "../../errors.ts";
 
-/**
- * The node's pool of addresses for pods: secondary addresses of its network interface, as AWS's network plugin keeps
- * one.
- */
+/** The node's addresses for pods: secondary addresses of its interface, as with AWS's network plugin. */
 export interface AddressPool {
-  /** @throws when EC2 gives none */
   take(): Promise<string>;
   /** Cools down before another pod gets it: clients of the old pod may not know yet that it is gone. */
   give(address: string): void;

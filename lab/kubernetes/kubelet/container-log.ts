@@ -1,9 +1,7 @@
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 
-/**
- * What one run of a container wrote, in the form of the container runtimes: time, stream, `F` for a whole line, text.
- */
+/** The output of one run of a container, in the runtimes' format: time, stream, `F` for a full line, text. */
 export interface ContainerLog {
   write(stream: "stdout" | "stderr", chunk: Buffer): void;
   /** The container has ended; its followers are done. */

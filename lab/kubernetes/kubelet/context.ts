@@ -7,7 +7,6 @@ import type { ResourceLimits } from "./resource-limits.ts";
 import type { PortMap } from "./runtime/pod-network.ts";
 import type { StatusWriter } from "./pod-status.ts";
 
-/** The machine that a kubelet runs on. */
 export interface NodeIdentity {
   /** The node's name: the instance's private DNS name. */
   readonly name: string;

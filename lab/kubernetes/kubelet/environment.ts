@@ -2,7 +2,6 @@ import { configMaps, defineResource, isNotFound, serviceAccounts, type Client } 
 import type { KubeObject, Pod } from "../objects.ts";
 import type { ContainerSpec } from "./spec.ts";
 
-/** What a pod may be told of itself, beyond its own object. */
 export interface PodFacts {
   readonly podIp: string;
   readonly hostIp: string;
@@ -13,16 +12,11 @@ export interface PodFacts {
 /** Reads the data of a ConfigMap or a Secret; undefined when there is none of this name. */
 export type DataSource = (kind: "ConfigMap" | "Secret", name: string) => Promise<Record<string, string> | undefined>;
 
-/** A reference to something missing, which prevents a container from being created. */
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
 }
 
-/**
- * The environment of a container, its references looked up.
- *
- * @throws ConfigError when one refers to something missing
- */
+/** @throws ConfigError if a variable refers to something missing */
 export async function environmentOf(
   pod: Pod,
   container: ContainerSpec,
@@ -69,7 +63,6 @@ async function valueOf(pod: Pod, source: ValueSource, facts: PodFacts, read: Dat
   throw new ConfigError(`this node can't take a value from ${Object.keys(source).join(", ")}`);
 }
 
-/** @throws ConfigError for a path that names nothing */
 export function fieldOf(pod: Pod, path: string, facts: PodFacts): string {
   const { metadata, spec } = pod;
   const entry = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);

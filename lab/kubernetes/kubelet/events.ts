@@ -3,7 +3,7 @@ import type { KubeEvent, KubeObject } from "../objects.ts";
 import { rfc3339 } from "../../time.ts";
 import { messageOf } from "../../errors.ts";
 
-/** Tells the cluster what happens to its pods and to the node. Never waits, never fails: events are for people. */
+/** Never waits and never fails: events are only informational. */
 export interface EventRecorder {
   record(about: KubeObject & { kind?: string }, event: EventText): void;
   close(): void;

@@ -1,7 +1,4 @@
-/**
- * The kubelet: it makes its machine a Node, runs the pods that are bound to it as real process trees, and tells the API
- * how they are.
- */
+/** The kubelet: registers its machine as a Node, runs its pods as real process trees, and reports their status. */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { keyOf, pods, startInformer, type Client, type Informer } from "../client/index.ts";
@@ -24,7 +21,7 @@ export type { NodeIdentity } from "./context.ts";
 
 export interface KubeletOptions {
   readonly client: Client;
-  /** For leases: gives up on an answer soon. */
+  /** For leases: has a short timeout. */
   readonly impatientClient: Client;
   readonly ec2: QueryApi;
   readonly node: NodeIdentity;
@@ -152,10 +149,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   };
 }
 
-/**
- * A kubelet that was here before has ended, and the kernel has ended its containers with it; their networks and files
- * go now.
- */
+/** The containers of a previous kubelet died with it; remove their networks and files. */
 async function clearLeft(): Promise<void> {
   for (const uid of leftNetworks()) await removePodNetwork(uid);
   rmSync(kubeletFolder, { recursive: true, force: true });

@@ -18,12 +18,7 @@ export interface PolicyAgent {
 /** Changes that arrive together are applied together. */
 const settleMs = 50;
 
-/**
- * Enforces the cluster's NetworkPolicies for the pods of this node. All pods and namespaces of the cluster are
- * watched only once there is a policy: until then, they aren't needed.
- *
- * @param localPods the pods of this node that have an address
- */
+/** Enforces NetworkPolicies for this node's pods. Watches all pods and namespaces only once there is a policy. */
 export function startPolicyAgent(
   client: Client,
   localPods: () => readonly Pod[],
@@ -100,7 +95,6 @@ interface PolicyPort {
   endPort?: number;
 }
 
-/** A pod as policies see it. */
 export interface PolicyPod {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -123,9 +117,8 @@ const directions = {
 } as const;
 
 /**
- * The policies in nft's language, as a network plugin's agent on the node enforces them. A pod that no policy selects
- * is open; one that is selected lets through what some policy allows. Only the beginning of a connection is judged, and
- * what the node itself sends, such as probes, is never blocked.
+ * The policies as nft rules. A pod that no policy selects is open; a selected one lets through what any policy allows.
+ * Only new connections are checked, and traffic from the node itself, such as probes, is never blocked.
  */
 export function renderPolicies(world: PolicyWorld): string {
   const chains: string[] = [];
@@ -218,12 +211,10 @@ function matchesSelector(selector: LabelSelector | undefined, labels: Labels): b
   );
 }
 
-/** Whether all of `wanted` are among the labels. */
 function matchesLabels(wanted: Readonly<Record<string, string>>, labels: Labels): boolean {
   return Object.entries(wanted).every(([key, value]) => labels?.[key] === value);
 }
 
-/** One line of a selector. */
 function matchesRequirement({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {
   const value = labels && Object.hasOwn(labels, key) ? labels[key] : undefined;
   switch (operator) {

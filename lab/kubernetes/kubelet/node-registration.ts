@@ -8,7 +8,7 @@ import type { Condition, Lease, Node } from "../objects.ts";
 import type { NodeIdentity } from "./context.ts";
 
 export interface RegistrationOptions {
-  /** Gives up on an answer sooner than the lease runs out. */
+  /** Times out sooner than the lease expires. */
   readonly client: Client;
   readonly node: NodeIdentity;
   readonly timing: Pick<ClusterTiming, "leaseRenewMs" | "leaseDurationSeconds" | "nodeStatusMs">;
@@ -26,7 +26,7 @@ const reportMs = 300_000;
 
 const micros = (): string => new Date().toISOString().replace("Z", "000Z");
 
-/** Keeps this machine a Node of the cluster: registers it, renews its Lease, and keeps its status up to date. */
+/** Registers the Node, renews its Lease, and keeps its status current. */
 export function keepRegistered({ client, node, timing, log }: RegistrationOptions): Registration {
   const closing = new AbortController();
   const registered = Promise.withResolvers<Node>();
@@ -103,7 +103,7 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
   return { registered: registered.promise, close: () => closing.abort() };
 }
 
-/** What instances of a type have, and how many pods fit on one: as many as its first interface has addresses for. */
+/** An instance type's resources. It fits as many pods as its first interface has addresses. */
 interface Capacity {
   readonly cpu: number;
   readonly memoryGib: number;
@@ -119,7 +119,6 @@ const usual: Capacity = { cpu: 2, memoryGib: 8, pods: 9 };
 
 const kubeletVersion = "v1.36.2";
 
-/** The Node as its kubelet registers it. */
 export function nodeObject(node: NodeIdentity, now: string): Node {
   const { cpu, memoryGib, pods } = capacities[node.instanceType] ?? usual;
   const resources = {
@@ -197,7 +196,6 @@ function nodeConditions(before: readonly Condition[] | undefined, now: string): 
   });
 }
 
-/** Whether the node's status in the API matches its kubelet's. */
 const isShownHealthy = (node: Node): boolean =>
   healthy.every(([type, status]) =>
     node.status?.conditions?.some((each) => each.type === type && each.status === status),

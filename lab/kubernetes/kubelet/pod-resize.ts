@@ -5,7 +5,6 @@ import type { RunningContainer } from "./container/index.ts";
 import { containersOf, initContainersOf } from "./spec.ts";
 import { messageOf } from "../../errors.ts";
 
-/** The resources allocated to a pod, which may be less or more than its spec now asks for. */
 export interface PodResize {
   /** What a container of the pod is given, whether it has started or not. */
   allocated(container: string): ResourceRequirements;
@@ -17,7 +16,6 @@ export interface PodResize {
 
 export interface PodResizeOptions {
   readonly first: Pod;
-  /** What the node has for pods. */
   readonly allocatable: Readonly<Record<string, string>>;
   readonly neighbours: () => readonly Pod[];
   readonly containers: ReadonlyMap<string, RunningContainer>;

@@ -46,9 +46,7 @@ export const ownConditions = ["PodReadyToStartContainers", "Initialized", "Ready
 export const resizeConditions = ["PodResizePending", "PodResizeInProgress"] as const;
 
 /**
- * The status of a pod.
- *
- * @param before what was written last: a condition that hasn't changed keeps its time
+ * @param before the last status written: unchanged conditions keep their times
  * @param now RFC 3339, whole seconds
  */
 export function podStatus(pod: Pod, view: PodView, before: PodStatus | undefined, now: string): PodStatus {
@@ -185,11 +183,10 @@ export function saysTheSame(theirs: PodStatus | undefined, own: PodStatus): bool
 /** Writes pod statuses to the API: the newest of each, in order, for as long as it takes. */
 export interface StatusWriter {
   put(pod: Pod, status: PodStatus): void;
-  /** What was put last. */
   last(uid: string): PodStatus | undefined;
   /** Resolves when what was put last is written, or nobody wants it any more. */
   written(uid: string): Promise<void>;
-  /** The API has this status now: where it isn't what was put, somebody else wrote it, and it is written again. */
+  /** Rewrites the status if somebody else has changed it in the API. */
   compare(uid: string, theirs: PodStatus | undefined): void;
   /** The pod has a new object in the API, with no status yet. */
   rewrite(uid: string): void;
@@ -233,7 +230,7 @@ export function createStatusWriter(
         );
         entry.writtenVersion = version;
       } catch (error) {
-        // Gone, or another pod has its name: nobody wants to know any more.
+        // The pod is gone, or another has its name.
         if (isNotFound(error) || isConflict(error) || /metadata\.uid: .*immutable/.test(String(error)))
           return void (entry.writtenVersion = entry.version);
         log(`status of ${pod.metadata.name}: ${messageOf(error)}`);
@@ -289,8 +286,8 @@ export function createStatusWriter(
 }
 
 /**
- * With the uid, so that it can't hit another pod of the same name. What is left out of a condition is removed, and a
- * resize that is over.
+ * With the uid, so that it can't hit another pod of the same name. Removes omitted condition fields, and a finished
+ * resize.
  */
 function patchOf(uid: string, status: PodStatus): unknown {
   const conditions = (status.conditions ?? []).map((condition) =>

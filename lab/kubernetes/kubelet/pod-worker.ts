@@ -17,7 +17,6 @@ import { makeVolumes, mountsOf } from "./volumes.ts";
 import { apiHost, apiPort } from "../names.ts";
 import { messageOf } from "../../errors.ts";
 
-/** One pod on this node, from when it is first seen until it is cleaned up. */
 export interface PodWorker {
   readonly pod: Pod;
   /** Takes a new object from the API: its containers are resized while they run, where possible. */
@@ -94,7 +93,8 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
   }
 
   /**
-   * Tries until it works or the pod is to end; each new obstacle is an event. @returns undefined when the pod is to end
+   * Retries until it works, with an event for each new obstacle.
+   * @returns undefined if the pod is terminating
    */
   async function patiently<T>(reason: string, prefix: string, attempt: () => Promise<T>): Promise<T | undefined> {
     while (!ending.signal.aborted) {

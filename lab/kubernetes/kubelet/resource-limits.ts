@@ -60,7 +60,6 @@ export interface Cgroup {
   remove(): void;
 }
 
-/** One control group, as a version of the kernel's interface has it. */
 interface Group {
   readonly path: string;
   /** By the files that they are written to, in this order. An optional one is skipped if the kernel doesn't have it. */
@@ -90,10 +89,9 @@ export function limitsOf(limits: Readonly<Record<string, string>> = {}): Limits 
 }
 
 /**
- * Makes the control groups that enforce a container's limits: each limit as far as this system allows it.
+ * Enforces each limit as far as this system allows.
  *
- * @param name below each tree
- * @returns the group, undefined when no limit can be enforced, and the reason for each limit that can't
+ * @returns the group, undefined if no limit can be enforced, and the reason for each that can't
  */
 export function makeCgroup(
   trees: CgroupTrees,

@@ -18,7 +18,6 @@ export interface KubeletServerOptions {
   readonly log: (line: string) => void;
 }
 
-/** An error response, in plain text as kubelets send it. */
 class Refusal extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
@@ -160,7 +159,7 @@ interface ExecRequest {
   readonly tty: boolean;
 }
 
-/** Runs a program in a container for somebody at the other end of a WebSocket, and tells how it ended. */
+/** Runs a program in a container over a WebSocket, and reports its exit. */
 function execSession(socket: WebSocket, inside: Inside, request: ExecRequest): void {
   const send = (to: number, data: Buffer | string): void => {
     if (socket.readyState === socket.OPEN)

@@ -1,7 +1,4 @@
-/**
- * Static pods: those that a kubelet runs because a file on its machine says so. They need no API. Once there is one,
- * each has a mirror pod in it.
- */
+/** Static pods come from files on the machine and need no API. Once there is one, each gets a mirror pod in it. */
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -28,7 +25,6 @@ export interface StaticPodOptions {
   readonly changed: (key: string) => void;
 }
 
-/** Runs the pods that the manifest folder asks for, from now on. */
 export function startStaticPods({ context, workers, changed }: StaticPodOptions): StaticPods {
   let wanted = new Map<string, Pod>();
   const running = new Map<string, PodWorker>();
@@ -90,10 +86,7 @@ interface Known {
   readonly pod: Pod | undefined;
 }
 
-/**
- * Makes the folder of manifests and follows it, until the signal comes. A file that can't be read as a pod is reported
- * once.
- */
+/** Creates the manifest folder and watches it. An invalid file is reported once. */
 export async function followManifests({ folder, node, changed, signal, log }: FolderOptions): Promise<void> {
   mkdirSync(folder, { recursive: true });
   let known = new Map<string, Known>();
@@ -152,12 +145,10 @@ export class ManifestError extends Error {
 }
 
 /**
- * The static pod that a manifest asks for: named after its node, with the manifest's hash for its uid.
+ * Named after its node, with the manifest's hash as its uid.
  *
- * @param manifest what was read from the file
- * @param path of the file: the same manifest in two files is two pods
- * @param seenAt RFC 3339
- * @throws ManifestError when it is not a pod, or one that needs the API
+ * @param path the same manifest in two files is two pods
+ * @throws ManifestError if it is not a pod, or needs the API
  */
 export function staticPod(
   manifest: unknown,
@@ -224,7 +215,6 @@ function neededOfApi(pod: Pod): string | undefined {
   return undefined;
 }
 
-/** Keeps a mirror of each static pod in the API, so that others can see it. */
 interface Mirrors {
   /** Something about the static pod of this key, or about its mirror, has changed. */
   look(key: string): void;
@@ -257,7 +247,7 @@ export function mirrorOf(pod: Pod, node: { name: string; uid: string }): Draft<P
   };
 }
 
-/** Makes and removes mirror pods; what fails is retried. @returns the function to call on every change */
+/** Creates and removes mirror pods, with retries. */
 export function keepMirrors({ client, node, running, stored, log }: MirrorOptions): Mirrors {
   async function remove({ metadata: { name, namespace, uid } }: Pod): Promise<void> {
     try {

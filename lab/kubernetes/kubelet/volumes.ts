@@ -17,10 +17,9 @@ export interface VolumeSources {
 }
 
 /**
- * Makes the volumes of a pod as folders. Calling it again refills them.
+ * Returns each volume's folder by name; calling it again refills them.
  *
- * @returns the folder of each, by its name
- * @throws ConfigError when a volume's content isn't there, or its kind isn't one that this node has
+ * @throws ConfigError for missing content or an unsupported kind
  */
 export async function makeVolumes(
   pod: Pod,

@@ -57,7 +57,6 @@ const pod: PodSpec = {
   ],
 };
 
-/** Three brokers of NATS, and where services find them. */
 export const eventLog: readonly Specimen[] = [
   { resource: namespaces, object: { metadata: { name: namespace } } },
   { resource: configMaps, object: { metadata: { name, namespace }, data: { "nats.conf": settings } } },

@@ -5,7 +5,6 @@ export interface Admin {
   readonly metrics: Metrics;
   /** Undefined until the proxy knows where services are. */
   readonly directory: () => Directory | undefined;
-  /** Requests that are being answered. */
   readonly active: () => number;
 }
 
@@ -63,13 +62,9 @@ function gaugesOf(directory: Directory | undefined) {
 
 type Labels = Readonly<Record<string, string>>;
 
-/**
- * Counters and histograms of the proxy, in Prometheus' text format, by the names that linkerd 1.x gives them where it
- * has them.
- */
+/** In Prometheus' text format, with linkerd 1.x's names where it has them. */
 export interface Metrics {
   count(name: string, labels?: Labels): void;
-  /** @param ms a latency */
   observe(name: string, ms: number, labels?: Labels): void;
   /** @param gauges values that are read at scrape time */
   text(gauges: readonly { readonly name: string; readonly labels: Labels; readonly value: number }[]): string;

@@ -1,7 +1,6 @@
 import { request, type IncomingMessage } from "node:http";
 import type { Endpoint } from "./directory.ts";
 
-/** A request as it is sent to an endpoint. */
 export interface Outgoing {
   readonly method: string;
   readonly path: string;
@@ -26,7 +25,6 @@ export type Outcome =
   /** `sent`: the endpoint may have seen some of it. */
   | { readonly failure: Failure; readonly sent: boolean; readonly message: string };
 
-/** How long one attempt may take. */
 export interface AttemptTimeouts {
   readonly connectTimeoutMs: number;
   /** From connecting to the response headers; 0: up to the request's deadline. */
@@ -44,9 +42,9 @@ export class Ended extends Error {
 }
 
 /**
- * Sends a request to one endpoint. Nothing of it is sent, or taken from its client, before there is a connection.
+ * Sends nothing, and reads nothing from the client, before there is a connection.
  *
- * @param signal ends it, with an {@link Ended} as its reason; also after the answer has begun
+ * @param signal aborts it with an {@link Ended}, even after the response has begun
  */
 export function attempt(
   endpoint: Endpoint,

@@ -5,7 +5,6 @@ import type { ConfigMap, Pod } from "../../kubernetes/objects.ts";
 /** The ConfigMap that the proxies read their behaviour from; its values are `true` or `false`. */
 export const configName = "linkerd-config";
 
-/** Ways in which the proxy can be sabotaged. */
 export const configKeys = {
   /** It never retries a request. */
   noRetries: "no-retries",

@@ -19,10 +19,7 @@ export interface Directory {
 /** More than there are services and ports; made-up names must not fill the memory. */
 const mostBalancers = 1_000;
 
-/**
- * @param endpoints their state; while the API is down, the last known one
- * @param make an endpoint for an address of a service
- */
+/** @param endpoints while the API is down, the last known state */
 export function createDirectory(
   endpoints: Informer<Endpoints>,
   make: (service: string, address: string) => Endpoint,
@@ -59,10 +56,8 @@ export function createDirectory(
 }
 
 /**
- * The addresses of a service that take requests.
- *
- * @param port a port's name, or the number that its pods listen at; without one, or with 80, the port named http or the
- *   first
+ * The ready addresses.
+ * @param port by name or number; none, or 80, means the port named http or else the first
  */
 export function addressesOf({ subsets }: Endpoints, port: string | undefined): string[] {
   return (subsets ?? []).flatMap((subset) => {
@@ -77,7 +72,6 @@ function portOf({ ports = [] }: EndpointSubset, wanted: string | undefined): num
   return (ports.find(({ name }) => name === "http") ?? ports[0])?.port;
 }
 
-/** The service that a request is for. */
 interface Destination {
   readonly namespace: string;
   readonly service: string;
@@ -98,10 +92,7 @@ const absoluteForm = /^http:\/\/(?:[^/?#@]*@)?([^/?#]+)([^#]*)/i;
 const name = /^([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?(?::([a-z0-9-]+))?$/;
 
 /**
- * A request's destination: from its absolute URL, as a proxy gets it (RFC 9112, 3.2.2), or from its Host header.
- *
- * @param usualNamespace where a service without a namespace is looked for
- * @returns undefined when it names no service
+ * From the absolute URL that a proxy gets (RFC 9112, 3.2.2), or from the Host header; undefined if it names no service.
  */
 export function targetOf(url: string, host: string | undefined, usualNamespace: string): Target | undefined {
   const absolute = absoluteForm.exec(url);
@@ -121,14 +112,13 @@ export function targetOf(url: string, host: string | undefined, usualNamespace: 
 export const logicalName = ({ namespace, service, port }: Destination): string =>
   `/svc/${service}.${namespace}${port === undefined ? "" : `:${port}`}`;
 
-/** The endpoints of one service, and which of them gets the next request. */
 export interface Balancer {
   readonly endpoints: readonly Endpoint[];
   /** The service's current addresses: those that stay keep their state. */
   update(addresses: readonly string[]): void;
   /**
-   * @param tried the endpoints that this request has already tried: they are only picked when there is no other
-   * @returns undefined when there is none at all
+   * @param tried picked only if there is no other
+   * @returns undefined if there is none at all
    */
   pick(tried: ReadonlySet<Endpoint>, nowMs: number): Endpoint | undefined;
 }
@@ -174,7 +164,6 @@ export interface Endpoint {
   readonly port: number;
   readonly pool: Agent;
   readonly accrual: FailureAccrual;
-  /** Requests in flight. */
   load: number;
   /** Closes idle connections; those in use stay until their responses arrive. */
   close(): void;

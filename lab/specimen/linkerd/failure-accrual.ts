@@ -1,5 +1,4 @@
 export interface FailureAccrualOptions {
-  /** This many failures in a row mark an endpoint as dead. */
   readonly failures: number;
   /** The pause before a dead one is tried again: the first, and the longest. */
   readonly backOff: { readonly minMs: number; readonly maxMs: number };
@@ -11,12 +10,10 @@ export const usualFailureAccrual: FailureAccrualOptions = { failures: 5, backOff
 /** `probation`: its pause is over, and one request decides. */
 export type EndpointState = "alive" | "dead" | "probation";
 
-/** The circuit breaker of one endpoint. */
 export interface FailureAccrual {
   state(nowMs: number): EndpointState;
   /** Whether it should get a request: it is alive, or on probation with none in flight. */
   isOpen(nowMs: number): boolean;
-  /** It gets a request. */
   begin(nowMs: number): void;
   succeeded(): void;
   failed(nowMs: number): void;
@@ -24,7 +21,6 @@ export interface FailureAccrual {
   abandoned(): void;
 }
 
-/** What is worth counting. */
 export interface AccrualEvents {
   removed(): void;
   revived(): void;

@@ -40,10 +40,9 @@ export class ParseError extends Error {
 }
 
 /**
- * Starts the proxy. Its admin port is open at once; resolves when it takes requests, which is when the first list of
- * endpoints is there.
+ * The admin port opens at once; resolves when the first list of endpoints has arrived.
  *
- * @throws ParseError with the sabotage on, when a service has no endpoints
+ * @throws ParseError under the sabotage, if a service has no endpoints
  */
 export async function startLinkerd(options: LinkerdOptions): Promise<Linkerd> {
   const { client, host, log } = options;

@@ -9,7 +9,6 @@ import { usualRetryBudget } from "./retry-budget.ts";
 
 const { values } = parseArgs({
   options: {
-    /** The default namespace for services. */
     namespace: { type: "string", default: "default" },
     /** How long a dead endpoint is left alone, at first and at the longest. */
     "backoff-min-ms": { type: "string", default: String(usualFailureAccrual.backOff.minMs) },

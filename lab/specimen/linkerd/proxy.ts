@@ -19,7 +19,6 @@ import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from "./
 export interface ProxyOptions extends AttemptTimeouts {
   readonly directory: Directory;
   readonly metrics: Metrics;
-  /** The default namespace for services. */
   readonly namespace: string;
   readonly budget: RetryBudgetOptions;
   /** The time limit from a request's arrival to the end of its response, unless its deadline is earlier. */
@@ -37,10 +36,7 @@ const reads = new Set(["GET", "HEAD", "OPTIONS", "TRACE"]);
 const mostAttempts = 6;
 const rt = "outgoing";
 
-/**
- * The proxy's server: it takes requests of services of this node and sends each to an endpoint of the service that it
- * names.
- */
+/** Forwards each request from this node's services to an endpoint of the service that it names. */
 export function createProxy(options: ProxyOptions): Server {
   const budgets = new Map<string, RetryBudget>();
   const budgetOf = (service: string): RetryBudget => {
@@ -89,7 +85,7 @@ interface Routing {
   readonly holdBack: (delayMs: number) => Promise<void>;
 }
 
-/** Sends a request until it has an answer that its client may have, and gives that to the client. */
+/** Retries until there is a response to pass to the client. */
 async function route(routing: Routing): Promise<void> {
   const { incoming, response, target, balancer, service, budget, options, holdBack } = routing;
   const { metrics } = options;
@@ -240,7 +236,6 @@ const form = /^(\d{1,19}) (\d{1,19})$/;
 
 const deadlineHeader = "l5d-ctx-deadline";
 
-/** When a request has to be answered. */
 interface Deadline {
   /** How much time is left; never more than the total timeout. */
   readonly leftMs: number;
@@ -249,11 +244,8 @@ interface Deadline {
 }
 
 /**
- * The deadline of a request: the one it came with, unless that is later than the total timeout allows.
- *
- * @param given the header, if there is one that can be read
+ * The request's own deadline, capped by the total timeout.
  * @param nowMs milliseconds since 1970
- * @param longestMs the total timeout
  */
 function deadlineOf(given: string | undefined, nowMs: number, longestMs: number): Deadline {
   const asked = form.exec(given ?? "")?.[2];
@@ -264,12 +256,7 @@ function deadlineOf(given: string | undefined, nowMs: number, longestMs: number)
 
 const nanoseconds = (ms: number): bigint => BigInt(Math.round(ms * 1_000)) * 1_000n;
 
-/**
- * The headers by which a request can be followed through the services, in the three forms in common use. Those it came
- * with stay as they are; those that are absent are generated, for the same trace if its id is known.
- *
- * @returns the headers that have to be added, and `l5d-reqid`
- */
+/** The missing trace headers, in the three common forms and for the same trace if its id is known, and `l5d-reqid`. */
 function traceHeaders(given: IncomingHttpHeaders): Record<string, string> {
   const trace = traceOf(given) ?? randomBytes(8).toString("hex");
   const span = randomBytes(8).toString("hex");
@@ -303,11 +290,7 @@ const resolver = new Resolver({ timeout: 1_000, tries: 1 });
 /** A name server's replies for names that it doesn't know, or has no address for. */
 const answers = new Set(["ENOTFOUND", "ENODATA"]);
 
-/**
- * Asks the name server for a service.
- *
- * @returns why there was no answer, as `ETIMEOUT`; undefined when there was one, whatever it says
- */
+/** @returns why the name server didn't answer, such as `ETIMEOUT`; undefined for any answer */
 async function silenceOfNameServer(service: string): Promise<string | undefined> {
   try {
     await resolver.resolve4(`${service}.svc.cluster.local`);

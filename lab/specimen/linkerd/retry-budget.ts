@@ -10,7 +10,7 @@ export interface RetryBudgetOptions {
 /** The defaults of linkerd 1.x. */
 export const usualRetryBudget: RetryBudgetOptions = { minRetriesPerSec: 10, percentCanRetry: 0.2, ttlMs: 10_000 };
 
-/** How many retries a service may cause: so that retries never become most of the load of one that is in trouble. */
+/** Keeps retries from becoming most of the load on a service that is in trouble. */
 export interface RetryBudget {
   /** A request came, for the first time. */
   deposit(nowMs: number): void;

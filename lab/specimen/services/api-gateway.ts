@@ -28,18 +28,13 @@ const only = (
 ): Record<string, string> =>
   Object.fromEntries(names.flatMap((name) => (typeof headers[name] === "string" ? [[name, headers[name]]] : [])));
 
-/** Which share of a service's requests goes to another version of it. */
 interface Shift {
   readonly service: string;
   readonly to: string;
   readonly percent: number;
 }
 
-/**
- * Reads `accounts-v2:10,feed-v3:1`: a tenth of what is for `accounts` goes to `accounts-v2`.
- *
- * @throws Error for what can't be read
- */
+/** Reads `accounts-v2:10,feed-v3:1`: a tenth of the requests for `accounts` go to `accounts-v2`. */
 export function shiftsIn(text: string): Shift[] {
   return text
     .split(",")

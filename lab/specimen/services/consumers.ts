@@ -24,7 +24,6 @@ export const ledger = ({ events }: Surroundings): Service => {
   return (asked) => (asked.method === "GET" && asked.segments.length === 1 ? ok({ booked }) : notFound(asked));
 };
 
-/** @throws Unfit when it isn't one */
 export function paymentIn(text: string): { readonly id: string; readonly account: string } {
   let given: { id?: unknown; account?: string } | null;
   try {
@@ -57,9 +56,8 @@ const askedAtOnce = 10;
 const againMs = 250;
 
 /**
- * Processes events a batch at a time. Each is acknowledged once the whole batch is done: if this pod dies before,
- * others get all of it again. What can never be processed is set aside under `<group>.refused`, so that it holds up
- * nothing.
+ * Events are acknowledged once their whole batch is done: if this pod dies first, others get all of it again. What can
+ * never be processed goes to `<group>.refused`, so that it blocks nothing.
  */
 export function consume(
   { use, wrong, log, onEnd }: EventSurroundings,

@@ -4,7 +4,6 @@ export const brokersKey = { name: "events", key: "BROKERS" } as const;
 /** On the pods of services that handle events: their active sabotages, separated by commas. */
 export const wrongAnnotation = "lab.example.com/wrong";
 
-/** Ways in which services can mishandle events. */
 export const wrongs = {
   "consumer-acks-early": "acks-early",
   "consumer-retries-forever": "retries-forever",

@@ -12,9 +12,8 @@ interface Payment {
 const mostRemembered = 10_000;
 
 /**
- * `POST /payments`: pays when the account has enough. The same `idempotency-key` gives the same answer again, and pays
- * once, even while the first is in flight, as long as the same pod gets it. Where there are brokers, the event
- * `payments.made` follows.
+ * `POST /payments`: pays if the account has enough. On the same pod, a repeated `idempotency-key` pays once and gets
+ * the same answer, even while the first is in flight. With brokers, the event `payments.made` follows.
  */
 export const payments = ({ mesh, events }: Surroundings): Service => {
   const remembered = new Map<string, Promise<Answer>>();

@@ -15,11 +15,7 @@ export interface ServeOptions {
 
 export interface Served {
   readonly port: number;
-  /**
-   * Reports not ready, keeps serving while that propagates, then stops accepting and finishes requests in flight.
-   *
-   * @param drainMs how long that takes to propagate
-   */
+  /** Reports not ready, keeps serving for `drainMs` while that propagates, then finishes the requests in flight. */
   end(drainMs: number): Promise<void>;
 }
 

@@ -3,7 +3,6 @@ import { Agent, request, type IncomingHttpHeaders } from "node:http";
 import type { EventBus } from "./event-bus.ts";
 import type { Wrong } from "./event-settings.ts";
 
-/** A request, read to its end. */
 export interface Asked {
   readonly method: string;
   /** With its query. */
@@ -65,7 +64,6 @@ export interface Mesh {
   close(): void;
 }
 
-/** The service, or the way to it, did not answer. */
 export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }
@@ -77,7 +75,6 @@ const isContext = (name: string): boolean =>
 /** Longer than linkerd takes to give up: its answer says more. */
 const timeoutMs = 12_000;
 
-/** @param proxy the address and port of linkerd */
 export function createMesh(proxy: { readonly host: string; readonly port: number }): Mesh {
   const agent = new Agent({ keepAlive: true, maxFreeSockets: 32, timeout: 30_000, scheduling: "lifo" });
   return {

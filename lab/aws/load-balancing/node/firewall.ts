@@ -1,7 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { BlockList } from "node:net";
 
-/** What a part of a rule looks at, in WAFv2's terms. */
 export interface FieldToMatch {
   readonly SingleHeader?: { readonly Name: string };
   readonly UriPath?: object;
@@ -37,7 +36,6 @@ export interface FirewallRule {
   readonly Action: Readonly<Record<string, object>>;
 }
 
-/** A web ACL as the nodes of a load balancer have it. */
 export interface FirewallSettings {
   readonly blocks: boolean;
   /** In the order in which they are tried. */

@@ -33,14 +33,13 @@ export interface BalancerNodeOptions {
 }
 
 /**
- * One node of an application load balancer: it checks targets, and sends each request to the next that is healthy,
- * once.
+ * One node of an application load balancer: checks targets, and sends each request to the next healthy one, without
+ * retries.
  */
 export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): BalancerNode {
   const checks = createHealthChecks(onHealth);
   const firewall = new Firewall();
   const servers = new Map<number, Server>();
-  /** Connections to each target, by its key. */
   const pools = new Map<string, Agent>();
   let settings: NodeSettings = { zone: "", listeners: [], groups: {}, keepsDead: false };
   /** The targets that get requests, health aside. */
@@ -208,16 +207,14 @@ interface Checked {
   next: NodeJS.Timeout | undefined;
 }
 
-/** One node's health checks: each target is checked repeatedly, and changes state after enough consecutive results. */
 interface HealthChecks {
-  /** From now on these are checked, and no others. */
+  /** Replaces the set of checked targets. */
   follow(groups: Readonly<Record<string, GroupSettings>>): void;
   isHealthy(key: string): boolean;
   all(): NodeHealth;
   close(): void;
 }
 
-/** @param changed called at each change of what {@link HealthChecks.all} says */
 function createHealthChecks(changed: () => void): HealthChecks {
   const known = new Map<string, Checked>();
 

@@ -1,7 +1,6 @@
-/** The settings and reports of load balancer nodes: plain data, exchanged between them and AWS. */
 import type { FirewallSettings } from "./firewall.ts";
 
-/** A load balancer has one in each of its zones: an AWS-owned machine that no API call describes. */
+/** One per zone of a load balancer: an AWS-owned machine that no API call describes. */
 export interface NodePlace {
   readonly id: string;
   readonly subnetId: string;
@@ -45,7 +44,6 @@ export interface FixedAnswer {
 
 export interface ListenerSettings {
   readonly port: number;
-  /** A target group by its ARN, or a fixed response. */
   readonly action: { readonly group: string } | FixedAnswer;
 }
 

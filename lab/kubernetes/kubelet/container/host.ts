@@ -43,7 +43,6 @@ export interface Run {
   readonly cgroup: Cgroup | undefined;
 }
 
-/** One container, as seen by the parts that manage it. */
 export interface ContainerParts {
   readonly spec: ContainerSpec;
   readonly host: ContainerHost;
@@ -52,11 +51,11 @@ export interface ContainerParts {
   readonly ending: AbortSignal;
   current(): Run | undefined;
   tell(type: "Normal" | "Warning", reason: string, message: string): void;
-  /** Changes the view, and tells the pod. */
+  /** Also notifies the pod. */
   show(change: Partial<ContainerView>): void;
 }
 
-/** How long a status shows the end of a run, or of a pull, before it shows that the next one has to wait. */
+/** How long a status shows the end of a run or a pull before it shows the back-off. */
 export const shownEndedMs = 1_000;
 
 /** A run under a kubelet that is gone ended with it, and nobody saw how. */

@@ -18,7 +18,6 @@ import type { ContainerView } from "../pod-status.ts";
 
 export type { ContainerHost, Inside } from "./host.ts";
 
-/** One container of a pod, through all its runs. */
 export interface RunningContainer {
   readonly spec: ContainerSpec;
   readonly view: ContainerView;
@@ -65,7 +64,7 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
     show,
   };
 
-  /** One run, from its start to its end. @returns how it ended; undefined when it couldn't be started */
+  /** @returns undefined if it couldn't be started */
   async function runOnce(from: Image): Promise<{ code: number; ranMs: number } | undefined> {
     const runFolder = join(folder, "containers", spec.name, String(view.restartCount));
     const log = openContainerLog(join(folder, "logs", spec.name, `${view.restartCount}.log`));
@@ -256,11 +255,7 @@ function isChanged(spec: ContainerSpec, next: ResourceRequirements): boolean {
   return changed(spec, next, "limits").length > 0 || changed(spec, next, "requests").length > 0;
 }
 
-/**
- * Why the limits of a run can't be changed, undefined when they can.
- *
- * @param cgroup what enforces the run's limits
- */
+/** Why a run's limits can't be changed; undefined if they can. */
 export function obstacleToResize(
   spec: ContainerSpec,
   next: ResourceRequirements,

@@ -9,10 +9,8 @@ import type { ContainerParts } from "./host.ts";
 const slowStartMs = 30_000;
 
 /**
- * Runs the readiness and liveness probes of a container that has just started.
- *
- * @param end asks the run to end, within a grace period in seconds
- * @returns what stops them
+ * Starts the readiness and liveness probes, and returns a function that stops them.
+ * @param end stops the run
  */
 export function startProbes(parts: ContainerParts, end: (graceSeconds: number) => Promise<void>): () => void {
   const { spec, host, view, current, tell, show } = parts;

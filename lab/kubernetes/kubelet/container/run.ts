@@ -8,9 +8,8 @@ import type { ContainerParts, Run } from "./host.ts";
 import type { ContainerSpec } from "../spec.ts";
 
 /**
- * Starts a container's program in a root of its own, made in `folder`. Resolves when it is about to run.
- *
- * @throws ConfigError when the spec refers to something that isn't there; any other error when it can't be started
+ * Resolves when the program is about to run.
+ * @throws ConfigError if the spec refers to something missing
  */
 export async function startRun(
   { spec, host, view, tell }: ContainerParts,

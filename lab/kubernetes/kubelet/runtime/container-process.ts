@@ -27,7 +27,6 @@ export interface Exit {
   readonly code: number;
 }
 
-/** A process tree in namespaces of its own. */
 export interface ContainerProcess {
   /** Resolves when nothing of it runs any more. */
   readonly ended: Promise<Exit>;
@@ -39,9 +38,8 @@ export interface ContainerProcess {
 }
 
 /**
- * What stands between the kernel and the program: names the host, mounts what the table says, joins its control groups,
- * says on descriptor 3 that it is done, and becomes the program in its root. Arguments: host name (empty for the
- * node's), mount table, control groups, root, working folder, program and its arguments.
+ * Sets the host name, mounts the table, joins the control groups, signals on descriptor 3, and execs the program in its
+ * root. Arguments: host name (empty for the node's), mount table, control groups, root, working folder, command.
  */
 const script = `
 set -e
@@ -61,11 +59,7 @@ exec chroot "$root" env -C "$folder" "$@"
  */
 const watcher = 'exec 4>&2 2> /dev/null; (exec 2>&4 4>&-; exec "$@"); exit $?';
 
-/**
- * Starts a container. Resolves when its program is about to run.
- *
- * @throws with what went wrong when it can't be started
- */
+/** Resolves when the program is about to run. */
 export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess> {
   const { network, isAmongNodes, hostname, processes } = spec;
   const isShared = processes !== undefined;
@@ -146,7 +140,6 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
 }
 
 interface ExecSpec {
-  /** The container's first process. */
   readonly first: number;
   /** Files of the container's control groups by which it joins them. */
   readonly joins: readonly string[];
@@ -180,14 +173,13 @@ export function startExec({ first, joins, argv, env, workingDir, tty }: ExecSpec
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** The processes of a pod whose containers share them. */
 export interface PodProcesses {
   /** The file of their PID namespace. */
   readonly path: string;
   end(): void;
 }
 
-/** What stands for the pod: the first process, which reaps the others. */
+/** The pod's first process, which reaps the others. */
 const pauseProgram = 'echo started; while :; do sleep 1000 & wait "$!"; done';
 
 export async function createPodProcesses(): Promise<PodProcesses> {

@@ -3,7 +3,6 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { systemCode } from "../../../errors.ts";
 import { command, ip, ipHereAndIn } from "../../../world/commands.ts";
 
-/** The network of one pod: a namespace with one interface, which leads to the node. */
 export interface PodNetwork {
   readonly address: string;
   /** The file that is the namespace; it keeps it alive when nothing runs in it. */
@@ -14,7 +13,7 @@ export interface PodNetwork {
 
 const folder = "/run/netns";
 
-/** What a pod takes for its router: the node's end of its cable, as with AWS's network plugin. */
+/** A pod's router: the node's end of its cable, as with AWS's network plugin. */
 const gateway = "169.254.1.1";
 
 /** The node forwards between its pods and its own interface. */

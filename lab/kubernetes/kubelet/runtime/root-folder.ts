@@ -12,7 +12,6 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Something that a container sees at a place of its own. */
 export interface Mount {
   readonly source: string;
   readonly target: string;
@@ -39,7 +38,6 @@ export interface Root {
 const systemFolders = ["bin", "sbin", "lib", "lib32", "lib64", "libx32"];
 /** Of the host's /etc: what its programs need to run at all. */
 const sharedSettings = ["alternatives", "ssl", "ld.so.cache", "localtime"];
-/** What every container has in its /dev. */
 const devices = ["null", "zero", "full", "random", "urandom", "tty"];
 const deviceLinks = {
   fd: "/proc/self/fd",
@@ -51,10 +49,8 @@ const deviceLinks = {
 const copiedSettings = ["passwd", "group", "nsswitch.conf", "resolv.conf"];
 
 /**
- * Makes the root of a container: empty except for the programs of the host, which it can't change, and folders of its
- * own.
- *
- * @throws when a mount has no place, such as below a folder of the host's
+ * An empty root with the host's programs, read-only.
+ * @throws for a mount that has no place, such as below a host folder
  */
 export function makeRoot({ folder, hosts, hostname, files, mounts }: RootSpec): Root {
   const root = join(folder, "root");
@@ -130,11 +126,7 @@ function entry(source: string, target: string, options: string): string {
   return `${escaped(source)} ${escaped(target)} none ${options} 0 0`;
 }
 
-/**
- * Where a program is in a container, or undefined when it isn't: by its path, or looked for in the container's PATH.
- *
- * @param root the container's root folder; what is mounted into it is looked for on the host
- */
+/** Finds a program by path or in the container's PATH. What is mounted into `root` is looked for on the host. */
 export function findInRoot(root: string, program: string, path: string): string | undefined {
   const isThere = (candidate: string): boolean => isExecutable(join(root, candidate)) || isExecutable(candidate);
   if (program.includes("/")) return isThere(program) ? program : undefined;
@@ -148,11 +140,7 @@ const folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "
 
 export const usualPath = folders.join(":");
 
-/**
- * The full path of a system program: a container's own PATH must not decide which `unshare` starts it.
- *
- * @throws when it isn't installed
- */
+/** A full path, since a container's own PATH must not decide which `unshare` starts it. */
 export function programPath(name: string): string {
   const found = folders.map((folder) => join(folder, name)).find(isExecutable);
   if (found === undefined) throw new Error(`the program "${name}" is not in ${usualPath}`);
