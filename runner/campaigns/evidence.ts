@@ -174,6 +174,7 @@ export interface TestedRun {
   readonly record: VerifiedRun;
 }
 
+/** Pure. */
 export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
   const { run, verdict, environment, scenario, faults, slos } = judged;
   return {
@@ -237,6 +238,7 @@ export interface HeldDay {
   readonly record: VerifiedRun;
 }
 
+/** Pure. */
 export function heldDay({ day, drills }: DayFacts, record: VerifiedRun): HeldDay {
   const { id, title, environment, startedAt, endedAt, ledBy, people } = day;
   return {

@@ -114,6 +114,7 @@ export class BadRecord extends Error {
   override readonly name = "BadRecord";
 }
 
+/** A record as its line in the file, with the line's end. */
 export function recordLine(record: HistoryHead | HistoryRecord): string {
   return `${JSON.stringify(record)}\n`;
 }

@@ -138,10 +138,12 @@ export interface EtcdState {
   readonly strangers?: readonly EtcdStranger[];
 }
 
+/** The subnets of all its interfaces. */
 export function subnetsOf({ subnet, otherSubnets = [] }: Pick<Instance, "subnet" | "otherSubnets">): readonly string[] {
   return subnet === undefined ? otherSubnets : [subnet, ...otherSubnets];
 }
 
+/** An instance's volumes other than its root volume. */
 export function dataVolumes({ volumes }: Instance): Instance["volumes"] {
   return volumes.filter(({ isRoot }) => !isRoot);
 }
@@ -256,6 +258,7 @@ export const keptByFinalizer = "Finalizer";
 export type TagPatterns = Readonly<Record<string, string>>;
 type Tags = Readonly<Record<string, string>>;
 
+/** Whether the tags match all patterns. */
 export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
   return Object.entries(patterns).every(([key, pattern]) => {
     const value = tags[key];
@@ -281,6 +284,7 @@ export function matchesPattern(value: string, pattern: string): boolean {
   return value.length - last.length >= from && value.endsWith(last);
 }
 
+/** The roles from the environment file that these tags match. */
 export function rolesOf(tags: Tags, roles: Readonly<Record<string, TagPatterns>>): string[] {
   return Object.keys(roles).filter((role) => matchesPatterns(tags, roles[role]!));
 }

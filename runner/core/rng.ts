@@ -6,6 +6,7 @@ export interface Rng {
   sample<T>(from: readonly T[], count: number): T[];
 }
 
+/** A 32-bit seed for a run that was given none. */
 export function randomSeed(): number {
   return Math.floor(Math.random() * 2 ** 32);
 }

@@ -58,10 +58,12 @@ export const commandsSchema = z.record(
 
 export type CommandSettings = z.output<typeof commandsSchema>[string];
 
+/** Whether a command hits what a drill selects. */
 export function takesTargets(command: readonly string[]): boolean {
   return standIns.some((one) => command.includes(one));
 }
 
+/** The command for these targets. */
 export function withTargets(
   command: readonly string[],
   targets: readonly { readonly name: string; readonly id: string }[],

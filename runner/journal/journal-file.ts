@@ -253,6 +253,7 @@ export function runId(drill: string, wallMs: number): string {
   return `${runStamp(wallMs)}-${drill}-${randomBytes(2).toString("hex")}`;
 }
 
+/** Whether a text is one that {@link runId} could have made. */
 export function isRunId(text: string): boolean {
   return /^\d{8}T\d{6}Z-[a-z][a-z0-9-]*-[0-9a-f]{4}$/.test(text);
 }

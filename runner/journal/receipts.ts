@@ -33,6 +33,7 @@ export interface Receipt {
   readonly from: string;
 }
 
+/** All receipts in any text, such as a webhook's log or the export of a chat. */
 export function receiptsIn(text: string, from: string): Receipt[] {
   const found = text.matchAll(/(\d{8}T\d{6}Z-[a-z0-9-]{1,250})\.([1-9]\d{0,11})\.([0-9a-f]{64})/g);
   return [
@@ -190,6 +191,7 @@ export async function previousReceipt(
   return last === undefined ? kept : receiptOf(join(out, last));
 }
 
+/** The previous run's receipt, as recorded in this run. */
 export function previousOf(folder: string): Receipt | undefined {
   const started = firstEntry(folder);
   return started?.type === "run.started" ? receiptsIn(String(started.previous), `in run ${started.run}`)[0] : undefined;

@@ -214,6 +214,7 @@ async function checkFile(folder: string, { file, sha256 }: Extract<Entry, { type
   return { file, hashed, why: hashed && (await fileHash(path)) !== sha256 ? "was changed" : null };
 }
 
+/** SHA-256 of a file, in hexadecimal. */
 export async function fileHash(path: string): Promise<string> {
   const hash = createHash("sha256");
   await pipeline(createReadStream(path), hash);

@@ -51,6 +51,7 @@ export interface EndedDoubt {
   readonly isToldLate?: true;
 }
 
+/** The context for injecting and undoing. */
 export interface FaultContext {
   readonly world: World;
   readonly clock: Clock;
@@ -86,6 +87,7 @@ export interface FaultContext {
   spare(ids: readonly string[], why?: string): void;
 }
 
+/** The extra context for injecting, used to mark what is broken. */
 export interface InjectContext extends FaultContext {
   /**
    * Signals that everything the fault changes is changed, or at least marked. Call it before any long wait: until then,
@@ -107,6 +109,7 @@ export interface InjectContext extends FaultContext {
   amend(undo: UndoRecord): Promise<void>;
 }
 
+/** The context for checking whether a fault took effect. */
 export type ObserveContext = Pick<FaultContext, "world" | "clock" | "run" | "signal"> & {
   /**
    * For a fault that {@link Fault.leavesTrace}: the wall-clock time when its undo began. Later events are not evidence
@@ -223,10 +226,12 @@ export interface Fault<P extends object = object> {
 
 const usualUndoMs = 60_000;
 
+/** How long the undo of a fault is retried if the drill doesn't say. */
 export function undoMs({ undoWithinMs = usualUndoMs }: Pick<Fault, "undoWithinMs">, record?: UndoRecord): number {
   return typeof undoWithinMs === "number" ? undoWithinMs : undoWithinMs(record);
 }
 
+/** What a kind must be allowed to do. */
 export interface Permissions {
   readonly iam: readonly string[];
   readonly rbac?: readonly RbacRule[];

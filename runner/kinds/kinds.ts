@@ -33,6 +33,7 @@ export function withDefaults(scenario: Scenario, { probes }: Kinds): Scenario {
   return { ...scenario, probes: Object.fromEntries(filled) as Scenario["probes"] };
 }
 
+/** What these faults and probes need in an inventory. */
 export function needsOf(
   specs: { faults?: readonly { kind: string }[]; probes?: Readonly<Record<string, { kind: string }>> },
   kinds: Kinds,

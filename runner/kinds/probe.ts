@@ -226,6 +226,7 @@ export function defineProbe<P extends object>(probe: Probe<P>): Probe<P> {
   return probe;
 }
 
+/** What one probe or load of a drill would send. */
 export interface TrafficDemand {
   /** `probe pay`, `load customers`. */
   readonly who: string;

@@ -49,6 +49,7 @@ export const heartbeatRule: RbacRule = {
   only: leasesOfNodes,
 };
 
+/** In the namespaces that a drill touches. */
 export function inNamespaces(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
   return { apiGroups: [apiGroup], resources, verbs, namespaced: true };
 }
@@ -63,6 +64,7 @@ export function ownNamespace(environment: Pick<Environment, "kubernetes"> | unde
   return environment?.kubernetes?.namespaces?.[0] ?? "default";
 }
 
+/** Cluster-wide, for resources that have no namespace. */
 export function inCluster(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
   return { apiGroups: [apiGroup], resources, verbs, namespaced: false };
 }

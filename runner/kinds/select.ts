@@ -172,6 +172,7 @@ export function matchMachines(inventory: Inventory, select: Select): Instance[] 
     : matchInstances(inventory, select);
 }
 
+/** Whether a member matches the selection's `leader` and `follower`. */
 export function matchesLeadership(member: EtcdMember, select: Select, leader: string | undefined): boolean {
   const leads = member.id === leader;
   if (select.leader !== undefined && leads !== select.leader) return false;

@@ -358,6 +358,7 @@ export function isHealthy(member: EtcdMember, inventory: Inventory): boolean {
   return member.status.leader === leaderOf(inventory);
 }
 
+/** The sum as people write it. */
 export function describeSum(sum: QuorumSum): string {
   const stay = sum.voters - sum.down - sum.taken;
   const { voters, down, taken, needed } = sum;

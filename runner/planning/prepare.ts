@@ -296,6 +296,7 @@ export async function discover(
   }
 }
 
+/** Tries again while the failure may be transient: see {@link discover}. */
 export async function patiently<T>(
   world: World,
   clock: Clock,

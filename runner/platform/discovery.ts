@@ -60,6 +60,7 @@ export async function reachedMachines(world: World): Promise<Instance[]> {
   return reachedAmong([...meant, ...listedMachines(environment)], world);
 }
 
+/** These instances, and the machines that the environment file lists. */
 export function allMachines({ environment }: Pick<World, "environment">, instances: readonly Instance[]): Instance[] {
   return [...instances, ...listedMachines(environment)];
 }
@@ -94,6 +95,7 @@ export async function reachedAmong(
   );
 }
 
+/** The machines that only the environment file lists. */
 export function listedMachines({ machines = [], roles }: World["environment"]): Instance[] {
   return machines.map(({ name, address, zone, roles: own, tags }) => ({
     id: name,
@@ -142,6 +144,7 @@ async function discoverAws(world: World, signal: AbortSignal | undefined): Promi
   return { ...withRoles(instances, groups, world), volumes };
 }
 
+/** Gives instances and groups the roles of the environment file, and instances their group. */
 export function withRoles(
   instances: readonly Ec2Instance[],
   groups: readonly Omit<Group, "roles">[],

@@ -385,6 +385,7 @@ class WrongCluster extends ExpectedError {
   override readonly name = "WrongCluster";
 }
 
+/** How to undo what a run has left, in one line. */
 export function howToRecover({ folder, open, started }: LeftRun): string {
   const faults = open.map(({ id }) => id).join(", ");
   return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;

@@ -303,6 +303,7 @@ function stillTagged(found: FoundFault, { environment }: World): ForHuman {
   };
 }
 
+/** The display name of a fault that was found. */
 export function titleOf({ run, fault, kind }: FoundFault): string {
   return `fault ${fault} (${kind}) of run ${run}`;
 }

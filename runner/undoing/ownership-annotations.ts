@@ -81,6 +81,7 @@ export function alreadyAnnotated(name: string, annotations: Labels | undefined):
   return alreadyTagged(name, tagsOf(annotations));
 }
 
+/** The annotation key for a tag key. */
 export function annotationOf(key: string): string {
   return key.replace(":", ".dev/");
 }

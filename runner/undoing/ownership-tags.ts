@@ -152,10 +152,12 @@ export function readLeft<T>(
   });
 }
 
+/** Whether something carries the ownership tags of this fault of this run. */
 export function isTaggedBy(tags: Tags | undefined, fault: string, { run }: Pick<FaultContext, "run">): boolean {
   return tags?.[ownershipTagKeys.run] === run.id && tags[ownershipTagKeys.fault] === fault;
 }
 
+/** The filters that find what carries them. */
 export function ownershipFilter(fault: string, { run }: Pick<FaultContext, "run">): Record<string, readonly string[]> {
   return { [`tag:${ownershipTagKeys.run}`]: [run.id], [`tag:${ownershipTagKeys.fault}`]: [fault] };
 }

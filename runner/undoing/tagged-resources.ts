@@ -273,6 +273,7 @@ async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look,
   return seen;
 }
 
+/** Its display name. */
 export function nameOf({ type, name, namespace }: Pick<SeenThing, "type" | "name" | "namespace">): string {
   return `${type} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }

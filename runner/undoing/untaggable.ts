@@ -31,6 +31,7 @@ export interface SeenAlarm {
 
 const folderOf = ({ etcd }: Pick<Environment, "etcd">): string => `${etcd?.prefix ?? ""}alarms/`;
 
+/** The key with the ownership tags of an alarm. */
 export function alarmKey(environment: Pick<Environment, "etcd">, id: string): string {
   return `${folderOf(environment)}${id}`;
 }
@@ -158,6 +159,7 @@ export function shiftComment(
 
 const beginOf = (fault: string, { run }: Pick<FaultContext, "run">): string => `firedrill ${run.id} ${fault}`;
 
+/** Whether a shift was started by this fault of this run. */
 export function isShiftOf(
   { comment }: Pick<ZonalShift, "comment">,
   fault: string,
@@ -206,6 +208,7 @@ export function balancerName(arn: string): string {
   return arn.split("/").at(-2) ?? arn;
 }
 
+/** The command to move the traffic back by hand. */
 export function cancelShiftByHand(environment: Environment, id: Word): string {
   return awsCommand(environment, "arc-zonal-shift", "cancel-zonal-shift", "--zonal-shift-id", id);
 }

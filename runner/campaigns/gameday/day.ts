@@ -99,6 +99,7 @@ export type DayEntry = {
   } & DayBodies[T];
 }[DayEntryType];
 
+/** What a day keeps of a run that was judged. */
 export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
   return {
     id: run.id,

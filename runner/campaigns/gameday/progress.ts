@@ -14,6 +14,7 @@ interface DayProgress {
 
 type StepState = "under way" | "postponed" | "done";
 
+/** How far a day has come, from its journal. */
 export function progressOf(entries: readonly DayEntry[]): DayProgress {
   const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const states = new Map<number, StepState>();
@@ -59,6 +60,7 @@ function stateAfter(
   }
 }
 
+/** Whether there is anything left to resume. */
 export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
   const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const { next, cutOff, postponed } = progressOf(entries);

@@ -68,6 +68,7 @@ export interface SummedTime {
   readonly minusMs: number;
 }
 
+/** Pure. */
 export function summaryOf(judged: JudgedRun): RunSummary {
   const { run, verdict, score, slos, waterfall, faults, responses, scenario, plan } = judged;
   return {

@@ -85,6 +85,7 @@ export interface OpenSlot {
   readonly begun: RecordOf<"begun"> | undefined;
 }
 
+/** Works out where a schedule stands. Pure. */
 export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
   const seen = new Map<string, { recurs: string; untilMs: number }>();
   const claimed = new Set<string>();

@@ -89,6 +89,7 @@ export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): Ne
   }));
 }
 
+/** What the last run of a drill came to. Pure. */
 export function lastRun({ drill, run, startedAt: at, verdict, exitCode, headline: says }: RunSummary): LastRun {
   return { drill, run, at, verdict, exitCode, says };
 }

@@ -236,6 +236,7 @@ function numbered(statements: readonly Statement[]): Statement[] {
 /** IAM's limit for a managed policy, in characters without white space. */
 const longestPolicy = 6_144;
 
+/** As few policies as hold all statements. */
 export function inPolicies(statements: readonly Statement[]): Policy[] {
   const policies: Statement[][] = [];
   for (const one of statements) {

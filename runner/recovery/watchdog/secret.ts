@@ -143,6 +143,7 @@ export interface UndoRecords {
   add(entry: Entry): Promise<void>;
 }
 
+/** The entries as a journal's text, `run.started` first. */
 export function journalText(entries: readonly Entry[]): string {
   return entries.map((entry) => `${JSON.stringify(entry)}\n`).join("");
 }
