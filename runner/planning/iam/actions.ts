@@ -182,7 +182,7 @@ export function arnsOf(
   return `arn:${partition}:ec2:${region}:${accountId}:${type}/*`;
 }
 
-/** The same, narrowed to the VPCs and keys of `aws.policy`. */
+/** The ARNs of a type, narrowed to the VPCs and keys of `aws.policy`. */
 export function narrowedArns(type: ResourceType, aws: NonNullable<Environment["aws"]>): string[] {
   const all = arnsOf(type, aws);
   const { vpcs, kmsKeys } = aws.policy ?? {};

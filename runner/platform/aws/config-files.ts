@@ -176,7 +176,7 @@ async function configuredEndpoint(aws: Chosen, variables: Variables, id: string)
   return text ? { by: `endpoint_url of profile ${name} in AWS's configuration file`, text } : undefined;
 }
 
-/** The same as SDK client options, so that the clients don't look for one themselves. */
+/** The configured endpoint as SDK client options, so that the clients don't look for one themselves. */
 export async function endpointOf(aws: Chosen, variables: Variables, id: string) {
   const endpoint = aws.endpoint ?? (await configuredEndpoint(aws, variables, id))?.text;
   return { ignoreConfiguredEndpointUrls: true, ...(endpoint === undefined ? {} : { endpoint }) };

@@ -3,7 +3,7 @@ export interface Sample {
   readonly value: number;
 }
 
-/** The same at a point in time: UTC, milliseconds since 1970. */
+/** A sample at a Unix time, in milliseconds. */
 export interface Point extends Sample {
   readonly atMs: number;
 }

@@ -301,7 +301,7 @@ export async function lockStanding(store: LockStore, clock: Clock): Promise<Lock
     : { ...free, busy: whyNot(held, store, clock) };
 }
 
-/** The same, for an expired lock. */
+/** What the runs behind an expired lock may have left broken, each with a remedy. */
 export async function leftBy(held: LockRecord, store: Pick<LockStore, "where">): Promise<string[]> {
   const others = held.displaced ? await leftBy(held.displaced, store) : [];
   if (held.leavesNothing) return others;
