@@ -4,7 +4,9 @@
  */
 export {
   ascending,
+  nthSmallest,
   quantile,
+  quantileInPlace,
   timedOut,
   usualLatencies,
   type Answer,

@@ -351,6 +351,17 @@ export type RawHole = z.output<typeof hole>;
  * doesn't know pass.
  */
 export function flawOf(entry: Entry): string | undefined {
+  // A long run has millions of plain observations, and their schema takes ten times as long as this check.
+  if (entry.type === "observations" && Array.isArray(entry.raw))
+    return schemaFlaw({ ...entry, raw: entry.raw.filter((one) => !isPlain(one)) }) && schemaFlaw(entry);
+  return schemaFlaw(entry);
+}
+
+function isPlain(one: unknown): boolean {
+  return Array.isArray(one) && one.length === 3 && Number.isFinite(one[0]) && Number.isFinite(one[1]) && one[2] === "g";
+}
+
+function schemaFlaw(entry: Entry): string | undefined {
   const body = Object.hasOwn(entrySchemas, entry.type) ? entrySchemas[entry.type].safeParse(entry).error : undefined;
   const issue = (lineSchema.safeParse(entry).error ?? body)?.issues[0];
   return issue && `${issue.path.join(".")}: ${issue.message}`;

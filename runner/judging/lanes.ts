@@ -1,4 +1,4 @@
-import { ascending, quantile, type Plan } from "../core/index.ts";
+import { quantileInPlace, type Plan } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import type { InstanceLife, JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
@@ -22,15 +22,13 @@ export function judgedProbe({ name, kind, everyMs, streams, stands }: ProbeHisto
 
 function judgedStream({ name, observations, outages, requests }: StreamHistory, everyMs: number): JudgedStream {
   if (requests) return { name, segments: segmentsOf(observations, everyMs), outages, ...countedRequests(requests) };
-  const counts = { good: 0, bad: 0, unknown: 0 };
   const reasons = new Map<string, number>();
   observations.each((_start, _end, value, why) => {
-    counts[value] += 1;
     if (value !== "good" && why) reasons.set(why, (reasons.get(why) ?? 0) + 1);
   });
   return {
     name,
-    ...counts,
+    ...observations.counts,
     segments: segmentsOf(observations, everyMs),
     outages,
     latency: latencySlices(observations),
@@ -90,32 +88,24 @@ function joinerOf(
 }
 
 function latencySlices(observations: ObservationColumns): JudgedStream["latency"] {
-  let firstMs = Infinity;
-  let lastMs = -Infinity;
-  observations.each((start, _end, value) => {
-    if (value !== "good") return;
-    if (firstMs === Infinity) firstMs = start;
-    lastMs = start;
-  });
-  if (firstMs === Infinity) return [];
-  const sliceMs = Math.max(1_000, Math.ceil((lastMs - firstMs) / maxSlices / 1_000) * 1_000);
-  const slices = new Map<number, number[]>();
+  const size = observations.counts.good;
+  if (size === 0) return [];
+  const [starts, latencies] = [new Float64Array(size), new Float64Array(size)];
+  let at = 0;
   observations.each((start, end, value) => {
     if (value !== "good") return;
-    const index = Math.floor(start / sliceMs);
-    const slice = slices.get(index);
-    if (slice) slice.push(end - start);
-    else slices.set(index, [end - start]);
+    starts[at] = start;
+    latencies[at++] = end - start;
   });
-  return [...slices].map(([index, latencies]) => {
-    const sorted = latencies.sort(ascending);
-    return {
-      atMs: (index + 0.5) * sliceMs,
-      p50: rounded(quantile(sorted, 0.5)!),
-      p99: rounded(quantile(sorted, 0.99)!),
-      max: rounded(sorted.at(-1)!),
-    };
-  });
+  const sliceMs = Math.max(1_000, Math.ceil((starts.at(-1)! - starts[0]!) / maxSlices / 1_000) * 1_000);
+  const slices = [];
+  for (let from = 0, to = 0; from < size; from = to) {
+    const index = Math.floor(starts[from]! / sliceMs);
+    while (to < size && Math.floor(starts[to]! / sliceMs) === index) to += 1;
+    const of = (q: number): number => rounded(quantileInPlace(latencies.subarray(from, to), q)!);
+    slices.push({ atMs: (index + 0.5) * sliceMs, p50: of(0.5), p99: of(0.99), max: of(1) });
+  }
+  return slices;
 }
 
 function rounded(ms: number): number {

@@ -13,9 +13,10 @@ interface Chunk {
 /** Takes a fifth of the memory of objects, as a long drill has millions of observations. Reasons are interned. */
 export class ObservationColumns {
   private chunks: Chunk[] = [];
-  private readonly reasons: string[] = [];
+  private readonly reasons = [""];
   private readonly reasonIndex = new Map<string, number>();
   private count = 0;
+  readonly counts = { good: 0, bad: 0, unknown: 0 };
   private latest = -Infinity;
   private inOrder = true;
 
@@ -33,8 +34,9 @@ export class ObservationColumns {
     chunk.start[at] = start;
     chunk.end[at] = end;
     chunk.value[at] = values.indexOf(value);
-    chunk.why[at] = this.reason(why);
+    chunk.why[at] = why === "" ? 0 : this.reason(why);
     this.count += 1;
+    this.counts[value] += 1;
     this.inOrder &&= start >= this.latest;
     this.latest = start;
   }
@@ -49,14 +51,25 @@ export class ObservationColumns {
     return this.count;
   }
 
-  /** Visits all in order of start, without allocating objects, which would cost more than the counting. */
-  each(visit: (start: number, end: number, value: Value, why: string) => void): void {
+  /**
+   * Visits those that started from `fromMs` to `toMs`, in order of start, without allocating objects, which would cost
+   * more than the counting.
+   */
+  each(
+    visit: (start: number, end: number, value: Value, why: string) => void,
+    fromMs = -Infinity,
+    toMs = Infinity,
+  ): void {
     this.putInOrder();
     let left = this.count;
     for (const { start, end, value, why } of this.chunks) {
       const size = Math.min(chunkSize, left);
-      for (let at = 0; at < size; at += 1) visit(start[at]!, end[at]!, values[value[at]!]!, this.reasons[why[at]!]!);
       left -= size;
+      if (start[size - 1]! < fromMs) continue;
+      for (let at = firstFrom(start.subarray(0, size), fromMs); at < size; at += 1) {
+        if (start[at]! > toMs) return;
+        visit(start[at]!, end[at]!, values[value[at]!]!, this.reasons[why[at]!]!);
+      }
     }
   }
 
@@ -74,6 +87,7 @@ export class ObservationColumns {
     const sorted = this.toArray().sort((a, b) => a.start - b.start);
     this.chunks = [];
     this.count = 0;
+    for (const value of values) this.counts[value] = 0;
     this.latest = -Infinity;
     for (const { start, end, value, why } of sorted) this.add(start, end, value, why);
   }

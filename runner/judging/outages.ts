@@ -62,7 +62,9 @@ export function findOutages(
   const goods = goodsOf(asked);
   const latencyOf = (one: number): number =>
     Math.max(0, asked.end[one]! - asked.start[one]! - (told.get(asked.start[one]!)?.unreadMs ?? 0));
-  const usualBefore = usualLatencies(Float64Array.from(goods, latencyOf), everyMs);
+  const latencies = new Float64Array(goods.length);
+  for (let index = 0; index < goods.length; index++) latencies[index] = latencyOf(goods[index]!);
+  const usualBefore = usualLatencies(latencies, everyMs);
   const presence = presenceOf(columns, everyMs);
   const outages: Outage[] = [];
   const silences: Silence[] = [];
@@ -126,8 +128,7 @@ interface Asked {
 }
 
 function askedOf(observations: ObservationColumns): Asked {
-  let size = 0;
-  observations.each((_start, _end, value) => (size += value === "unknown" ? 0 : 1));
+  const size = observations.size - observations.counts.unknown;
   const [start, end, good] = [new Float64Array(size), new Float64Array(size), new Uint8Array(size)];
   const whys = new Map<number, string>();
   let index = 0;
@@ -168,7 +169,7 @@ function goodsOf({ size, end, good }: Asked): Uint32Array {
 }
 
 /** The outages that may overlap the interval; `outages` must be sorted by time. */
-export function outagesBetween(outages: readonly Outage[], from: number, to: number): Outage[] {
+export function outagesBetween(outages: readonly Outage[], from: number, to: number): readonly Outage[] {
   let low = 0;
   let high = outages.length;
   while (low < high) {
@@ -178,8 +179,10 @@ export function outagesBetween(outages: readonly Outage[], from: number, to: num
   }
   let until = low;
   while (until < outages.length && outages[until]!.start.min <= to) until++;
-  return outages.slice(low, until);
+  return low === until ? none : outages.slice(low, until);
 }
+
+const none: readonly Outage[] = [];
 
 interface Gap {
   /** By start; those from `next` on started after the last good one that had arrived. */

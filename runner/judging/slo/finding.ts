@@ -63,21 +63,15 @@ export function usedOf(value: number, limit: number): number {
 }
 
 /** The checks in the window, except those still pending when it ended. */
-export function inWindow(stream: StreamHistory, window: Window): Observation[] {
-  const found: Observation[] = [];
-  eachInWindow(stream, window, (start, end, value, why) => found.push({ start, end, value, why }));
-  return found;
-}
-
-/** The same, one by one: a long drill has millions. */
 export function eachInWindow(
   { observations }: StreamHistory,
   { fromMs, toMs }: Window,
   visit: Parameters<ObservationColumns["each"]>[0],
 ): void {
-  observations.each((start, end, value, why) => {
-    if (start >= fromMs && start <= toMs && !(value === "unknown" && end >= toMs)) visit(start, end, value, why);
-  });
+  const settled: typeof visit = (start, end, value, why) => {
+    if (value !== "unknown" || end < toMs) visit(start, end, value, why);
+  };
+  observations.each(settled, fromMs, toMs);
 }
 
 /**
@@ -91,9 +85,13 @@ export function failedInFlight(stream: StreamHistory, window: Window): Observati
 /** Checks that were pending when the window began, and came back bad. */
 export function badAsItBegan({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
   const found: Observation[] = [];
-  observations.each((start, end, value, why) => {
-    if (start < fromMs && end > fromMs && value === "bad") found.push({ start, end, value, why });
-  });
+  observations.each(
+    (start, end, value, why) => {
+      if (start < fromMs && end > fromMs && value === "bad") found.push({ start, end, value, why });
+    },
+    -Infinity,
+    fromMs,
+  );
   return found;
 }
 
@@ -183,9 +181,7 @@ export function notAsked(stream: StreamHistory, everyMs: number, { fromMs, toMs 
     missing += Math.max(0, Math.round((ms - before) / everyMs) - 1);
     before = ms;
   };
-  stream.observations.each((start) => {
-    if (start >= fromMs && start <= toMs) askedAt(start);
-  });
+  stream.observations.each(askedAt, fromMs, toMs);
   askedAt(toMs);
   return missing;
 }

@@ -1,4 +1,4 @@
-import type { Bar } from "../../core/index.ts";
+import { nthSmallest, type Bar } from "../../core/index.ts";
 import { firstArrivals, isOnItsWay } from "../events.ts";
 import { stalledMs } from "../observations.ts";
 import type { EventHistory, ProbeHistory } from "../run-history.ts";
@@ -80,10 +80,7 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
     });
   }
   if (good === 0) return undefined;
-  const [slow, fast] = [
-    slowest.subarray(0, good).sort(),
-    fastest === slowest ? slowest.subarray(0, good) : fastest.subarray(0, good).sort(),
-  ];
+  const [slow, fast] = [slowest.subarray(0, good), fastest.subarray(0, good)];
   const unknownFor = (limitMs: number): number =>
     probe.streams
       .flatMap((stream) =>
@@ -162,7 +159,7 @@ function deliveries(events: EventHistory, { window, blind }: Pick<SloInput, "win
     );
   }
   if (slowest.length === missing) return undefined;
-  const [fast, slow] = [Float64Array.from(fastest).sort(), Float64Array.from(slowest).sort()];
+  const [fast, slow] = [Float64Array.from(fastest), Float64Array.from(slowest)];
   return {
     quantile: (q) => ({ min: quantileOf(fast, 0, 0, q), max: quantileOf(slow, 0, 0, q) }),
     among: () => ({ counts: "events", of: slowest.length, unknown: missing }),
@@ -175,7 +172,7 @@ interface Told {
 }
 
 /** The `q` quantile of the values, padded with so many zeros before and infinities after. */
-function quantileOf(sorted: Float64Array, zeros: number, infinities: number, q: number): number {
-  const index = Math.max(0, Math.ceil(q * (zeros + sorted.length + infinities)) - 1) - zeros;
-  return index < 0 ? 0 : (sorted[index] ?? Infinity);
+function quantileOf(values: Float64Array, zeros: number, infinities: number, q: number): number {
+  const index = Math.max(0, Math.ceil(q * (zeros + values.length + infinities)) - 1) - zeros;
+  return index < 0 ? 0 : (nthSmallest(values, index) ?? Infinity);
 }

@@ -3,7 +3,7 @@ import { faultBar, recoveryEndMs } from "../history.ts";
 import type { Observation, Stall } from "../observations.ts";
 import { outagesBetween } from "../outages.ts";
 import type { FaultHistory, ProbeHistory, StreamHistory } from "../run-history.ts";
-import { badAsItBegan, inWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
+import { badAsItBegan, eachInWindow, longestLateMs, toleratedMs, type Window } from "./finding.ts";
 
 export interface Recovered {
   /** On the run's clock; `max` is infinite if it never recovered. The window's start if it never went bad. */
@@ -69,6 +69,17 @@ export function recoveryFrom(
  * if no stream has data.
  */
 export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: number): ProbeRecovered | null {
+  const cache = measured.get(probe) ?? new Map<string, ProbeRecovered | null>();
+  measured.set(probe, cache);
+  const key = [since.fromMs, since.toMs, since.isCut, since.limitMs, stableForMs].join();
+  if (!cache.has(key)) cache.set(key, measureAll(probe, since, stableForMs));
+  return cache.get(key) ?? null;
+}
+
+/** Every SLO, the verdict and each target's waterfall ask for the same recovery. */
+const measured = new WeakMap<ProbeHistory, Map<string, ProbeRecovered | null>>();
+
+function measureAll(probe: ProbeHistory, since: Since, stableForMs: number): ProbeRecovered | null {
   const found = probe.streams.map((stream) => measure(stream, probe, since, stableForMs));
   if (found.every((one) => one === null)) return null;
   // A stream without data may never have recovered.
@@ -101,28 +112,40 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
 
 /** Unknown answers are counted once as good and once as bad, which gives the error bar. */
 function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stableForMs: number): Recovered | null {
-  const asked = inWindow(stream, window).filter(({ end }) => !window.isCut || end < window.toMs);
-  if (asked.every(({ value }) => value === "unknown")) return null;
-  const unknown = stretchesUnknown(asked, probe, window);
+  const asked: Answers = (visit) =>
+    eachInWindow(stream, window, (start, end, value, why) => {
+      if (!window.isCut || end < window.toMs) visit({ start, end, value, why });
+    });
+  const { lastKnown, unknown, isAllKnown } = coverageOf(asked, probe, window);
+  if (!lastKnown) return null;
   const caught = badAsItBegan(stream, window);
-  const answers = [
-    ...caught,
-    ...asked,
-    ...unknown.map(({ from, to }): Observation => ({ start: from, end: to, value: "unknown", why: "" })),
-  ].sort((a, b) => a.start - b.start);
   const lateMs = longestLateMs(probe);
   const { delayMs = 0 } = probe;
   const input = {
-    answers,
     stream,
     window,
     stableForMs: stableForMs + delayMs,
     isLong: (one: Observation) => unknown.some(({ from, to }) => one.start >= from && one.start < to),
   };
   const isWrong = (one: Observation): boolean => one.value === "bad" || waitedOut(one, stream, lateMs);
-  const known = [...caught, ...asked.filter(({ value }) => value !== "unknown")];
+  const known: Answers = (visit) => {
+    caught.forEach(visit);
+    asked((one) => one.value !== "unknown" && visit(one));
+  };
+  const all: Answers = (visit) => {
+    const gaps = unknown.map(({ from, to }): Observation => ({ start: from, end: to, value: "unknown", why: "" }));
+    let next = 0;
+    caught.forEach(visit);
+    asked((one) => {
+      while (next < gaps.length && gaps[next]!.start < one.start) visit(gaps[next++]!);
+      visit(one);
+    });
+    gaps.slice(next).forEach(visit);
+  };
   const best = lastReturn({ ...input, answers: known, isWrong });
-  const worst = lastReturn({ ...input, isWrong: (one) => one.value === "unknown" || isWrong(one) });
+  const worst = isAllKnown
+    ? best
+    : lastReturn({ ...input, answers: all, isWrong: (one) => one.value === "unknown" || isWrong(one) });
   const earliestMs = Math.min(best.at.min, worst.at.min);
   return {
     ...worst,
@@ -131,7 +154,7 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
       max: Math.max(best.at.max, worst.at.max),
     },
     wasBad: best.wasBad || worst.wasBad,
-    endsBad: best.endsBad && isNearEnd(known.at(-1)!, probe, window),
+    endsBad: best.endsBad && isNearEnd(lastKnown, probe, window),
     isLost: best.endsBad && stream.isLost === true && !window.isCut,
   };
 }
@@ -144,26 +167,41 @@ function isNearEnd({ start, end }: Observation, { everyMs, timeoutMs }: ProbeHis
   return toMs - start <= 2.5 * everyMs + 2 * Math.min(end - start, timeoutMs);
 }
 
-/** Gaps in the data that are longer than tolerated. At the end, a question may be pending for its whole timeout. */
-function stretchesUnknown(
-  asked: readonly Observation[],
+/** Visits answers in order of start. A long drill has millions, so they are never in an array. */
+type Answers = (visit: (one: Observation) => void) => void;
+
+/**
+ * `unknown` are the stretches without a known answer that are longer than tolerated. At the end, a check may have been
+ * pending for its whole timeout.
+ */
+function coverageOf(
+  asked: Answers,
   probe: ProbeHistory,
   { fromMs, toMs, limitMs }: Since,
-): Stall[] {
+): { lastKnown: Observation | undefined; unknown: Stall[]; isAllKnown: boolean } {
   const tolerated = toleratedMs(probe, limitMs);
-  const known = asked.filter(({ value }) => value !== "unknown").map(({ start }) => start);
-  const edges = [fromMs, ...known];
-  const found = known.flatMap((to, index) => (to - edges[index]! > tolerated ? [{ from: edges[index]!, to }] : []));
-  const last = edges.at(-1)!;
-  return toMs - last > tolerated + probe.everyMs ? [...found, { from: last, to: toMs }] : found;
+  const unknown: Stall[] = [];
+  let lastKnown: Observation | undefined;
+  let hasUnknown = false;
+  asked((one) => {
+    if (one.value === "unknown") {
+      hasUnknown = true;
+      return;
+    }
+    const from = lastKnown?.start ?? fromMs;
+    if (one.start - from > tolerated) unknown.push({ from, to: one.start });
+    lastKnown = one;
+  });
+  const from = lastKnown?.start ?? fromMs;
+  if (toMs - from > tolerated + probe.everyMs) unknown.push({ from, to: toMs });
+  return { lastKnown, unknown, isAllKnown: !hasUnknown && unknown.length === 0 };
 }
 
 /** The journal rounds times, so the streak that ended the run may look slightly too short. */
 const roundedMs = 0.01;
 
 interface Streaks {
-  /** Sorted by start. */
-  readonly answers: readonly Observation[];
+  readonly answers: Answers;
   readonly stream: StreamHistory;
   readonly window: Since;
   readonly stableForMs: number;
@@ -184,23 +222,24 @@ function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: S
   /** The return that a single wrong answer may have interrupted. */
   let before: { lastWrong: Observation | undefined; arrival: number; passing: Window | undefined } | undefined;
   let passing: Window | undefined;
-  for (const one of answers) {
+  let last!: Observation;
+  answers((one) => {
+    last = one;
     if (isWrong(one)) {
       const isSingle = outagesBetween(stream.outages, one.start, one.start).length === 0 && !isLong(one);
       before = lasted && isSingle ? { lastWrong, arrival: arrival!, passing } : undefined;
       if (lasted && lastWrong) passing ??= { fromMs: arrival!, toMs: one.start };
       [lastWrong, arrival, lasted] = [one, undefined, false];
-      continue;
+      return;
     }
     // A later question may have been answered earlier.
     if (arrival !== undefined) arrival = Math.min(arrival, one.end);
     else arrival = lastWrong ? Math.min(one.end, endOfOutage(lastWrong, stream)) : one.start;
     lasted ||= one.end - arrival >= stableForMs - roundedMs;
-    if (!lasted || !before) continue;
+    if (!lasted || !before) return;
     ({ lastWrong, arrival, passing } = before);
     before = undefined;
-  }
-  const last = answers.at(-1)!;
+  });
   // It was back until the next fault began; one missing answer just before that doesn't matter.
   if (before && window.isCut && last === lastWrong && last.value === "unknown") {
     ({ lastWrong, arrival, passing } = before);

@@ -84,12 +84,24 @@ describe("a journal that something happened to", () => {
     const entries = whole();
     const at = entries.findIndex(({ type }) => type === "observations");
     const { run, problems } = await renders(
-      `${linesOf(entries.map((entry, index) => (index === at ? { ...entry, raw: [[0, "soon", "g"]] } : entry))).join("\n")}\n`,
+      `${linesOf(
+        entries.map((entry, index) =>
+          index === at
+            ? {
+                ...entry,
+                raw: [
+                  [0, 1, "g"],
+                  [0, "soon", "g"],
+                ],
+              }
+            : entry,
+        ),
+      ).join("\n")}\n`,
     );
     assert.match(
       problems[0]!,
       new RegExp(
-        `journal\\.ndjson:${at + 1} is a damaged observations entry, and was left out \\(raw\\.0\\.1: .*expected number`,
+        `journal\\.ndjson:${at + 1} is a damaged observations entry, and was left out \\(raw\\.1\\.1: .*expected number`,
       ),
     );
     assert.equal(run.verdict.value, "inconclusive");

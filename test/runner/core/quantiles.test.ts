@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { nthSmallest } from "../../../runner/core/index.ts";
+
+describe("a quantile of unsorted latencies", () => {
+  it("is the value that sorting would put there", () => {
+    const values = fc.array(fc.oneof(fc.nat(5), fc.nat(), fc.constant(Infinity)), { maxLength: 200, size: "max" });
+    fc.assert(
+      fc.property(values, fc.nat(200), (all, n) => {
+        assert.equal(nthSmallest(Float64Array.from(all), n), Float64Array.from(all).sort()[n]);
+      }),
+    );
+  });
+
+  it("is right for latencies that rise and fall, which make the worst pivots", () => {
+    const hill = Float64Array.from({ length: 10_001 }, (_, index) => 5_000 - Math.abs(index - 5_000));
+    for (const n of [0, 100, 5_000, 10_000]) assert.equal(nthSmallest(hill.slice(), n), n >> 1);
+  });
+});
