@@ -2,7 +2,7 @@ import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 
-/** The nine members on the machines of a platform in memory: each answers while its machine runs. */
+/** Nine etcd members on the fake machines. Each answers while its machine runs. */
 export function fakeEtcd(aws: FakeAws): EtcdFleet {
   const machines = [...aws.instances.values()].map(({ id, name }) => ({
     id,
@@ -32,7 +32,7 @@ export function fakeEtcd(aws: FakeAws): EtcdFleet {
       revision: 7,
     };
   };
-  /** What is written, and alarms, are the same at all of them. */
+  /** Keys and alarms are shared by all members. */
   const whileRunning = (id: string): Partial<EtcdMemberClient> => {
     const { alarms, setNoSpace, put, deletePrefix, keys, store } = aws.etcd.fleet().members[0]!;
     const runningOnly =

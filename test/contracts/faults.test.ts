@@ -19,7 +19,7 @@ const { faults, probes } = await loadKinds();
 const withoutJournal: Readonly<Record<string, string>> = {};
 
 describe("every kind of fault", () => {
-  it("is a file in runner/faults/ by the name of the kind", async () => {
+  it("is a file in runner/faults/ named after its kind", async () => {
     const files = (await readdir(new URL("../../runner/faults/", import.meta.url)))
       .filter((file) => file.endsWith(".ts") && file !== "index.ts")
       .sort();
@@ -38,12 +38,12 @@ describe("every kind of fault", () => {
 function honours(kind: string, fault: Fault): void {
   const aZone = someTargets(fault);
 
-  it("says what it does in a line that fits into a list of 80 columns", () => {
+  it("has a summary that fits into 80 columns", () => {
     assert.match(fault.summary, /^[a-z].{20,58}[^.]$/);
     assert.match(fault.description ?? "None.", /^[A-Z].*\.$/);
   });
 
-  it("has an example that loads as a whole drill, and that can be planned", async () => {
+  it("has an example that loads and plans", async () => {
     const drill = loadScenario(drillWithFault({ faults, probes }, kind), {
       file: kind,
       vocabulary: { faults, probes },
@@ -58,7 +58,7 @@ function honours(kind: string, fault: Fault): void {
     assert.deepEqual(plan.objections, []);
   });
 
-  it("adds only keys that all faults do not have, explains each, and refuses others", () => {
+  it("describes its own keys, repeats no common key, and rejects unknown ones", () => {
     assert.deepEqual(
       Object.keys(fault.schema.shape).filter((key) => key in faultBase.shape),
       [],
@@ -71,14 +71,14 @@ function honours(kind: string, fault: Fault): void {
     assert.equal(fault.schema.safeParse({ ...neededKeys(fault), nosuchkey: 1 }).success, false);
   });
 
-  it("selects by words of the one vocabulary", () => {
+  it("uses only the common selectors", () => {
     assert.deepEqual(
       fault.selects.filter((key) => !(key in selectSchema.shape)),
       [],
     );
   });
 
-  it("lists the AWS actions that it needs, as IAM writes them, each once, or the rules of RBAC", () => {
+  it("lists its IAM actions, each once, or its RBAC rules", () => {
     const { iam, rbac = [] } = fault.permissions;
     assert.ok(
       iam.length > 0 || rbac.length > 0 || fault.needs?.some((one) => one === "reach" || one === "etcd"),
@@ -90,13 +90,13 @@ function honours(kind: string, fault: Fault): void {
     assert.equal(new Set(iam).size, iam.length);
   });
 
-  it("asks for no change that it has no permission for", async () => {
+  it("makes no change that its permissions don't list", async () => {
     const one = underTest(fault);
     const plan = await one.plan(aZone);
     await one.inject(plan);
     if (plan.undo) await one.undo(plan);
     const allowed = new Set(fault.permissions.iam.map((action) => action.split(":")[1]));
-    // Auto Scaling's DeleteTags and EC2's are two permissions of one name; both are listed where they are used.
+    // Auto Scaling and EC2 both have a DeleteTags; each is listed where it is used.
     const asked = new Set(
       one.aws.changes.filter((change) => /^[A-Z]/.test(change)).map((change) => change.split(" ")[0]!),
     );
@@ -116,14 +116,14 @@ function honours(kind: string, fault: Fault): void {
     );
   });
 
-  it("has an undo, and says what that does, exactly when its plan has a record for it, and the record survives the disk", async () => {
+  it("has a described undo exactly when its plan has an undo record, which survives the disk", async () => {
     const plan = await underTest(fault).plan(aZone);
     assert.equal(fault.undo !== undefined, plan.undo !== null);
     assert.equal(fault.undoneBy !== undefined, plan.undo !== null);
     assert.deepEqual(JSON.parse(JSON.stringify(plan.undo)), plan.undo);
   });
 
-  it("makes the record of its undo again from the marks alone, when it has an undo", async () => {
+  it("rebuilds its undo record from the ownership tags alone", async () => {
     if (withoutJournal[kind] !== undefined) return;
     assert.equal(fault.fromTags !== undefined, fault.undo !== undefined);
     if (!fault.fromTags) return;
@@ -139,7 +139,7 @@ function honours(kind: string, fault: Fault): void {
     assert.deepEqual((await one.sweep()).undone, [], "a second sweep finds nothing");
   });
 
-  it("plans without a touch, says what it will do, and draws the same again", async () => {
+  it("plans without changing anything, describes the plan, and picks the same targets again", async () => {
     const aws = new FakeAws();
     const one = underTest(fault, aws);
     const plan = await one.plan(aZone);
@@ -149,7 +149,7 @@ function honours(kind: string, fault: Fault): void {
     assert.deepEqual(await one.plan(aZone), plan);
   });
 
-  it("tells what it touches, so that an environment can hold it back", async () => {
+  it("reports what it touches, so that an environment can deny it", async () => {
     const aws = new FakeAws();
     const plan = await underTest(fault, aws).plan(aZone);
     const planned = { ...plan, id: "f", kind: "k", when: "0s" };
@@ -161,7 +161,7 @@ function honours(kind: string, fault: Fault): void {
   });
 
   if (fault.selects.length > 0)
-    it("does not take an empty selection for a plan", async () => {
+    it("rejects an empty selection", async () => {
       await assert.rejects(
         underTest(fault).plan({ ...aZone, select: { ...aZone.select, names: ["nobody"] } }),
         /matches no/,

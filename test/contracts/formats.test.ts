@@ -9,7 +9,7 @@ import { heldRun, sampleRuns } from "../reports/sample-runs.ts";
 const formats = await loadFormats();
 
 describe("every report format", () => {
-  it("is a file right in reports/, and every such file but the contract is a format", async () => {
+  it("is a file directly in reports/, where every file but the contract is a format", async () => {
     const files = (await readdir(new URL("../../reports/", import.meta.url))).filter((file) => file.endsWith(".ts"));
     assert.deepEqual(
       Object.keys(formats).sort(),
@@ -20,7 +20,7 @@ describe("every report format", () => {
     );
   });
 
-  it("is written to a file of its own", () => {
+  it("has its own output file", () => {
     const extensions = Object.values(formats).flatMap(({ extension }) => (extension === null ? [] : [extension]));
     assert.equal(new Set(extensions).size, extensions.length);
   });
@@ -31,12 +31,12 @@ describe("every report format", () => {
 });
 
 function honours(format: Format): void {
-  it("says what it is for in one sentence, and what its file ends with", () => {
+  it("has a one-sentence summary and an extension", () => {
     assert.match(format.summary, /^[A-Z].*\.$/);
     if (format.extension !== null) assert.match(format.extension, /^[a-z]+$/);
   });
 
-  it("gives the same text for the same run, and leaves the run as it was", () => {
+  it("is deterministic, and doesn't change the run", () => {
     const before = JSON.stringify(heldRun);
     assert.equal(format.render(heldRun), format.render(heldRun));
     assert.equal(JSON.stringify(heldRun), before);
@@ -59,7 +59,7 @@ function honours(format: Format): void {
 
   for (const hostile of hostileTexts) {
     it(`shows no unseen or reordering character of ${JSON.stringify(hostile)}`, () => {
-      // The end of a line of CSV is two characters.
+      // CSV lines end in CR LF.
       const text = format.render(runFullOf(hostile)).replaceAll("\r\n", "\n");
       assert.doesNotMatch(
         text,

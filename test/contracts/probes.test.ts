@@ -15,10 +15,10 @@ import { probeBase } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 
 const { faults, probes } = await loadKinds();
-/** The first of these that a key takes is its value, where it can't be left out. */
+/** A required key gets the first of these that it accepts. */
 const values = [["x"], "x", "http://127.0.0.1:1/", "== 1", 1];
 
-/** The kind's own keys, as few as can be. */
+/** The smallest spec that the kind accepts. */
 function fewest({ schema }: Probe): object {
   const needed = Object.entries(schema.shape as Record<string, z.ZodType>).filter(
     ([, key]) => !key.safeParse(undefined).success,
@@ -29,7 +29,7 @@ function fewest({ schema }: Probe): object {
 }
 
 describe("every kind of probe", () => {
-  it("is a file in runner/probes/ by the name of the kind", async () => {
+  it("is a file in runner/probes/ named after its kind", async () => {
     const files = (await readdir(new URL("../../runner/probes/", import.meta.url)))
       .filter((file) => file.endsWith(".ts") && file !== "index.ts")
       .sort();
@@ -46,12 +46,12 @@ describe("every kind of probe", () => {
 });
 
 function honours(kind: string, probe: Probe): void {
-  it("says what it watches in a line that fits into a list of 80 columns", () => {
+  it("has a summary that fits into 80 columns", () => {
     assert.match(probe.summary, /^[a-z].{20,58}[^.]$/);
     assert.match(probe.description ?? "None.", /^[A-Z].*\.$/);
   });
 
-  it("has an example that loads as a whole drill", () => {
+  it("has an example that loads", () => {
     const scenario = loadScenario(drillWithProbe({ faults, probes }, kind), {
       file: kind,
       vocabulary: { faults, probes },
@@ -62,7 +62,7 @@ function honours(kind: string, probe: Probe): void {
     );
   });
 
-  it("adds only keys that all probes do not have", () => {
+  it("repeats no common key", () => {
     const own = Object.keys(probe.schema.shape);
     assert.deepEqual(
       own.filter((key) => key in probeBase.shape),
@@ -77,27 +77,27 @@ function honours(kind: string, probe: Probe): void {
     );
   });
 
-  it("refuses keys that it does not know", () => {
+  it("rejects unknown keys", () => {
     assert.equal(probe.schema.safeParse({ nosuchkey: 1 }).success, false);
   });
 
-  it("selects by words of the one vocabulary", () => {
+  it("uses only the common selectors", () => {
     assert.deepEqual(
       probe.selects.filter((key) => !(key in selectSchema.shape)),
       [],
     );
   });
 
-  it("lists the AWS actions that it needs, as IAM writes them", () => {
+  it("lists its IAM actions", () => {
     for (const action of probe.permissions.iam) assert.match(action, /^[a-z0-9]+:[A-Z][A-Za-z]+$/);
   });
 
-  it("has a pace and a deadline of its own", () => {
+  it("has a default interval and timeout", () => {
     assert.ok(probe.defaults.everyMs > 0);
     assert.ok(probe.defaults.timeoutMs > 0);
   });
 
-  it("refuses to open on a platform that has nothing of its kind, and says what is missing", async () => {
+  it("refuses to open on an empty platform, and says what is missing", async () => {
     const world = connect(environmentSchema.parse({ name: "bare" }), {
       run: "r",
       version: "0",

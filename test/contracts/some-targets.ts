@@ -1,7 +1,7 @@
 import type { z } from "zod";
 import type { Fault } from "../../runner/kinds/fault.ts";
 
-/** Keys of its own that a drill can't leave out, as its example has them. */
+/** The kind's required keys, with the values of its example. */
 export function neededKeys({ schema, example }: Pick<Fault, "schema" | "example">): Record<string, unknown> {
   const needed = Object.entries(schema.shape as Record<string, z.ZodType>).filter(
     ([, key]) => !key.safeParse(undefined).success,
@@ -10,9 +10,9 @@ export function neededKeys({ schema, example }: Pick<Fault, "schema" | "example"
 }
 
 /**
- * What such a drill says: a selection that the kind takes: all of one zone, or a workload that stands in all.
+ * A selection that the kind accepts: a whole zone, or a workload that spans all zones.
  *
- * @param pick how many of them, where the kind can pick; all when left out
+ * @param pick how many, if the kind can pick; all by default
  */
 export function someTargets(
   { selects, ...fault }: Pick<Fault, "selects" | "schema" | "example">,

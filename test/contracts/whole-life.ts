@@ -23,25 +23,25 @@ export interface LifeInput {
   // Each kind has a spec of its own, which its schema reads here.
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly fault: Fault<any>;
-  /** What the drill says of the fault, besides its kind. */
+  /** The fault's keys in the drill, besides its kind. */
   readonly spec: Record<string, unknown>;
-  /** How long a fault lasts that can be undone, in milliseconds; five minutes when left out. */
+  /** How long a fault with an undo lasts; five minutes by default. */
   readonly lastsMs?: number;
-  /** Makes the platform odd before anything is planned. */
+  /** Changes the platform before planning. */
   before?(aws: FakeAws, clock: SimulatedClock): void;
-  /** What happens to the platform right before the injection's first call, when all has been looked at. */
+  /** Changes the platform after all checks, just before the injection's first call. */
   atLast?(aws: FakeAws, clock: SimulatedClock): void;
-  /** What happens between the injection and the undo. */
+  /** Runs between the injection and the undo. */
   meanwhile?(aws: FakeAws, clock: SimulatedClock): void;
-  /** Somebody else does what the undo does, between the injection and the undo. */
+  /** Someone else reverts the fault before its undo. */
   readonly endedMeanwhile?: boolean;
-  /** What happens right before the undo's first call. */
+  /** Runs just before the undo's first call. */
   beforeUndo?(aws: FakeAws, clock: SimulatedClock): void;
 }
 
 export interface Life {
   readonly run: JudgedRun;
-  /** What the kind has done in it, as a fault or as a response. */
+  /** What the kind did, as a fault or as a response. */
   readonly done: JudgedFault | undefined;
   readonly aws: FakeAws;
   readonly entries: readonly Entry[];
@@ -60,8 +60,8 @@ const trouble: Fault = {
 };
 
 /**
- * A drill of one fault on a platform in memory, through the real engine and the real judge, whose only probe is always
- * good: so the verdict hangs on what is known of the fault and its undo alone. What was hit is back in the end.
+ * Runs one fault on a fake platform through the real engine and judge. The only probe is always good and all targets
+ * come back, so the verdict depends only on the fault and its undo.
  */
 export async function liveThrough({
   fault: kind,

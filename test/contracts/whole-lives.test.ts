@@ -7,14 +7,14 @@ import { liveThrough, type Life } from "./whole-life.ts";
 
 const { faults } = await loadKinds();
 
-/** As EC2 says it. */
+/** In EC2's words. */
 function notAllowed(what: string): Error {
   return Object.assign(new Error(`You are not authorized to perform this operation: ${what}`), {
     name: "UnauthorizedOperation",
   });
 }
 
-/** Others replace all machines, disks and groups, all pods and workloads: what has the same name is another. */
+/** Someone replaces all machines, disks, groups, pods and workloads, keeping their names. */
 function replaceAll(aws: FakeAws): void {
   for (const instance of aws.instances.values()) instance.state = "terminated";
   aws.balancers.forEach((one, index) => aws.balancers.splice(index, 1, { ...one, arn: `${one.arn}-next` }));
@@ -29,10 +29,7 @@ function replaceAll(aws: FakeAws): void {
   }
 }
 
-/**
- * Kinds whose undo loses nothing when others replace all machines, disks, groups, pods and workloads meanwhile, with
- * the reason.
- */
+/** Kinds whose undo is unaffected by {@link replaceAll}, with the reason. */
 const outlives: Readonly<Record<string, string>> = {
   command: "only its own program knows what it has changed",
   "edge-rule": "its rule is in a web ACL, which nobody has replaced",
@@ -42,7 +39,7 @@ const outlives: Readonly<Record<string, string>> = {
   "zone-partition": "it changes subnets, which nobody has replaced",
 };
 
-/** What somebody else makes of the very thing that a kind has changed, while the fault lasts. */
+/** How someone else edits what a kind has changed, during the fault. */
 const edits: Readonly<Record<string, (aws: FakeAws) => void>> = {
   "asg-launch-failure": (aws) =>
     aws.groups.forEach((group) => (group.launchTemplate = { id: "lt-theirs", version: "1" })),
@@ -86,7 +83,7 @@ const edits: Readonly<Record<string, (aws: FakeAws) => void>> = {
   },
 };
 
-/** Kinds that somebody else may end before their time, with the reason. */
+/** Kinds that someone else may end early, with the reason. */
 const mayEnd: Readonly<Record<string, string>> = {
   "fis-experiment": "AWS ends it by itself, as its template says",
   "zonal-shift": "it is a response, and breaks nothing",
@@ -96,7 +93,7 @@ const onMachine =
   "it adds a process, a rule or a file of its own to a machine, or stops what runs there: others can only end that";
 const onlyEnds = "others can only end it, which is what its undo does";
 
-/** Kinds of which nobody can make something else, with the reason. */
+/** Kinds whose changes nobody can edit, with the reason. */
 const noEdits: Readonly<Record<string, string>> = {
   "asg-suspend": onlyEnds,
   "clock-skew": "it is set right by the machine's own count of time, whatever others have set",
@@ -117,12 +114,12 @@ const noEdits: Readonly<Record<string, string>> = {
   "zone-power-loss": onlyEnds,
 };
 
-/** Somebody writes the annotations anew, without ours: what the fault has done to the objects stays. */
+/** Someone rewrites the annotations without ours; the fault's changes stay. */
 function takeMarks({ kubernetes }: FakeAws, resource: string): void {
   for (const [key, object] of kubernetes.objects) if (key.startsWith(`${resource} `)) object.metadata.annotations = {};
 }
 
-/** What people set, without what only marks a thing as ours. */
+/** The platform's settings, without ownership tags. */
 function settings({ groups, interfaces, volumes, kubernetes, acls, etcd }: FakeAws): unknown {
   const pods = [...kubernetes.objects]
     .filter(([key]) => key.startsWith("pods "))
@@ -153,12 +150,12 @@ function isHeld({ run }: Life): boolean {
   return run.verdict.value === "held";
 }
 
-describe("a drill on a platform where the service never suffers", () => {
+describe("a drill whose service is never affected", () => {
   for (const [kind, fault] of Object.entries(faults)) {
     describe(`with ${kind}`, () => {
       const spec = someTargets(fault);
 
-      it("is held when the fault was seen to take effect, and all was put back; a response had nothing to fix", async () => {
+      it("is held when the fault took effect and was undone; a response had nothing to fix", async () => {
         const { run, done } = await liveThrough({ fault, spec });
         const isSeen = done!.effect?.value === "seen" && !fault.responds;
         assert.equal(run.verdict.value, isSeen ? "held" : "inconclusive", run.verdict.headline);
@@ -170,25 +167,25 @@ describe("a drill on a platform where the service never suffers", () => {
         );
       });
 
-      it("is not held when the platform says yes and does nothing", async () => {
+      it("is not held when the platform accepts the calls and does nothing", async () => {
         const life = await liveThrough({ fault, spec, before: (aws) => (aws.meddle = () => "ignored") });
         assert.ok(!isHeld(life), life.run.verdict.headline);
       });
 
-      it("is not held when others have replaced all that it was to hit", async () => {
+      it("is not held when others have replaced all its targets", async () => {
         const life = await liveThrough({ fault, spec, atLast: replaceAll });
         assert.ok(!isHeld(life), life.run.verdict.headline);
       });
 
       if (!fault.undo) return;
 
-      it("is not held, and calls a human, when what breaks is allowed and what puts it back is not", async () => {
+      it("is not held, and needs a human, when the injection is allowed and the undo is denied", async () => {
         const { run } = await liveThrough({ fault, spec, beforeUndo: (aws) => (aws.meddle = notAllowed) });
         assert.equal(run.verdict.exitCode, 6, run.verdict.headline);
       });
 
       if (fault.leavesTrace) {
-        it("is held when it was undone before AWS told of its effect", async () => {
+        it("is held when it was undone before AWS reported its effect", async () => {
           const { run } = await liveThrough({
             fault,
             spec,
@@ -199,7 +196,7 @@ describe("a drill on a platform where the service never suffers", () => {
         });
       }
 
-      it("leaves the same behind when AWS tells of everything four minutes late", async () => {
+      it("ends in the same state when AWS reports everything four minutes late", async () => {
         const [prompt, late] = [
           await liveThrough({ fault, spec }),
           await liveThrough({ fault, spec, before: (aws, clock) => aws.tellsLate({ ms: 240_000 }, clock) }),
@@ -236,10 +233,10 @@ describe("a drill on a platform where the service never suffers", () => {
 
       const edit = edits[kind];
       if (!edit)
-        return void it("can be ended by somebody else, and not be changed", () =>
+        return void it("can be ended by someone else, but not edited", () =>
           assert.ok(noEdits[kind], `say in edits what others make of ${kind}, or in noEdits why they can't`));
 
-      it("is not held when somebody else has changed the same thing meanwhile, and theirs stays", async () => {
+      it("is not held when someone else changed the same thing, and keeps their change", async () => {
         let theirs: unknown;
         const life = await liveThrough({
           fault,

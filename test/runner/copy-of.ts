@@ -1,4 +1,4 @@
-/** A deep copy of plain data. `structuredClone` takes several times as long for small things, and fakes copy many. */
+/** Deep-copies plain data. `structuredClone` is several times slower on small objects, and the fakes copy many. */
 export function copyOf<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(copyOf) as T;

@@ -17,35 +17,34 @@ import { nothingWritten, sampleEnvironment } from "./sample-platform.ts";
 import { sampleScenario } from "./sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "./simulated-clock.ts";
 
-/** A service that tests break and fix: all that the engine's tests know of a platform. */
+/** A service that tests break and fix: the whole platform of the engine's tests. */
 export class Service {
   broken = new Set<string>();
   /** Everything that was done to it, in order. */
   readonly log: string[] = [];
-  /** Thrown by the next injections, or undos, while there are any. */
+  /** Thrown by the next injections or undos, one each. */
   readonly injectErrors: Error[] = [];
   readonly undoErrors: Error[] = [];
-  /** An injection, or an undo, whose answer takes this long, in milliseconds. */
   injectTakesMs = 0;
   undoTakesMs = 0;
-  /** An injection stops waiting when the run is to end. */
+  /** The injection stops waiting when the run is stopping. */
   heedsStop = false;
-  /** Whether an injection says before it waits that it has marked all. */
+  /** The injection calls `allMarked` before it waits. */
   marksFirst = false;
   undoAwaits: string | undefined;
   /** An injection finds its target gone. */
   spares = false;
-  /** The machine that a fault is to stop, by the id of the fault. */
+  /** The machine that a fault stops, by fault id. */
   machineOf = (_fault: string): string => "i-1";
-  /** What an undo does not find any more. */
+  /** What the undo can no longer find. */
   undoMisses: string | undefined;
-  /** What an undo finds as it was before the fault. */
+  /** What the undo finds already restored. */
   undoFindsEnded: string | undefined;
-  /** Whom an undo finds to live on, though the plan took them for lost. */
+  /** Targets that the undo finds alive, though the plan counted them as lost. */
   undoFindsAlive: readonly string[] = [];
-  /** What an injection learns: its undo is told. */
+  /** What the injection adds to its undo record. */
   learns: string | undefined;
-  /** How the effect of a fault is seen; at once, as long as no test says otherwise. */
+  /** By default, the effect is seen at once. */
   observe: NonNullable<Fault["observe"]> = async ({ targets }) =>
     targets.map(({ id, name }) => ({ id, took: true, says: `${name} is hit` }));
   /** Its effect can be seen after the undo, too. */
@@ -53,7 +52,7 @@ export class Service {
   answer: () => Answer = () => (this.broken.size > 0 ? { value: "bad", why: "broken" } : { value: "good" });
 }
 
-/** A fault that breaks the service and can undo it, one that kills it for a while, and a probe. */
+/** A fault with an undo, one that kills the service for a while, and a probe. */
 export function serviceKinds(service: Service): Kinds {
   const targets = [
     {
@@ -132,14 +131,13 @@ export function serviceKinds(service: Service): Kinds {
 export interface Ran {
   readonly outcome: Outcome;
   readonly entries: readonly Entry[];
-  /** Entries of one type. */
   of<T extends EntryType>(type: T): Extract<Entry, { type: T }>[];
 }
 
 /**
- * Runs a drill on the service by a simulated clock.
+ * Runs a drill on the service, on a simulated clock.
  *
- * @param during called when the run has begun, to change things at times of the clock
+ * @param during called once the run has begun, to schedule changes
  */
 export async function runDrill(
   service: Service,

@@ -21,20 +21,19 @@ interface OpenStream {
   end(error?: Error): void;
 }
 
-/** An API server in memory that lists and watches as the real one does, and fails as a test tells it to. */
+/** An in-memory API server that lists and watches like the real one, and fails on demand. */
 export class FakeKubernetesApi implements KubernetesApi {
   readonly requests: KubernetesRequest[] = [];
   readonly streams = new Set<OpenStream>();
-  /** How long a request takes, in milliseconds. */
   tookMs = 4;
-  /** Streams stay open and say nothing; lists are right. */
+  /** Streams stay open but silent; lists still work. */
   stalled = false;
-  /** The server does not keep its promise to end a watch. */
+  /** The server ignores a watch's timeout. */
   endless = false;
   bookmarks = true;
-  /** How far its clock is ahead of the harness's, in milliseconds. */
+  /** How far its clock is ahead of the harness's. */
   aheadMs = 0;
-  /** Requests fail with this while it is set; those under way stay. */
+  /** New requests fail with this while it is set. */
   down: Error | undefined;
   readonly #clock: Clock;
   readonly #objects = new Map<string, { resource: string; object: RawObject }>();
@@ -54,7 +53,7 @@ export class FakeKubernetesApi implements KubernetesApi {
     return this.requests.filter((one) => one.verb === "list" && (resource === undefined || one.resource === resource));
   }
 
-  /** Creates or changes an object. One that has a version of its own keeps it, as long as it is a new one. */
+  /** Creates or updates an object. One that brings a new version of its own keeps it. */
   put(
     resource: string,
     object: { metadata: { name: string; namespace?: string; uid?: string } & Record<string, unknown> } & Record<
@@ -82,7 +81,7 @@ export class FakeKubernetesApi implements KubernetesApi {
     this.#publish({ type: "DELETED", resource: gone.resource, revision: this.#revision, object });
   }
 
-  /** Positions up to now are forgotten. */
+  /** Forgets all resource versions so far. */
   compact(): void {
     this.#forgottenUpTo = this.#revision;
   }
@@ -174,7 +173,7 @@ export class FakeKubernetesApi implements KubernetesApi {
   }
 }
 
-/** As the client says it when nobody answers. */
+/** The client's error for a refused connection. */
 export function refused(): KubernetesFailure {
   return new KubernetesFailure("list pods: https://api can't be reached (ECONNREFUSED)", {
     status: 0,
@@ -194,7 +193,7 @@ export interface PodSays {
   readonly owner?: string;
   readonly labels?: Record<string, string>;
   readonly namespace?: string;
-  /** Its readiness check. */
+  /** Its readiness probe. */
   readonly check?: object;
   readonly restarts?: number;
 }

@@ -9,7 +9,7 @@ import type {
 import type { Target } from "../../runner/core/shapes.ts";
 import { scenarioSchema, type Scenario } from "../../scenarios/schema.ts";
 
-/** A drill with probes `writes` (20 ms), `quorum` (100 ms) and `groups` (500 ms), as its YAML would say it. */
+/** A drill with probes `writes` (20 ms), `quorum` (100 ms) and `groups` (500 ms); changes are written as in YAML. */
 export function drill(changes: Record<string, unknown> = {}): Scenario {
   const parsed = scenarioSchema.parse({
     name: "etcd-zone-plus-one",
@@ -30,15 +30,15 @@ export function drill(changes: Record<string, unknown> = {}): Scenario {
   return { ...parsed, parameters: {} };
 }
 
-/** Where the first fault's intent stands on the run's clock; the rest of a test counts from there. */
+/** The time of the first fault's intent on the run's clock; tests count from there. */
 export const faultAtMs = 6_000;
 const wallMs = Date.UTC(2026, 10, 23, 10, 21, 33, 0);
 
-/** A journal in the making. Times count from the first fault, in milliseconds. */
+/** Builds a journal. Times are milliseconds from the first fault. */
 export class JournalBuilder {
   readonly entries: Entry[] = [];
 
-  /** @param rules those by which it is judged: 1 for runs from before there were others */
+  /** @param rules the version of the judging rules; 1 for the oldest runs */
   constructor(scenario: Scenario = drill(), { rules = 2 }: { readonly rules?: number } = {}) {
     this.add(-faultAtMs, "run.started", {
       version: 1,
@@ -101,8 +101,8 @@ export class JournalBuilder {
   }
 
   /**
-   * The recovery phase from `recoverMs` to `endMs`, and the run's end. One that finished had looked for what was hit,
-   * and found it all but `missing`.
+   * Adds the recovery phase from `recoverMs` to `endMs`, and the run's end. A finished run found all its targets except
+   * `missing`.
    */
   end(
     recoverMs: number,
@@ -121,7 +121,7 @@ export class JournalBuilder {
   }
 }
 
-/** Answers `latencyMs` after each question, one question every `everyMs`, from `from` up to `to`. */
+/** One check every `everyMs` between `from` and `to`, each answered after `latencyMs`. */
 export function answers(
   from: number,
   to: number,

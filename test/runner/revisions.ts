@@ -3,7 +3,7 @@ import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
 import type { EtcdStore, ReadOptions, WatchListener } from "../../runner/platform/etcd/store.ts";
 import type { SimulatedClock } from "./simulated-clock.ts";
 
-/** What a key held from a revision on; without a value, it was deleted then. */
+/** A key's value from a revision on; no value means that it was deleted. */
 interface Held {
   readonly mod: number;
   readonly value?: string;
@@ -14,16 +14,16 @@ interface Held {
 
 type Asking = <T>(timeoutMs: number, answer: () => T) => Promise<T>;
 
-/** How one member is asked, and how it lies. */
+/** How one member answers, and what it gets wrong. */
 export interface Way {
-  /** What it tells alone. */
+  /** Requests that it answers alone. */
   readonly alone: Asking;
-  /** What a majority has to agree on, and what takes space as well. */
+  /** Requests that need a majority, and those that also need space. */
   readonly agreed: Asking;
   readonly written: Asking;
-  /** Reads show the state of so many revisions ago. */
+  /** Reads are this many revisions stale. */
   behind(): number;
-  /** Whether a watch is told of a revision, is not, or has lost its connection. */
+  /** Whether a watch gets a revision, misses it, or loses its connection. */
   tells(revision: number): "told" | "left out" | "lost";
 }
 
@@ -33,10 +33,10 @@ interface Watch {
   readonly listener: WatchListener;
 }
 
-/** After its time a lease lives on for a moment. */
+/** A lease outlives its TTL by a moment. */
 const leaseEndsLateMs = 200;
 
-/** The keys of an etcd in memory with all that they ever held: linearizable, with revisions, leases and watches. */
+/** An in-memory etcd store with its full history: linearizable, with revisions, leases and watches. */
 export class Revisions {
   readonly #clock: SimulatedClock;
   readonly #mayEndLeases: () => boolean;
@@ -48,7 +48,7 @@ export class Revisions {
   /** All before it is gone. */
   compactedAt = 0;
 
-  /** @param mayEndLeases whether there is somebody who ends those whose time is over */
+  /** @param mayEndLeases whether there is a leader to expire leases */
   constructor(clock: SimulatedClock, mayEndLeases: () => boolean = () => true) {
     this.#clock = clock;
     this.#mayEndLeases = mayEndLeases;
@@ -58,7 +58,7 @@ export class Revisions {
     return this.#events.length - 1;
   }
 
-  /** Those that are there now and begin so. */
+  /** The current keys with this prefix. */
   keys(prefix: string): string[] {
     return [...this.#held].flatMap(([key, held]) =>
       key.startsWith(prefix) && held.at(-1)?.value !== undefined ? [key] : [],
@@ -76,18 +76,18 @@ export class Revisions {
     );
   }
 
-  /** Comes back from an older copy. */
+  /** Rolls back, as if restored from an older backup. */
   forget(revisions: number): void {
     this.#events.length -= revisions;
     for (const held of this.#held.values()) while (held.length > 0 && held.at(-1)!.mod > this.revision) held.pop();
   }
 
-  /** All watches end, as those of a member that is killed. */
+  /** Ends all watches, as when a member is killed. */
   cutWatches(): void {
     for (const watch of [...this.#watches]) this.#lose(watch);
   }
 
-  /** What a member does with the keys that begin so. */
+  /** A member's view of the keys with this prefix. */
   below(prefix: string, way: Way): EtcdStore {
     const read = <T>(
       options: ReadOptions,

@@ -15,9 +15,7 @@ export function sampleEnvironment(overrides: Record<string, unknown> = {}): Envi
   });
 }
 
-/**
- * Nine etcd members in three zones, peer-1 leads, all healthy; changed by `change` for each member's number.
- */
+/** Nine healthy etcd members in three zones, led by peer-1; `change` edits each by its number. */
 export function samplePlatform(
   change: { member?: (n: number) => Partial<EtcdMember>; instance?: (n: number) => Partial<Instance> } = {},
 ): Inventory {
@@ -56,5 +54,5 @@ function member(n: number): EtcdMember {
   };
 }
 
-/** Credentials that do not say when they end. */
+/** Credentials without a known expiry. */
 export const nothingWritten = { kubernetes: async () => undefined, etcd: async () => undefined };

@@ -1,7 +1,7 @@
 import { setImmediate as turn, setTimeout as realPause } from "node:timers/promises";
 import type { Clock } from "../../runner/core/clock.ts";
 
-/** Of real time: for files and sockets on a busy machine. */
+/** In real time, for files and sockets on a busy machine. */
 const patienceMs = 20_000;
 const manyTurns = 1_000;
 
@@ -11,28 +11,26 @@ interface Timer {
   task: (() => void) | undefined;
 }
 
-/** A clock that stands still until the test moves it, so that an hour of drill takes as long as its code does. */
+/** A clock that only moves when the test moves it, so that an hour of drill takes only as long as its code. */
 export interface SimulatedClock extends Clock {
-  /** Lets `durationMs` pass: every timer that falls due runs at its own time, and what it set off runs to its end. */
+  /** Lets `durationMs` pass. Each due timer runs at its own time, and what it triggers runs to completion. */
   advance(durationMs: number): Promise<void>;
-  /** Lets time pass until `promise` settles, from timer to timer. Throws when nothing is left that could settle it. */
+  /** Runs timers until `promise` settles. Throws when nothing is left that could settle it. */
   until<T>(promise: Promise<T>): Promise<T>;
-  /** The process stands still for `durationMs`: time passes, timers don't run, and are late afterwards. */
+  /** Stalls the process: time passes, but timers only run afterwards, late. */
   standStill(durationMs: number): void;
-  /** The clock on the wall is put forward, or back by less than nothing; time itself does not notice. */
+  /** Sets the wall clock forward, or back if negative; monotonic time is unaffected. */
   setWall(byMs: number): void;
-  /** The machine sleeps for `durationMs`: time passes, timers don't run, and are late afterwards. */
+  /** Suspends the machine: time passes, but timers only run afterwards, late. */
   suspend(durationMs: number): void;
 }
 
 /**
- * A deterministic clock: timers run by time, those of one time in the order in which they were set. Between two timers
- * all promise callbacks run.
+ * A deterministic clock: timers run in order of time, then of creation, with all promise callbacks in between.
  *
- * @param startMs what {@link Clock.now} says at first
- * @param wallMs what {@link Clock.wall} says at first: 2026-01-02T03:04:05.000Z
- * @param atOnce how many timers run in one round of the event loop. More is much quicker, for what needs no files and
- *   no sockets
+ * @param startMs the initial {@link Clock.now}
+ * @param wallMs the initial {@link Clock.wall}: 2026-01-02T03:04:05.000Z
+ * @param atOnce timers per turn of the event loop. More is much faster, for tests without files or sockets
  */
 export function simulatedClock(startMs = 1_000, wallMs = Date.UTC(2026, 0, 2, 3, 4, 5), atOnce = 1): SimulatedClock {
   const timers: Timer[] = [];
@@ -60,7 +58,7 @@ export function simulatedClock(startMs = 1_000, wallMs = Date.UTC(2026, 0, 2, 3,
     return true;
   }
 
-  /** Runs the next timers, each when all promise callbacks of the one before have run; tells whether there was any. */
+  /** Runs the next timers, each after the promise callbacks of the previous one; returns whether there were any. */
   function runSome(limitMs: number, isOver: () => boolean): Promise<boolean> {
     return new Promise((resolve, reject) => {
       let ranAny = false;
@@ -117,7 +115,7 @@ export function simulatedClock(startMs = 1_000, wallMs = Date.UTC(2026, 0, 2, 3,
           stuckAtMs = performance.now() + patienceMs;
           continue;
         }
-        // Files and sockets take real time: they get some before this counts as stuck.
+        // Files and sockets take real time, so wait a while before calling this stuck.
         if (performance.now() > stuckAtMs)
           throw new Error("no timer is left, and what the test waits for has not come");
         idleTurns += 1;

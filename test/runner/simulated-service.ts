@@ -3,7 +3,7 @@ import { seeded } from "../../runner/core/rng.ts";
 
 export type OutageKind = "refuse" | "error" | "hang" | "hold";
 
-/** From when to when the service did not work, and how that showed: `hold` answers what waited when it is back. */
+/** When the service was down, and how: `hold` answers waiting checks once it is back. */
 export interface TrueOutage {
   readonly from: number;
   readonly to: number;
@@ -19,15 +19,15 @@ export interface SimulatedRun {
   readonly stalledSpans: readonly Stall[];
   readonly endMs: number;
   readonly seed: number;
-  /** The probe asks as a client with failover, from another member each time. */
+  /** The probe is a client with failover, starting from another member each time. */
   readonly failover?: Failover;
 }
 
 export interface Failover {
   readonly members: number;
-  /** How long one may be silent before the next is asked as well. */
+  /** How long to wait for a member before also trying the next. */
   readonly hedgeMs: number;
-  /** The first so many are cut off for a while: they answer nobody, and the others go on but for the outages. */
+  /** The first few members are cut off for a while and don't answer; the others work, apart from the outages. */
   readonly cutOff: { readonly members: number; readonly from: number; readonly to: number };
 }
 
@@ -36,13 +36,13 @@ export function probeSimulated(run: SimulatedRun): Observation[] {
   const random = seeded(run.seed);
   const leg = () => run.legMs * (1 + random.next());
   const stalled = (time: number) => run.stalledSpans.find((one) => time >= one.from && time < one.to);
-  /** When the harness reads what comes at `time`. */
+  /** When the harness reads what arrives at `time`. */
   const read = (time: number) => stalled(time)?.to ?? time;
   const observations: Observation[] = [];
 
   for (let due = 0; due < run.endMs; due += run.everyMs) {
     const start = read(due + random.next() * Math.min(1, run.everyMs / 10));
-    // Questions that fell due in a stall are not made up for, but for the first.
+    // Of the checks that fell due in a stall, only the first is sent afterwards.
     const missed = Math.max(0, Math.floor((start - due) / run.everyMs));
     due += missed * run.everyMs;
     const bad = (end: number, why: string) =>
@@ -69,10 +69,7 @@ export function probeSimulated(run: SimulatedRun): Observation[] {
   return observations;
 }
 
-/**
- * When the first of the members that are asked one after another answers; what an outage keeps waiting is answered
- * behind it.
- */
+/** When the first of the members tried in turn answers; checks held by an outage are answered after it. */
 function answeredAt(
   start: number,
   turn: number,

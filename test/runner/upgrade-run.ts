@@ -10,9 +10,7 @@ export const upgradeDrill = drill({
   slos: [{ name: "writes: downtime", probe: "writes", longestOutage: "30s" }],
 });
 
-/**
- * A run of `firedrill during` around an upgrade during which writes were down for so long, and ended with this code.
- */
+/** A `firedrill during` run around an upgrade, with this outage of writes and this exit code. */
 export function upgrade(downMs: number, { exitCode = 0, day = 1 } = {}): JudgedRun {
   const endMs = downMs + 19_000;
   const journal = new JournalBuilder(upgradeDrill)

@@ -41,14 +41,14 @@ const web = {
 const cluster = { uid: "c", nodes: [node], pods: [], workloads: [web], namespaces: [] };
 const whole: Inventory = { ...samplePlatform(), groups: [group(1), group(2)], kubernetes: cluster };
 
-describe("whether a platform is whole", () => {
-  it("lacks nothing when it is", () => assert.deepEqual(lacksOf(whole), []));
+describe("a platform's health check", () => {
+  it("passes on a healthy platform", () => assert.deepEqual(lacksOf(whole), []));
 
-  it("lacks nothing where there is nothing to look at", () => {
+  it("passes when there is nothing to check", () => {
     assert.deepEqual(lacksOf({ instances: [], groups: [], volumes: [], etcd: undefined }), []);
   });
 
-  it("lacks nothing where instances weigh as much as the desired capacity", () => {
+  it("passes when the instances' weights add up to the desired capacity", () => {
     assert.deepEqual(
       lacksOf({ ...whole, groups: [group(1, { desired: 6, members: [{ ...member, weight: 6 }] })] }),
       [],
@@ -142,7 +142,7 @@ describe("whether a platform is whole", () => {
     it(`tells ${what}`, () => assert.deepEqual(lacksOf(inventory).map(lackText), lines));
   }
 
-  it("does not blame a drill for what was so before and may be meant, but for all that cannot", () => {
+  it("excuses only what was there before the drill and may be intentional", () => {
     const before = lacksOf({
       ...whole,
       groups: [group(1, { suspended: ["Launch"] })],

@@ -8,7 +8,7 @@ import { drillFingerprint } from "../../../runner/planning/approval.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";
 
-describe("an SLO that was renamed", () => {
+describe("a renamed SLO", () => {
   const runWith = (names: object) =>
     judge(
       new JournalBuilder(drill({ slos: [{ ...names, probe: "writes", longestOutage: "5s" }] }))
@@ -23,7 +23,7 @@ describe("an SLO that was renamed", () => {
 
   it("has its new name in the report of a run", () => assert.match(text.render(after), /held +writes go on/));
 
-  it("is the same to baselines, histories and approvals", () => {
+  it("still matches in baselines, histories and approvals", () => {
     assert.equal(measureOf(after.scenario), measureOf(before.scenario));
     assert.deepEqual(samplesOf([after]), samplesOf([before]));
     assert.deepEqual(summaryOf(after).slos, summaryOf(before).slos);
@@ -33,7 +33,7 @@ describe("an SLO that was renamed", () => {
     );
   });
 
-  it("is the same test case, and the same time series", () => {
+  it("keeps its test case and its time series", () => {
     assert.match(junit.render(after), /<testcase name="writes are not away"/);
     assert.equal(openmetrics.render(after), openmetrics.render(before));
   });

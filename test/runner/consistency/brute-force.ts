@@ -12,8 +12,8 @@ interface Event {
 }
 
 /**
- * Whether operations are linearizable, by trying every order that real time allows, every subset of those without an
- * answer, and every revision that those may have had. For a handful of operations only.
+ * Checks linearizability by trying every order that real time allows, every subset of the unanswered operations, and
+ * every revision that those may have had. Only for a handful of operations.
  */
 export function bruteForce(records: readonly OperationRecord[]): boolean {
   const events: Event[] = [];
@@ -46,7 +46,6 @@ export function bruteForce(records: readonly OperationRecord[]): boolean {
 
 interface Search {
   readonly highest: number;
-  /** Where it was and found no way on. */
   readonly deadEnds: Set<string>;
   /** Whether a read asks for an older state. */
   readonly looksBack: boolean;
@@ -79,19 +78,19 @@ function goesOn(left: readonly Event[], store: ModelEtcd, search: Search): boole
         if (event.record === undefined) next.endLease(event.lease!);
         else next.apply(event.record);
         if (extend(rest, next, search)) return true;
-        // Without a change of its own there is nothing to tell the revisions apart.
+        // Without a change, the revisions are indistinguishable.
         if (next.revision === revision) break;
       }
       continue;
     }
     const { record } = event;
-    // Others may write before it, and what it changes is one revision more than what it finds.
+    // Others may write first; its own change is one revision above what it finds.
     for (const before of [record.r!, record.r! - 1]) {
       if (before < store.revision || ("at" in record && record.at !== undefined && record.at > before)) continue;
       const next = new ModelEtcd(store);
       next.foreign(before);
       const wasAttached = record.op === "revoke" && [...next.keys.values()].some(({ lease }) => lease === record.lease);
-      // The answer to a revocation comes when the lease has ended; when that was is told by nothing.
+      // A revocation is answered after the lease has ended, at an unknown time.
       if (wasAttached) continue;
       const answer = record.op === "grant" || record.op === "revoke" ? { r: next.revision } : next.apply(record);
       if (next.revision === record.r && answer.r === record.r && isAnswer(record, answer) && extend(rest, next, search))

@@ -14,7 +14,7 @@ function findings(records: readonly HistoryRecord[]): Map<CheckName, JudgedFindi
   return new Map(checkEtcd(history, noLimit).map((finding) => [finding.check, findingInWords(finding)]));
 }
 
-/** The finding of one check, when the others have nothing to say against the history. */
+/** The finding of one check, asserting that all others pass. */
 function onlyBroken(check: CheckName, records: readonly HistoryRecord[]): JudgedFinding {
   const all = findings(records);
   assert.deepEqual(
@@ -51,8 +51,8 @@ const ofY: WatchEvent = ["put", "a", "y", 3, 2, 2];
 const ofZ: WatchEvent = ["put", "b", "z", 4, 4, 1];
 const written = [x, y, z, last];
 
-describe("all that is checked of a history of etcd", () => {
-  it("holds where all is well", () => {
+describe("the checks of an etcd history", () => {
+  it("hold for a correct history", () => {
     const all = findings([
       ...written,
       opened("w0"),
@@ -81,7 +81,7 @@ describe("all that is checked of a history of etcd", () => {
     );
   });
 
-  it("tells apart what is not known from what held", () => {
+  it("distinguish unknown from held", () => {
     const all = findings([x]);
     assert.deepEqual(
       [...all.values()].map(({ verdict }) => verdict),
@@ -89,7 +89,7 @@ describe("all that is checked of a history of etcd", () => {
     );
   });
 
-  describe("a watch is broken that", () => {
+  describe("a watch is broken if it", () => {
     const cases: readonly [string, HistoryRecord[], RegExp][] = [
       ["skips a revision", [opened("w0"), watched("w0", ofX, ofZ)], /skipped revision 3: “put a = y/],
       ["tells of one twice", [opened("w0"), watched("w0", ofX), watched("w0", ofX)], /twice/],
@@ -110,7 +110,7 @@ describe("all that is checked of a history of etcd", () => {
     for (const [what, records, says] of cases)
       it(what, () => assert.match(onlyBroken("watch", [...written, ...records]).counterexample!.says, says));
 
-    it("tells of half a transaction", () => {
+    it("delivers half a transaction", () => {
       const txn: OperationRecord = {
         c: 0,
         t: [0, 1],
@@ -130,7 +130,7 @@ describe("all that is checked of a history of etcd", () => {
       );
     });
 
-    it("skips what only a read and another watch know of", () => {
+    it("skips a change that only a read and another watch saw", () => {
       const lost: OperationRecord = { c: 1, t: [2, null], op: "put", k: "c", v: "l", is: "ambiguous" };
       const records = [
         x,
@@ -145,7 +145,7 @@ describe("all that is checked of a history of etcd", () => {
     });
   });
 
-  it("a watch that resumes at the revision of a compaction, and is told nothing of a deletion there, has met a defect that is known", () => {
+  it("recognise the known defect of a watch that resumes at a compacted revision and misses a deletion", () => {
     const gone: OperationRecord = { c: 0, t: [4, 5], op: "delete", k: "a", deleted: 1, r: 4 };
     const later: OperationRecord = { c: 0, t: [6, 7], op: "put", k: "b", v: "z", r: 5 };
     const ofLater: WatchEvent = ["put", "b", "z", 5, 5, 1];
@@ -164,7 +164,7 @@ describe("all that is checked of a history of etcd", () => {
     assert.doesNotMatch(onlyBroken("watch", [x, y, gone, later, ...earlier]).counterexample!.says, /etcd before/);
   });
 
-  it("no watch is broken by a compaction, or by what it was not opened for", () => {
+  it("don't blame a watch for a compaction, or for changes outside its range", () => {
     const records = [
       ...written,
       { watch: "w0", m: "w0", t: 5, from: 2 },
@@ -177,7 +177,7 @@ describe("all that is checked of a history of etcd", () => {
     assert.equal(findings(records).get("watch")!.verdict, "held");
   });
 
-  it("an acknowledged write that is gone is told by itself", () => {
+  it("report a lost acknowledged write separately", () => {
     const found = findings([
       x,
       y,
@@ -188,12 +188,12 @@ describe("all that is checked of a history of etcd", () => {
     assert.equal(found.get("linearizability")!.verdict, "broken");
   });
 
-  it("a serializable read may be old, but shows what was", () => {
+  it("allow a serializable read to be stale, but not made up", () => {
     const read: OperationRecord = { c: 1, t: [6, 7], op: "get", k: "a", serializable: true, kv: ["x", 3, 2, 2], r: 3 };
     assert.match(onlyBroken("serializable reads", [...written, read]).counterexample!.says, /serializable get a/);
   });
 
-  it("a member never goes back", () => {
+  it("find a member that goes back in time", () => {
     const young: OperationRecord = { c: 1, t: [6, 7], op: "get", k: "a", serializable: true, kv: ["y", 3, 2, 2], r: 4 };
     const old: OperationRecord = { c: 1, t: [8, 9], op: "get", k: "a", serializable: true, kv: ["x", 2, 2, 1], r: 2 };
     assert.match(
@@ -203,7 +203,7 @@ describe("all that is checked of a history of etcd", () => {
     assert.equal(findings([...written, young, { ...old, c: 2 }]).get("serializable reads")!.verdict, "held");
   });
 
-  it("members that differ at one revision do not agree", () => {
+  it("find members that differ at the same revision", () => {
     const finding = onlyBroken("members agree", [
       ...written,
       { hash: "7", m: "m0", t: 95, at: 4, compact: 0 },
@@ -216,12 +216,12 @@ describe("all that is checked of a history of etcd", () => {
     const grant: OperationRecord = { c: 0, t: [0, 1], op: "grant", lease: "l", ttl: 10, r: 1 };
     const attach: OperationRecord = { c: 0, t: [2, 3], op: "put", k: "a", v: "x", lease: "l", r: 2 };
     const gone = (atMs: number): OperationRecord => ({ c: 1, t: [atMs, atMs + 1], op: "get", k: "a", kv: null, r: 3 });
-    it("that ends before its time is told", () =>
+    it("is reported if it expires early", () =>
       assert.match(
         onlyBroken("leases", [grant, attach, gone(5_000)]).counterexample!.says,
         /lease l was valid until at least 10000 ms/,
       ));
-    it("may end when it is over", () => {
+    it("may expire after its TTL", () => {
       const { verdict, says } = findings([grant, attach, gone(10_000)]).get("leases")!;
       assert.deepEqual([verdict, says], ["held", "no lease expired early (1 lease, 1 read of keys that were gone)"]);
     });
@@ -238,7 +238,7 @@ describe("all that is checked of a history of etcd", () => {
           .verdict,
         "held",
       ));
-    it("is not to blame for a deletion", () =>
+    it("is not blamed for a deletion", () =>
       assert.equal(
         findings([grant, attach, { c: 0, t: [4, null], op: "delete", k: "a", is: "ambiguous" }, gone(5_000)]).get(
           "leases",

@@ -4,14 +4,14 @@ import type { OperationRecord } from "../../../runner/consistency/records.ts";
 type Held = { value: string; mod: number; create: number; version: number; lease: string | undefined };
 
 /**
- * etcd's key-value store as its documentation tells, written without a look at the checker: plain, slow, and one object
- * a state.
+ * etcd's key-value store, written from its documentation without looking at the checker: simple, slow, one object per
+ * state.
  */
 export class ModelEtcd {
   revision: number;
   keys: Map<string, Held>;
   ended: Set<string>;
-  /** The states that there were, by revision. */
+  /** Past states, by revision. */
   past: Map<number, Map<string, Held>>;
 
   constructor(from?: ModelEtcd) {
@@ -31,7 +31,7 @@ export class ModelEtcd {
     this.past.set(this.revision, new Map(this.keys));
   }
 
-  /** Does what was asked for, and gives what an answer to it would tell. */
+  /** Applies the operation, and returns what its answer would contain. */
   apply(asked: OperationRecord): Partial<OperationRecord> {
     switch (asked.op) {
       case "put": {

@@ -16,7 +16,7 @@ import { storeLog } from "./store-log.ts";
 
 const head: HistoryHead = { firedrill: "etcd-history", version: historyVersion, members: ["m0", "m1"] };
 
-describe("the formats of histories", () => {
+describe("history formats", () => {
   let folder: string;
   before(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
@@ -29,7 +29,7 @@ describe("the formats of histories", () => {
     return readHistory(path, format, noLimit);
   };
 
-  it("firedrill's own is told by its first line, and read back as it was written", async () => {
+  it("firedrill's own is recognised by its first line, and reads back unchanged", async () => {
     const records: HistoryRecord[] = [
       { c: 0, t: [0.125, 1.5], op: "put", k: "b", v: 'x\n"', r: 2 },
       { c: 1, t: [1, null], op: "delete", k: "b", is: "ambiguous", why: "no answer" },
@@ -45,7 +45,7 @@ describe("the formats of histories", () => {
     assert.deepEqual(found.history.members.texts, ["m0", "m1"]);
   });
 
-  it("a last line that is cut short is left out", async () => {
+  it("a truncated last line is ignored", async () => {
     const found = await read(
       `${recordLine(head)}${recordLine({ c: 0, t: [0, 1], op: "put", k: "a", v: "x", r: 2 })}{"c":1,"t":[0`,
     );
@@ -134,7 +134,7 @@ describe("the formats of histories", () => {
   for (const [what, text, message] of bad)
     it(`${what}: the file and the line are told`, async () => assert.rejects(read(text), message));
 
-  it("Jepsen's log lines are told by their logger, whatever stands between them", async () => {
+  it("Jepsen's log lines are recognised by their logger, among other lines", async () => {
     const found = await read(
       "INFO  jepsen.core - Starting\nINFO  jepsen.util - 0\t:invoke\t:cas\t[0 3]\nINFO  jepsen.util - 0\t:fail\t:cas\t[0 3]\nINFO  jepsen.util - 1\t:invoke\t:write\t2\nINFO  jepsen.util - 1\t:info\t:write\t:timed-out\n",
     );
@@ -194,7 +194,7 @@ describe("the formats of histories", () => {
     });
   }
 
-  describe("a read that is only wrong by its place is found", () => {
+  describe("a read that is wrong only by its position is found", () => {
     const told = [
       [":invoke", ":write", 1],
       [":ok", ":write", 1],
@@ -234,7 +234,7 @@ describe("the formats of histories", () => {
     }
   });
 
-  it("registers that are independent of each other are told apart by the keys before their values", async () => {
+  it("independent registers are separated by the keys before their values", async () => {
     const found = await read(
       "0 :invoke :write [7 1]\n0 :ok :write [7 1]\n0 :invoke :write [8 2]\n0 :ok :write [8 2]\n0 :invoke :cas [7 [1 3]]\n0 :ok :cas [7 [1 3]]\n1 :invoke :read [7 nil]\n1 :ok :read [7 3]\n1 :invoke :read [8 nil]\n1 :ok :read [8 2]\n",
     );
@@ -246,7 +246,7 @@ describe("the formats of histories", () => {
     assert.equal(judgePlain(found.operations, found.usual, noLimit).verdict, "held");
   });
 
-  it("a log of 170 operations of five clients is read and found to be right", async () => {
+  it("a correct log of 170 operations by five clients passes", async () => {
     const found = await read(
       jepsenLog(registerHistory({ seed: 3, operations: 170, clients: 5, values: 5, lost: 0.03 })),
     );
@@ -273,7 +273,7 @@ describe("the formats of histories", () => {
     });
   }
 
-  it("porcupine's key-value lines are told by their braces", async () => {
+  it("porcupine's key-value lines are recognised by their braces", async () => {
     const found = await read(
       '{:process 0, :type :invoke, :f :append, :key "1", :value "x 1 \\"y"}\n{:process 0, :type :ok, :f :append, :key "1", :value "x 1 \\"y"}\n{:process 0, :type :invoke, :f :get, :key "1", :value nil}\n{:process 0, :type :ok, :f :get, :key "1", :value "x 1 \\"y"}\n',
     );
@@ -281,7 +281,7 @@ describe("the formats of histories", () => {
     assert.equal(judgePlain(found.operations, found.usual, noLimit).verdict, "held");
   });
 
-  it("what does not fit into the memory is unknown, not an error", async () => {
+  it("a history too big for memory is unknown, not an error", async () => {
     const path = join(folder, "large");
     writeFileSync(
       path,
@@ -291,6 +291,6 @@ describe("the formats of histories", () => {
     assert.equal((await readHistory(path, "auto", { over: () => true, memoryBytes: Infinity })).kind, "unknown");
   });
 
-  it("a file that is not there is told", async () =>
+  it("a missing file is reported", async () =>
     assert.rejects(readHistory(join(folder, "none"), "auto", noLimit), /none can't be read: ENOENT/));
 });

@@ -9,7 +9,7 @@ import { seeded, type Rng } from "../../../runner/core/rng.ts";
 import { bruteForce } from "./brute-force.ts";
 import { simulate, type Workload } from "./simulated-etcd.ts";
 
-/** Ends after so many looks at the clock, so that what comes out depends on no machine. */
+/** Counts clock reads instead of time, so that the result is the same on every machine. */
 function someLooks(looks: number): Budget {
   let left = looks;
   return { over: () => (left -= 1) < 0, memoryBytes: 1e8 };
@@ -46,7 +46,7 @@ type Written = {
   -readonly [name in "r" | "kv" | "rows" | "deleted" | "succeeded" | "responses" | "is" | "op"]?: unknown;
 } & { r?: number; deleted?: number; op: string; is?: string };
 
-/** Changes something in a few answers, so that most of what comes out never happened. */
+/** Corrupts a few answers, which makes most histories impossible. */
 function garbled(records: readonly OperationRecord[], seed: number): OperationRecord[] {
   const rng = seeded(seed);
   const one = (): number => (rng.next() < 0.5 ? 1 : -1);
@@ -84,21 +84,21 @@ function agrees(records: readonly OperationRecord[]): void {
 }
 
 describe("etcd's linearizability, by revision", () => {
-  it("agrees with trying everything, on small histories of a store that is linearizable", () => {
+  it("agrees with brute force on small correct histories", () => {
     fc.assert(
       fc.property(small, (workload) => agrees(simulate(workload))),
       { numRuns: 3_000 },
     );
   });
 
-  it("agrees with trying everything, on small histories that were garbled", () => {
+  it("agrees with brute force on small corrupted histories", () => {
     fc.assert(
       fc.property(small, fc.nat(), (workload, seed) => agrees(garbled(simulate(workload), seed))),
       { numRuns: 7_000 },
     );
   });
 
-  it("accuses no store that is linearizable, whatever answers were lost, and nearly always knows it", () => {
+  it("never accuses a correct store, whatever answers were lost, and nearly always decides", () => {
     let unknown = 0;
     const check = (workload: Workload): void => {
       const verdict = verdictOn(simulate(workload), someLooks(20));
@@ -111,8 +111,8 @@ describe("etcd's linearizability, by revision", () => {
 });
 
 /**
- * Lies that can be seen, told in one answer of a history that is right. Each gives the changed history, or nothing
- * where there is no place for it.
+ * Detectable errors in one answer of a correct history. Each returns the changed history, or nothing if it doesn't
+ * apply.
  */
 const lies: Record<string, (records: readonly OperationRecord[], rng: Rng) => OperationRecord[] | undefined> = {
   "a stale read": (records, rng) =>
@@ -175,7 +175,7 @@ function lieInARead(
   return chosen && records.map((record) => (record === chosen.read ? chosen.lied : record));
 }
 
-describe("one lie in a history that is right", () => {
+describe("one wrong answer in a correct history", () => {
   for (const [name, lie] of Object.entries(lies)) {
     it(`is always found: ${name}`, () => {
       let told = 0;
@@ -227,7 +227,7 @@ const lost = (c: number, callMs: number, k: string, v: string): OperationRecord 
   is: "ambiguous",
 });
 
-describe("one lie", () => {
+describe("one wrong answer", () => {
   const told: readonly [string, OperationRecord[]][] = [
     [
       "a stale read",
@@ -327,7 +327,7 @@ describe("one lie", () => {
     });
   }
 
-  it("is not looked for where two lost writes put one value, and which was seen matters", () => {
+  it("is not searched for if it depends on which of two lost writes of the same value was seen", () => {
     const records = [lost(0, 0, "a", "x"), get(1, [2, 3], "a", ["x", 2, 2, 1], 2), lost(2, 4, "a", "x")];
     assert.equal(verdictOn(records), "unknown");
   });

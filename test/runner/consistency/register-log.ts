@@ -2,8 +2,8 @@ import type { PlainOperation } from "../../../runner/consistency/search/history.
 import { seeded } from "../../../runner/core/rng.ts";
 
 /**
- * The history of a register that is linearizable, of the shape of the classic logs: few clients, few values, a part of
- * the answers lost. Times are places in a log: no two are the same.
+ * A linearizable register history shaped like the classic logs: few clients, few values, some answers lost. Times are
+ * positions in the log, so all differ.
  */
 export function registerHistory(options: {
   seed: number;
@@ -26,7 +26,7 @@ export function registerHistory(options: {
     clock[client] = returnMs;
     const isLost = rng.next() < options.lost;
     const name = `${names[client]}`;
-    // As Jepsen does: who lost an answer goes on under another name.
+    // As in Jepsen, a client that lost an answer continues under a new name.
     if (isLost) names[client]! += options.clients;
     return {
       client: name,
@@ -65,7 +65,7 @@ export function registerHistory(options: {
   return done;
 }
 
-/** The history as Jepsen's log tells it. */
+/** The history in Jepsen's log format. */
 export function jepsenLog(operations: readonly PlainOperation[]): string {
   const events = operations.flatMap(({ client, call, answer, callMs, returnMs, differs }) => {
     const asked = call.f === "cas" ? `[${call.from} ${call.to}]` : call.f === "write" ? call.value : "nil";

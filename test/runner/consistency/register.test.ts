@@ -14,12 +14,12 @@ function firstWrong(history: readonly PlainOperation[], fresh: Value): PlainOper
 }
 
 describe("the search for an order", () => {
-  /** As many of each, with a number by which a failure can be repeated. */
+  /** The same number of each kind, seeded so that a failure can be repeated. */
   const small = smallKinds.flatMap((kind) =>
     Array.from({ length: 3_000 }, (_, seed) => ({ name: `${kind} ${seed}`, ...smallHistory(seed, kind) })),
   );
 
-  it("agrees with trying everything, on small histories, and tells the first answer that is wrong", () => {
+  it("agrees with brute force on small histories, and reports the first wrong answer", () => {
     const verdicts = { held: 0, broken: 0, unknown: 0 };
     for (const { name, history, fresh } of small) {
       const { verdict } = linearize(history, fresh, noLimit);
@@ -34,7 +34,7 @@ describe("the search for an order", () => {
     assert.ok(verdicts.broken > 2_000 && verdicts.held > 2_000, JSON.stringify(verdicts));
   });
 
-  it("names no contradiction where there is none, on small histories", () => {
+  it("reports no false contradiction on small histories", () => {
     const rules = new Map<string, number>();
     for (const { name, history, fresh } of small) {
       for (const answered of answersOf(history)) {
@@ -48,7 +48,7 @@ describe("the search for an order", () => {
     assert.ok(rules.size === 5 && Math.min(...rules.values()) > 50, JSON.stringify([...rules]));
   });
 
-  it("shows a counterexample that is wrong by itself, and of which nothing can be left out that is a read", () => {
+  it("shows a counterexample that is wrong on its own and has no superfluous read", () => {
     for (const { name, history, fresh } of small) {
       if (isLinearizable(history, fresh)) continue;
       const stuck = firstWrong(history, fresh);
@@ -67,7 +67,7 @@ describe("the search for an order", () => {
     }
   });
 
-  it("accuses no register of many operations and keys", () => {
+  it("accepts a correct history with many operations and keys", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         assert.equal(
@@ -83,8 +83,8 @@ describe("the search for an order", () => {
     );
   });
 
-  it("says that it does not know when the time or the memory is used up", () => {
-    // Each value is written twice at once, and seen once all is written: whichever comes last, the others are missing.
+  it("returns unknown when time or memory runs out", () => {
+    // Each value is written twice concurrently and read after all writes: whichever is last, the others are missing.
     const at = (call: PlainOperation["call"], answer: Value, callMs: number, returnMs: number): PlainOperation => ({
       client: `${callMs}`,
       key: "",

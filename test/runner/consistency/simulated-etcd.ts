@@ -8,9 +8,9 @@ export interface Workload {
   readonly operations: number;
   readonly clients: number;
   readonly keys: number;
-  /** How many of the answers are lost, from 0 to 1. */
+  /** The share of answers that are lost. */
   readonly lost?: number;
-  /** How many writes of others come between, from 0 to 1 for each operation. */
+  /** The chance of someone else's write before each operation. */
   readonly foreign?: number;
   readonly leases?: boolean;
   readonly transactions?: boolean;
@@ -26,8 +26,8 @@ interface Due {
 }
 
 /**
- * A history of a store that is linearizable for sure: every operation takes effect at one moment between its call and
- * its return. Lost answers are ambiguous, and some of them took effect, some of these late.
+ * A history that is linearizable by construction: each operation takes effect at one moment between call and return.
+ * Some operations with a lost answer took effect, and some of those late.
  */
 export function simulate(workload: Workload): OperationRecord[] {
   const rng = seeded(workload.seed);
@@ -68,7 +68,7 @@ export function simulate(workload: Workload): OperationRecord[] {
     const asked =
       "at" in record && record.at !== undefined ? { ...record, at: Math.max(1, store.revision - record.at) } : record;
     const answer = store.apply(asked);
-    // A put with a lease that has ended is refused.
+    // A put with an expired lease is refused.
     if (answer.r === undefined) done.push({ ...asked, is: "failed" });
     else done.push(answered ? ({ ...asked, ...answer } as OperationRecord) : asked);
   }

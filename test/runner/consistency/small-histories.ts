@@ -1,7 +1,7 @@
 import type { Call, PlainOperation, Value } from "../../../runner/consistency/search/history.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 
-/** What is done to a key, and values of which some begin or end with others. */
+/** Operations on a key, and values of which some are prefixes or suffixes of others. */
 const kinds = {
   register: { calls: ["read", "write"], values: ["0", "1", "2"], fresh: null },
   "cas-register": { calls: ["read", "read", "write", "cas", "cas"], values: ["0", "1", "2"], fresh: null },
@@ -15,8 +15,8 @@ const kinds = {
 } as const satisfies Record<string, { calls: readonly Call["f"][]; values: readonly string[]; fresh: Value }>;
 
 /**
- * A history of one key that is small enough to try every order: from a store that is linearizable, with some of its
- * answers replaced by others. Times are few, so that many operations only touch.
+ * A one-key history small enough for brute force: linearizable, then with some answers replaced. There are few distinct
+ * times, so many operations just touch.
  */
 export function smallHistory(
   seed: number,
@@ -70,12 +70,9 @@ export function smallHistory(
   return { history, fresh };
 }
 
-/** The kinds of small histories. */
 export const smallKinds = Object.keys(kinds) as readonly (keyof typeof kinds)[];
 
-/**
- * Whether one order is right, by trying all that time allows, with every subset of the operations without an answer.
- */
+/** Tries every order that time allows, with every subset of the unanswered operations. */
 export function isLinearizable(left: readonly PlainOperation[], state: Value): boolean {
   if (left.every(({ returnMs }) => returnMs === Infinity)) return true;
   const soonestMs = Math.min(...left.map(({ returnMs }) => returnMs));

@@ -1,11 +1,10 @@
 import { seeded } from "../../../runner/core/rng.ts";
 
 /**
- * The history of a store of ten keys whose clients get and append without a pause, as porcupine's tests write it. What
- * is appended is seen nowhere else.
+ * A history in porcupine's format: ten keys, with clients that get and append unique values without pause.
  *
- * @param loses whether the store forgets one append that it has acknowledged
- * @returns its lines, and the append that was lost
+ * @param loses whether the store loses one acknowledged append
+ * @returns its lines, and the lost append
  */
 export function storeLog(options: { seed: number; operations: number; clients: number; loses: boolean }): {
   readonly text: string;

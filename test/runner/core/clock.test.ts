@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { uptime } from "node:os";
 import { countSleep, realClock } from "../../../runner/core/clock.ts";
 
-/** A machine whose sources of time a test moves. */
+/** A machine whose time sources the test controls. */
 function machine() {
   const at = { monotonic: 5_000, wall: Date.UTC(2026, 2, 29), up: 900_000 };
   const pass = (ms: number): void => void ((at.monotonic += ms), (at.wall += ms), (at.up += ms));
   return {
     pass,
-    /** As Linux does it: what has slept is added to the clock on the wall and to the time up. */
+    /** As on Linux, sleep advances both the wall clock and the uptime. */
     sleep: (ms: number): void => void ((at.wall += ms), (at.up += ms)),
     set: (byMs: number): void => void (at.wall += byMs),
     time: countSleep({
@@ -33,7 +33,7 @@ describe("the clock", () => {
     assert.equal(time.now() - startMs, 3 * hour + 1_500);
   });
 
-  it("does not notice that somebody has set it, forward or back, nor that it is corrected bit by bit", () => {
+  it("ignores the wall clock being set or slewed", () => {
     const { time, pass, set } = machine();
     const startMs = time.now();
     for (const byMs of [hour, -3 * hour, 700, ...Array.from({ length: 2_000 }, () => 3)]) {
@@ -45,7 +45,7 @@ describe("the clock", () => {
     assert.equal(time.slept(), 0);
   });
 
-  it("that was set in the same moment in which the machine woke counts the sleep alone", () => {
+  it("counts only the sleep if it is set just as the machine wakes", () => {
     const { time, sleep, set } = machine();
     const startMs = time.now();
     sleep(hour);
@@ -53,7 +53,7 @@ describe("the clock", () => {
     assert.equal(time.now() - startMs, hour);
   });
 
-  it("of this machine is no quicker than its time up, and wakes whoever waits", async () => {
+  it("of this machine runs no faster than its uptime, and wakes sleepers", async () => {
     const upMs = uptime() * 1_000;
     const startMs = realClock.now();
     await realClock.sleep(1_100);

@@ -44,7 +44,7 @@ describe("a mask", () => {
     });
   }
 
-  it("hides any secret in any text, wherever it stands and whatever stands around it", () => {
+  it("hides any secret anywhere in any text", () => {
     const any = fc
       .string({ unit: "grapheme", minLength: 8, maxLength: 40 })
       .filter((text) => text.trim().length >= 8 && whyNotMaskable(text) === undefined);
@@ -64,7 +64,7 @@ describe("a mask", () => {
     );
   });
 
-  it("hides each line of a key, whole or with its lines in one", () => {
+  it("hides each line of a key, whether split or joined", () => {
     const pem = generateKeyPairSync("ec", { namedCurve: "P-256" })
       .privateKey.export({ type: "pkcs8", format: "pem" })
       .toString();
@@ -89,24 +89,24 @@ describe("a mask", () => {
     assert.equal(mask.text("-----BEGIN CERTIFICATE-----"), "-----BEGIN CERTIFICATE-----");
   });
 
-  it("leaves nothing of the longer of two secrets that begin alike", () => {
+  it("hides all of the longer of two secrets with the same prefix", () => {
     assert.equal(hiding("hunter2", "hunter2-and-more").text("hunter2-and-more hunter2"), "*** ***");
   });
 
-  it("says where the secret came from when it is told", () => {
+  it("names the secret's source, if known", () => {
     const mask = createMask();
     mask.add("hunter2", { of: "etcd.password", shownAs: "${env:PASSWORD}" });
     assert.equal(mask.text("hunter2 is wrong"), "${env:PASSWORD} is wrong");
   });
 
-  it("hides what is added later, also in texts that it has seen", () => {
+  it("hides secrets added later, even in texts it has already seen", () => {
     const mask = hiding("first-secret");
     assert.equal(mask.text("a second-secret"), "a second-secret");
     mask.add("second-secret", { of: "another" });
     assert.equal(mask.text("a second-secret"), "a ***");
   });
 
-  it("goes through data, keys and all, and leaves alone what has no secret", () => {
+  it("masks nested data and keys, and leaves the rest alone", () => {
     const mask = hiding("hunter2");
     const data = { why: "hunter2?", detail: { hunter2: [1, null, { a: "x hunter2" }], number: 2, nothing: undefined } };
     assert.deepEqual(mask.data(data), {
@@ -118,7 +118,7 @@ describe("a mask", () => {
     assert.equal(mask.data(clean).undo, clean.undo);
   });
 
-  it("takes an empty secret for none, and the end of a file for no part of one", () => {
+  it("ignores an empty secret, and a file's trailing newline", () => {
     const mask = hiding("", "\n", "hunter2\n");
     assert.equal(mask.text("a b c hunter2"), "a b c ***");
   });

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { matchesPattern } from "../../../runner/core/inventory.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 
-describe("a pattern with stars", () => {
-  it("means any text for each star, as the regular expression of it would", () => {
+describe("a pattern with wildcards", () => {
+  it("matches like the equivalent regular expression", () => {
     const rng = seeded(7);
     const text = (letters: string): string =>
       Array.from({ length: Math.floor(rng.next() * 7) }, () => letters[Math.floor(rng.next() * letters.length)]).join(
@@ -21,7 +21,7 @@ describe("a pattern with stars", () => {
     assert.ok(matching > 1_000, `${matching} matched`);
   });
 
-  it("is answered at once, however many stars it has", () => {
+  it("matches quickly, however many wildcards it has", () => {
     assert.equal(matchesPattern("a".repeat(256), `${"*a".repeat(60)}*b`), false);
   });
 });

@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { appendHere, replaceFile, writeNamedFile } from "../../../runner/core/own-files.ts";
 
-describe("a file that is written where a link is", () => {
+describe("writing a file where a symlink is", () => {
   let folder: string;
   let link: string;
   const mine = (): string => readFileSync(join(folder, "mine"), "utf8");
@@ -26,28 +26,28 @@ describe("a file that is written where a link is", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("takes the link's place, and is private", () => {
+  it("replaces the link with a private file", () => {
     replaceFile(link, ["a ", "report"]);
     assert.deepEqual([mine(), readFileSync(link, "utf8"), lstatSync(link).mode & 0o777], ["mine", "a report", 0o600]);
   });
 
-  it("is not added to", () => {
+  it("never appends through the link", () => {
     assert.throws(() => openSync(link, appendHere), { code: "ELOOP" });
   });
 
-  it("takes its place also where the user has named it, as it may have come with a pull request", () => {
+  it("replaces it even if the user named it, as it may have come with a pull request", () => {
     writeNamedFile(link, "a report");
     assert.deepEqual([mine(), readFileSync(link, "utf8")], ["mine", "a report"]);
   });
 
-  it("goes to a descriptor that the user has named", () => {
+  it("writes to a descriptor that the user named", () => {
     const descriptor = openSync(join(folder, "mine"), "w");
     writeNamedFile(`/dev/fd/${descriptor}`, "meant");
     closeSync(descriptor);
     assert.equal(mine(), "meant");
   });
 
-  it("leaves nothing beside its place when it fails, and names that place", () => {
+  it("leaves no temporary file on failure, and names the path", () => {
     mkdirSync(join(folder, "taken"));
     assert.throws(() => replaceFile(join(folder, "taken"), "x"), {
       message: new RegExp(`^EISDIR: [^']*'${folder}/taken'$`),

@@ -24,7 +24,7 @@ describe("a user's own folder", () => {
   });
   const inContainer = (): NodeJS.ProcessEnv => ({ TMPDIR: join(folder, "tmp") });
 
-  it("is where the login and the home folder say, and for this user alone", () => {
+  it("follows the login and the home folder, and is private", () => {
     const found = [ownFolder("runtime", variables()), ownFolder("cache", variables())];
     assert.deepEqual(found, [join(folder, "login/firedrill"), join(folder, "home/.cache/firedrill")]);
     for (const path of found) assert.equal(lstatSync(path).mode & 0o777, 0o700);
@@ -34,17 +34,17 @@ describe("a user's own folder", () => {
     );
   });
 
-  it("is in the temporary folder where there is neither, as in a container", () => {
+  it("is in the temporary folder if there is neither, as in a container", () => {
     assert.deepEqual(
       [ownFolder("runtime", inContainer()), ownFolder("cache", inContainer())],
       [inTemporary, join(inTemporary, ".cache")],
     );
-    // The home folder of the image is the temporary folder, in which every user may write.
+    // The image's home folder is the world-writable temporary folder.
     chmodSync(join(folder, "tmp"), 0o777);
     assert.equal(ownFolder("cache", { ...inContainer(), HOME: join(folder, "tmp") }), join(inTemporary, ".cache"));
   });
 
-  it("is not made in another user's, as sudo may name it", () => {
+  it("is not created in another user's folder, which sudo may point to", () => {
     process.getuid = () => getuid!() + 1;
     assert.equal(ownFolder("runtime", variables()), undefined, "nothing here is that user's");
     assert.deepEqual(
@@ -53,7 +53,7 @@ describe("a user's own folder", () => {
     );
   });
 
-  it("is never a link, nor one that others can look into", () => {
+  it("is never a link, and never readable by others", () => {
     const elsewhere = join(folder, "elsewhere");
     mkdirSync(elsewhere, { mode: 0o700 });
     symlinkSync(elsewhere, join(folder, "login/firedrill"));

@@ -3,7 +3,7 @@ import { scheduleOnceRead } from "../../../runner/core/clock.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 describe("a deadline", () => {
-  it("is called on time", async () => {
+  it("fires on time", async () => {
     const clock = simulatedClock();
     const startMs = clock.now();
     let calledMs: number | undefined;
@@ -12,7 +12,7 @@ describe("a deadline", () => {
     assert.equal(calledMs, startMs + 100);
   });
 
-  it("lets what came meanwhile be read first when the process stood still", async () => {
+  it("lets pending input be read first after a stall", async () => {
     const clock = simulatedClock();
     const order: string[] = [];
     scheduleOnceRead(clock, clock.now() + 100, () => order.push("deadline"));
@@ -22,7 +22,7 @@ describe("a deadline", () => {
     assert.deepEqual(order, ["answer", "deadline"]);
   });
 
-  it("can be taken back, also in between", async () => {
+  it("can be cancelled, even between the two steps", async () => {
     const clock = simulatedClock();
     const takeBack = scheduleOnceRead(clock, clock.now() + 100, () => assert.fail("called"));
     clock.schedule(clock.now() + 200, takeBack);

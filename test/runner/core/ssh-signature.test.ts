@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkSshSignature, signWithSsh } from "../../../runner/core/signatures.ts";
 
-describe("signatures of SSH keys", () => {
+describe("an SSH signature", () => {
   let folder: string;
   before(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-signature-"));
@@ -36,7 +36,7 @@ describe("signatures of SSH keys", () => {
   const fingerprint = (key: string): string =>
     /SHA256:\S+/.exec(execFileSync("ssh-keygen", ["-lf", join(folder, key)], { encoding: "utf8" }))![0];
 
-  it("name the key, and whose it is by the file of allowed signers", async () => {
+  it("names the key, and its owner from the allowed signers file", async () => {
     const signature = await signedBy("ours");
     assert.deepEqual(await checkSshSignature("what is signed\n", signature), {
       key: fingerprint("ours"),
@@ -48,14 +48,14 @@ describe("signatures of SSH keys", () => {
     });
   });
 
-  it("of a key that nobody trusts fit, and have no signer", async () => {
+  it("by an untrusted key verifies, but has no signer", async () => {
     assert.deepEqual(
       await checkSshSignature("what is signed\n", await signedBy("other"), { signers: join(folder, "signers") }),
       { key: fingerprint("other"), signer: null },
     );
   });
 
-  it("fit nothing else than what was signed", async () => {
+  it("verifies only what was signed", async () => {
     const signature = await signedBy("ours");
     for (const signers of [undefined, join(folder, "signers")])
       assert.deepEqual(await checkSshSignature("what is forged\n", signature, { signers }), {
@@ -64,7 +64,7 @@ describe("signatures of SSH keys", () => {
       });
   });
 
-  it("of a key that has expired since are as good as they were", async () => {
+  it("stays valid after its key expires", async () => {
     const signature = await signedBy("ours");
     const signers = join(folder, "expired");
     assert.equal(
@@ -77,7 +77,7 @@ describe("signatures of SSH keys", () => {
     );
   });
 
-  it("are not made with a key that is missing or locked, and nobody is asked for its passphrase", async () => {
+  it("fails with a missing or locked key, without asking for a passphrase", async () => {
     await assert.rejects(
       signWithSsh("", join(folder, "nothing")),
       /cannot sign with the key .*nothing: .*No such file/,
@@ -92,7 +92,7 @@ describe("signatures of SSH keys", () => {
     );
   });
 
-  it("are given up when the agent does not answer", async () => {
+  it("times out when the agent doesn't answer", async () => {
     const agent = createServer().listen(join(folder, "agent"));
     await once(agent, "listening");
     const before = process.env["SSH_AUTH_SOCK"];

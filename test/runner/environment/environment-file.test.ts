@@ -20,7 +20,7 @@ const sources = (variables: Record<string, string> = {}) => ({ variables, mask: 
 const parse = (text: string, variables: Record<string, string> = {}, file = "staging.yaml") =>
   parseEnvironment(text, file, sources(variables));
 
-/** With these lines at the end of its etcd part. */
+/** With these lines appended to its etcd section. */
 const withEtcd = (...lines: string[]): string =>
   good.replace("clusterId: cafe01", () => ["clusterId: cafe01", ...lines].join("\n  "));
 const refused = (says: RegExp) => (error: Error & { exitCode?: number }) => {
@@ -37,7 +37,7 @@ describe("an environment file", () => {
     assert.deepEqual(environment.limits, {});
   });
 
-  it("has lines that end in CR, and no comment hides the next", async () => {
+  it("may have CR line endings, without a comment hiding the next line", async () => {
     const folder = await mkdtemp(join(tmpdir(), "firedrill-environment-"));
     const file = join(folder, "staging.yaml");
     await writeFile(file, good.replace("roles:", "# by hand\rprotected: true\rroles:"));
@@ -61,7 +61,7 @@ describe("an environment file", () => {
     );
   });
 
-  it("names who may approve by a file beside it, which no variable can change", async () => {
+  it("names approvers in a file next to it, which no variable can change", async () => {
     const { requireApproval } = await parse(
       `${good}requireApproval: { signers: allowed_signers }\n`,
       {},
@@ -150,22 +150,22 @@ describe("an environment file", () => {
     });
   }
 
-  it("takes the id of a cluster in each way that etcdctl prints it", async () => {
+  it("accepts a cluster id in every form that etcdctl prints", async () => {
     for (const id of ["cdf818194e3a8c32", "CDF818194E3A8C32", "0xcdf818194e3a8c32", "14841639068965178418"]) {
       assert.equal((await parse(good.replace("cafe01", `'${id}'`))).etcd?.clusterId, "cdf818194e3a8c32");
     }
-    // Digits alone may be either: the cluster tells which.
+    // Digits alone may be decimal or hex: the cluster decides.
     for (const told of ["1234567890123456", BigInt("1234567890123456").toString(16)])
       assert.ok(isCluster("1234567890123456", told));
     assert.ok(!isCluster("1234567890123456", "cafe") && !isCluster("cafe", "") && !isCluster("cafe", undefined));
   });
 
-  it("tells all its problems at once", async () => {
+  it("reports all its problems at once", async () => {
     const text = good.replace("cafe01", "xyz").replace("eu-west-1,", "eu-west-1, zone: a,");
     await assert.rejects(parse(text), (error: Error) => error.message.split("\n").length === 2);
   });
 
-  it("has paths that begin in its own folder, or at home", async () => {
+  it("resolves paths from its own folder, or from home", async () => {
     const text = `${withEtcd("tls: { ca: certs/ca.pem, cert: /etc/client.pem, key: ~/key.pem }")}kubernetes: { kubeconfig: ../kubeconfig, context: c }\n`;
     const { etcd, kubernetes } = await parse(text, {}, "/work/environments/staging.yaml");
     assert.deepEqual(etcd?.tls, {
@@ -182,7 +182,7 @@ describe("an environment file", () => {
     assert.equal(several.kubernetes?.kubeconfig, `/work/staging:${join(homedir(), ".kube/config")}`);
   });
 
-  it("has commands that run in its own folder, wherever firedrill was started", async () => {
+  it("runs commands in its own folder, wherever firedrill was started", async () => {
     const text =
       "name: x\ncommands: { a: { run: [./a.sh, './b', $names], undo: [kubectl, get] }, b: { run: [/bin/b], folder: ~/b } }\n";
     const { commands } = await parse(text, {}, "/work/environments/staging.yaml");
@@ -205,7 +205,7 @@ describe("an environment file", () => {
     );
   });
 
-  it("is written down without its secrets", async () => {
+  it("is recorded without its secrets", async () => {
     const text = withEtcd("username: root", "password: canary-3").replace(
       "'123456789012' }",
       "'123456789012', credentials: { accessKeyId: AKIA, secretAccessKey: canary-1, sessionToken: canary-2 } }",
@@ -222,7 +222,7 @@ describe("an environment file", () => {
   });
 });
 
-describe("a value of an environment file that comes from elsewhere", () => {
+describe("a reference in an environment file", () => {
   let folder: string;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), "firedrill-environment-"));
@@ -239,7 +239,7 @@ describe("a value of an environment file that comes from elsewhere", () => {
   const inFolder = (text: string, variables: Record<string, string> = {}) =>
     parse(text, variables, join(folder, "staging.yaml"));
 
-  it("is taken from a variable or a file, and hidden from then on", async () => {
+  it("is read from a variable or a file, and masked from then on", async () => {
     const { variables, mask } = sources({ ETCD_USER: "drill-master", KUBE: "kubes/staging" });
     const text = `${withEtcd("username: '${env:ETCD_USER}'", "password: ${file:secrets/password}")}kubernetes: { kubeconfig: '\${env:KUBE}', context: c }\n`;
     const { etcd, kubernetes } = await parseEnvironment(text, join(folder, "staging.yaml"), { variables, mask });
@@ -270,7 +270,7 @@ describe("a value of an environment file that comes from elsewhere", () => {
     }
   });
 
-  it("is meant as it is when it begins with two dollars", async () => {
+  it("is literal if it begins with two dollar signs", async () => {
     assert.equal((await parse(withEtcd("password: $${env:X}"))).etcd?.password, "${env:X}");
     assert.equal((await parse(withEtcd("password: $ecret"))).etcd?.password, "$ecret");
   });
@@ -412,7 +412,7 @@ describe("a value of an environment file that comes from elsewhere", () => {
     });
   }
 
-  it("is not read where the environment file itself is not a file", async () => {
+  it("is not resolved if the environment doesn't come from a file", async () => {
     for (const [path, says] of [
       [folder, /is a folder; give a file/],
       [join(folder, "pipe"), /is a pipe or a device/],

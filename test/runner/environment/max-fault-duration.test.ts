@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { maxFaultDurationMs } from "../../../runner/environment/environment.ts";
 import { runDrill, Service } from "../engine.ts";
 
-describe("a fault that can be undone", () => {
+describe("a fault with an undo", () => {
   const recovery = { timeout: 60_000, stableFor: 1_000 };
   const table: { name: string; lasts?: number; maxFaultMinutes?: number; ms: number }[] = [
     { name: "its own time", lasts: 5_000, ms: 5_000 },
@@ -50,7 +50,7 @@ describe("a fault that can be undone", () => {
     });
   }
 
-  it("that is undone before is not undone again", async () => {
+  it("is not undone twice", async () => {
     const service = new Service();
     await runDrill(service, { faults: [{ id: "f", kind: "stop" }], recovery: { timeout: 60_000, stableFor: 30_000 } });
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);

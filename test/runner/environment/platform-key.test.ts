@@ -4,7 +4,7 @@ import { sampleEnvironment } from "../sample-platform.ts";
 
 const kubernetes = { kubeconfig: "/k", context: "c" };
 
-describe("what tells one platform from another", () => {
+describe("a platform's key", () => {
   const table: [what: string, other: Record<string, unknown>, says: RegExp | undefined][] = [
     ["nothing", {}, undefined],
     ["its limits", { limits: { zones: 1 } }, undefined],
@@ -31,7 +31,7 @@ describe("what tells one platform from another", () => {
     });
   }
 
-  it("is the uid of a cluster, and not the context by which it is asked", () => {
+  it("uses a cluster's uid, not the context that reaches it", () => {
     const by = (context: string) => sampleEnvironment({ kubernetes: { kubeconfig: "/k", context, clusterUid: "u" } });
     assert.equal(differenceOf(by("one"), by("two")), undefined);
     assert.match(differenceOf(by("one"), sampleEnvironment({ kubernetes }))!, /^kubernetes is "u", not "c"$/);

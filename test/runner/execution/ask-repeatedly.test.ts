@@ -5,7 +5,7 @@ import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 type Seen = [start: number, end: number, value: string, why?: string];
 
-/** Starts a stream on a clock that stands at 1000; times are told from there. */
+/** Starts a stream on a clock at 1000; times count from there. */
 function watch(
   clock: SimulatedClock,
   ask: (signal: AbortSignal, index: number) => Promise<Answer>,
@@ -30,7 +30,7 @@ function watch(
 const good: Answer = { value: "good" };
 
 describe("a probe", () => {
-  it("asks at the times fixed in advance, without drift", async () => {
+  it("checks on a fixed schedule, without drift", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, async () => good);
     await clock.advance(99);
@@ -43,7 +43,7 @@ describe("a probe", () => {
     assert.equal(stream.seen.length, 30_005);
   });
 
-  it("is not held up by a question that takes long", async () => {
+  it("is not held up by a slow check", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, async (_, index) => {
       if (index === 1) await clock.sleep(500);
@@ -57,7 +57,7 @@ describe("a probe", () => {
     assert.equal(stream.asked(), 31);
   });
 
-  it("gives up on a question at its own deadline, even one that ignores its signal", async () => {
+  it("times out a check, even one that ignores its signal", async () => {
     const clock = simulatedClock();
     let aborted = 0;
     const stream = watch(clock, (signal, index) => {
@@ -72,9 +72,9 @@ describe("a probe", () => {
     assert.equal(aborted, 1);
   });
 
-  it("calls the silence of an API that lists things unknown, however late the harness is itself", async () => {
+  it("counts a silent listing API as unknown, however late the harness is", async () => {
     const clock = simulatedClock();
-    // As a watched stream does, it says in time that it can't tell; the harness is held up just then.
+    // Like a watched stream, it answers unknown in time, just as the harness stalls.
     const tells = (): Promise<Answer> =>
       clock.sleep(900).then(() => ({ value: "unknown", why: "the watch is silent" }));
     const stream = watch(clock, tells, { everyMs: 500, indirect: true });
@@ -94,7 +94,7 @@ describe("a probe", () => {
     await Promise.all([stream.stop(), silent.stop()]);
   });
 
-  it("tells what a question threw, in one short line", async () => {
+  it("reports what a check threw in one short line", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, async (_, index) => {
       throw index === 0 ? new Error("connection\n  refused") : new Error("x".repeat(500));
@@ -104,7 +104,7 @@ describe("a probe", () => {
     assert.equal(stream.seen[1]?.[3]?.length, 120);
   });
 
-  it("takes what is thrown before there is a promise for a bad answer too", async () => {
+  it("counts a synchronous throw as a bad answer", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, () => {
       throw new Error("closed");
@@ -113,7 +113,7 @@ describe("a probe", () => {
     assert.deepEqual(stream.seen, [[0, 0, "bad", "closed"]]);
   });
 
-  it("has as many questions under way as its deadline allows", async () => {
+  it("has as many checks in flight as its timeout allows", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, () => new Promise(() => {}), { everyMs: 10, timeoutMs: 1_000 });
     await clock.advance(5_000);
@@ -121,7 +121,7 @@ describe("a probe", () => {
     assert.ok(stream.seen.every(([start, end, value]) => value === "bad" && end - start === 1_000));
   });
 
-  it("is blind while the process stands still, and does not make up for it", async () => {
+  it("is blind during a stall, and doesn't catch up afterwards", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, async () => good);
     await clock.advance(50);
@@ -134,7 +134,7 @@ describe("a probe", () => {
     );
   });
 
-  it("reads the answers that came while the process stood still before it gives up on them", async () => {
+  it("reads answers that arrived during a stall before timing them out", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, () => clock.sleep(30).then(() => good), { everyMs: 200, timeoutMs: 100 });
     await clock.advance(210);
@@ -146,7 +146,7 @@ describe("a probe", () => {
     );
   });
 
-  it("does not call silent what it may not have heard: the process stood still for most of the time", async () => {
+  it("reports no timeout if the process was stalled for most of it", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, (_, index) => (index === 1 ? new Promise(() => {}) : Promise.resolve(good)), {
       everyMs: 200,
@@ -158,7 +158,7 @@ describe("a probe", () => {
     assert.deepEqual(stream.seen.find(([start]) => start === 200)?.[2], "unknown");
   });
 
-  it("does not call silent what was asked while the process stood still again and again", async () => {
+  it("reports no timeout if the process stalled repeatedly", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, (_, index) => (index === 1 ? new Promise(() => {}) : Promise.resolve(good)), {
       everyMs: 20,
@@ -176,7 +176,7 @@ describe("a probe", () => {
     ]);
   });
 
-  it("calls silent what stayed unanswered although the process stood still for a while", async () => {
+  it("still reports a timeout after a short stall", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, (_, index) => (index === 1 ? new Promise(() => {}) : Promise.resolve(good)), {
       everyMs: 20,
@@ -188,7 +188,7 @@ describe("a probe", () => {
     assert.equal(stream.seen.find(([start]) => start === 20)?.[2], "bad");
   });
 
-  it("records what was under way at its stop as unknown, and asks no more", async () => {
+  it("records checks in flight as unknown when stopped, and sends no more", async () => {
     const clock = simulatedClock();
     const stream = watch(clock, (_, index) => (index < 2 ? Promise.resolve(good) : new Promise(() => {})));
     await clock.advance(50);
@@ -202,7 +202,7 @@ describe("a probe", () => {
     ]);
   });
 
-  it("never asks twice at once for a tick, nor leaves one out, with timers that run early", async () => {
+  it("checks exactly once per tick, even if timers fire early", async () => {
     const clock = simulatedClock();
     const early = { ...clock, schedule: (atMs: number, task: () => void) => clock.schedule(atMs - 0.9, task) };
     const stream = watch(early, async () => good);
@@ -212,7 +212,7 @@ describe("a probe", () => {
     await stream.stop();
   });
 
-  it("records what a question tells, also where no answer comes, and how long an answer may have lain unread", async () => {
+  it("records a check's details even without an answer, and how long an answer may have been unread", async () => {
     const clock = simulatedClock(0);
     const details: unknown[] = [];
     const stream = startStream({
@@ -254,12 +254,12 @@ describe("a streak of good answers", () => {
     return state;
   };
 
-  it("is as long as its answers tell, however long ago the last came", () => {
+  it("is measured by its answers, not by the time since the last", () => {
     assert.equal(stream(1_000, 2_000, 3_000).isSteady(3_000, 9_000), false);
     assert.equal(stream(1_000, 2_000, 3_000, 4_000).isSteady(3_000, 4_000), true);
   });
 
-  it("counts from the first answer after a restart, as the judge counts from the first after a fault", () => {
+  it("counts from the first answer after a restart, as the judge does after a fault", () => {
     const state = stream(1_000, 2_000);
     state.restart();
     for (const atMs of [2_600, 3_600, 4_600, 5_500]) state.observe(atMs - 10, atMs, "good", "");
@@ -268,7 +268,7 @@ describe("a streak of good answers", () => {
     assert.equal(state.isSteady(3_000, 5_600), true);
   });
 
-  it("begins anew with the first good answer after one that was not", () => {
+  it("starts over after an answer that isn't good", () => {
     for (const value of ["bad", "unknown"] as const) {
       const state = stream(1_000, 2_000);
       state.observe(2_500, 2_600, value, "away");
@@ -279,7 +279,7 @@ describe("a streak of good answers", () => {
     }
   });
 
-  it("begins anew with an answer that was waited for for longer than just late", () => {
+  it("starts over after an answer that was more than just late", () => {
     const pace = { everyMs: 100, timeoutMs: 1_000 };
     const after = (silentMs: number): StreamState => {
       const state = new StreamState("writes", "writes", pace);

@@ -36,7 +36,7 @@ async function setUp({ planned = [web1] as Target[], down = false } = {}) {
 }
 
 describe("the history of a cluster", () => {
-  it("tells of what was hit, beginning with the state before, and of what comes up for the same workload", async () => {
+  it("records the targets from their earlier state on, and new pods of the same workload", async () => {
     const { clock, api, hits, told, milestones, close } = await setUp();
     api.put("pods", rawPod("web-2", { ready: false }));
     await clock.advance(500);
@@ -73,7 +73,7 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  it("watches the namespace once where many of its workloads are hit", async () => {
+  it("uses one watch for a namespace with many targets", async () => {
     const others = ["a", "b", "c", "d"].map((name) =>
       podTarget(`${name}-1`, { workload: `deployment/${name}`, node: "node-1" }),
     );
@@ -92,7 +92,7 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  it("tells once of each reason for which a new pod waits, as Kubernetes gives it", async () => {
+  it("records each reason for a pending pod once, in Kubernetes's words", async () => {
     const { clock, api, hits, milestones, close } = await setUp();
     hits.push(web1);
     await clock.advance(200);
@@ -128,7 +128,7 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  it("watches only the pods of the workload that is to be hit", async () => {
+  it("watches only the pods of the targeted workload", async () => {
     const { api, close } = await setUp();
     assert.deepEqual(
       api.requests
@@ -150,7 +150,7 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  it("follows what was hit though it had not been planned so", async () => {
+  it("follows unplanned targets", async () => {
     const { clock, api, hits, told, close } = await setUp({ planned: [] });
     hits.push(web1);
     await clock.advance(300);
@@ -160,7 +160,7 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  it("tells of nodes that are lost and that come", async () => {
+  it("records lost and new nodes", async () => {
     const worker: Target = { ...podTarget("worker", { kind: "instance", id: "i-2", node: "node-2" }) };
     const { clock, api, hits, told, milestones, close } = await setUp({ planned: [worker] });
     hits.push(worker);
@@ -183,7 +183,7 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  it("says when it cannot follow, and lets the run go on", async () => {
+  it("says when it can't follow, and lets the run continue", async () => {
     const { notes, close } = await setUp({ down: true });
     assert.match(notes.join(), /the targets in Kubernetes can't be watched: .*ECONNREFUSED/);
     await close();

@@ -3,8 +3,8 @@ import { parseJournal } from "../../../runner/journal/read-journal.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
 
-describe("an injection that is called off while its undo record is on its way to the disk", () => {
-  it("breaks nothing, and leaves nothing that somebody would have to undo", async () => {
+describe("an injection that is cancelled while its undo record is being written", () => {
+  it("breaks nothing, and leaves nothing to undo", async () => {
     const service = new Service();
     const written: string[] = [];
     let disk = Promise.resolve();

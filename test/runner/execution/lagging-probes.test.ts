@@ -5,13 +5,13 @@ import type { Scenario } from "../../../scenarios/schema.ts";
 import { runDrill, Service } from "../engine.ts";
 
 const minuteMs = 60_000;
-/** Of an alarm on one period of a minute, whose data takes two to arrive. */
+/** For an alarm with one period of a minute, whose data takes two minutes to arrive. */
 const mostLagMs = 4 * minuteMs;
 
 /**
  * A fault of `forMs`, watched by an alarm.
  *
- * @param lagsMs how late the alarm really fires, and how late it clears; it never fires where this is null
+ * @param lagsMs how late the alarm fires and clears; null if it never fires
  */
 async function drill(
   forMs: number,
@@ -52,15 +52,15 @@ const slos = (...forms: object[]) => ({
   slos: forms.map((form, index) => ({ name: `s${index}`, probe: "p", ...form })),
 });
 
-describe("a run with a probe that lags", () => {
-  it("is still there when the alarm fires, long after a short fault was undone", async () => {
+describe("a run with a lagging probe", () => {
+  it("is still running when the alarm fires, long after a short fault was undone", async () => {
     const {
       slos: [always],
     } = await drill(20_000, [230_000, 240_000], {});
     assert.equal(always!.verdict, "broken");
   });
 
-  it("holds where the alarm never fires, but not for outages too short to show", async () => {
+  it("holds if the alarm never fires, except for outages too short to show", async () => {
     const found = await drill(
       20_000,
       null,
@@ -73,7 +73,7 @@ describe("a run with a probe that lags", () => {
     assert.match(found.slos[2]!.reason, /p lags by up to 4\smin$/);
   });
 
-  it("is ended by the alarm, and undoes the fault", async () => {
+  it("is stopped by the alarm, and undoes the fault", async () => {
     const { outcome, log, of } = await drill(30 * minuteMs, [minuteMs, 0], { abort: [{ probe: "p", badFor: 1 }] });
     assert.deepEqual([outcome, log], ["aborted", ["inject f", "undo f"]]);
     assert.match(of("abort")[0]!.reason, /^checks failed \(probe p: alarm errors is firing\)$/);
@@ -108,14 +108,14 @@ describe("a run with a probe that lags", () => {
     });
   }
 
-  it("does not hold during the fault what the alarm reports only afterwards", async () => {
+  it("doesn't hold an SLO for the fault phase when the alarm reports it only later", async () => {
     const {
       slos: [during],
     } = await drill(20_000, [2 * minuteMs, 3 * minuteMs], slos({ always: true, during: "fault" }));
     assert.equal(during!.verdict, "inconclusive");
   });
 
-  it("is rejected where its recovery timeout ends before the probe can tell", async () => {
+  it("is rejected if its recovery timeout is shorter than the lag", async () => {
     await assert.rejects(drill(1_000, null, { recovery: { timeout: minuteMs, stableFor: 60_000 } }), {
       exitCode: 2,
       message: /^probe p lags by up to 4m, so recovery.timeout of 1m ends .*; give 9m or more$/,

@@ -67,8 +67,8 @@ async function setUp() {
 
 const signal = new AbortController().signal;
 
-describe("the poller of the platform", () => {
-  it("asks seldom while nothing is broken, and about eight times a second when something is", async () => {
+describe("the platform poller", () => {
+  it("polls rarely while nothing is broken, and about eight times a second otherwise", async () => {
     const { start, hits, perSecond, clock } = await setUp();
     const watch = await start();
     assert.ok((await perSecond()) <= 4);
@@ -80,7 +80,7 @@ describe("the poller of the platform", () => {
     assert.equal(await perSecond(), 0);
   });
 
-  it("looks more often as soon as something is hit, not when the slow pace would have had it", async () => {
+  it("speeds up as soon as something is hit", async () => {
     const { start, hits, clock, calls } = await setUp();
     const watch = await start();
     await clock.advance(6000);
@@ -91,7 +91,7 @@ describe("the poller of the platform", () => {
     await watch.close();
   });
 
-  it("asks less often again when nothing changes for a while, and more often when something does", async () => {
+  it("slows down while nothing changes, and speeds up on a change", async () => {
     const { start, hits, perSecond, clock, become } = await setUp();
     const watch = await start();
     hits.push({ id: "i-1", name: "peer-1" } as Target);
@@ -105,7 +105,7 @@ describe("the poller of the platform", () => {
     await watch.close();
   });
 
-  it("gives whoever waits a view that was asked for after he began to", async () => {
+  it("gives a waiter a view that was requested after the wait began", async () => {
     const { start, clock, become } = await setUp();
     const watch = await start();
     await clock.advance(5005);
@@ -119,7 +119,7 @@ describe("the poller of the platform", () => {
     await watch.close();
   });
 
-  it("tells whoever waits when the API fails, notes it once, and goes on", async () => {
+  it("reports API failures to waiters, notes them once, and continues", async () => {
     const { start, clock, fail, notes } = await setUp();
     const watch = await start();
     fail(new Error("AWS is down"));
@@ -135,7 +135,7 @@ describe("the poller of the platform", () => {
     await watch.close();
   });
 
-  it("stops waiting when it is told to, and at the end", async () => {
+  it("stops waiting when aborted, and at the end", async () => {
     const { start } = await setUp();
     const watch = await start();
     const controller = new AbortController();
@@ -147,7 +147,7 @@ describe("the poller of the platform", () => {
     await assert.rejects(last, /the run ended/);
   });
 
-  it("does not begin when the first look fails", async () => {
+  it("doesn't start if the first poll fails", async () => {
     const { start, fail } = await setUp();
     fail(new ExpectedError("AWS credentials have expired"));
     await assert.rejects(start(), /credentials have expired/);
@@ -190,7 +190,7 @@ function emptyHistory() {
 }
 
 describe("the history of the platform", () => {
-  it("tells each change once, with the interval in which it happened", () => {
+  it("records each change once, with the interval in which it happened", () => {
     const { saw, told } = emptyHistory();
     saw(0, instance("i-1", "running"));
     saw(500, instance("i-1", "running"));
@@ -203,7 +203,7 @@ describe("the history of the platform", () => {
     ]);
   });
 
-  it("tells of volumes only when their instance is hit, beginning with how they were before", () => {
+  it("records volumes only when their instance is hit, from their earlier state on", () => {
     const { saw, told, history, hits } = emptyHistory();
     saw(0, instance("i-1", "running"));
     history.sawVolumes([volume("in-use", "i-1")], { askedMs: 0, seenMs: 5 });
@@ -219,7 +219,7 @@ describe("the history of the platform", () => {
     ]);
   });
 
-  it("knows activities that were there before from those that the fault set off", () => {
+  it("separates earlier activities from those that the fault caused", () => {
     const { history, hits, told } = emptyHistory();
     const activity = (id: string, status: string) => ({
       id,
@@ -247,7 +247,7 @@ describe("the history of the platform", () => {
     ]);
   });
 
-  it("follows the addresses of what was hit", () => {
+  it("follows the addresses of the targets", () => {
     const { history, hits, saw, milestones } = emptyHistory();
     saw(0, instance("i-1", "running"));
     assert.deepEqual(history.hostNames(), []);
@@ -260,7 +260,7 @@ describe("the history of the platform", () => {
     assert.deepEqual(states, ["peer-1 10.0.0.1", "peer-1 none", "peer-1 10.0.0.7"]);
   });
 
-  it("tells nothing of the disk, the name or the group of another machine whose name begins alike", () => {
+  it("ignores the disk, name and group of a machine with a similar name", () => {
     const { history, hits, told, milestones } = emptyHistory();
     const other = {
       ...instance("i-9", "running"),
@@ -319,7 +319,7 @@ function account(wholeTakesMs: number) {
 }
 
 describe("scaling activities", () => {
-  it("are asked for by one request for all groups", async () => {
+  it("are fetched in one request for all groups", async () => {
     const { asked, hits, look } = account(500);
     hits.push({ group: "peer-1" } as Target);
     assert.equal((await look()).length, 2);
@@ -327,7 +327,7 @@ describe("scaling activities", () => {
     assert.deepEqual(asked, [undefined, undefined]);
   });
 
-  it("are asked for by the groups that were hit, in turn, where an account has too many to tell of all", async () => {
+  it("are fetched for each targeted group in turn, if the account has too many", async () => {
     const { asked, hits, look } = account(60_000);
     assert.deepEqual(await look(), []);
     hits.push(...["peer-1", "peer-2", "peer-1"].map((group) => ({ group }) as Target), {} as Target);

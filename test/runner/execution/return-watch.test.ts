@@ -49,19 +49,19 @@ async function look(hit: Target, find: () => unknown): Promise<{ missing: string
 }
 
 describe("a Job that has lost a pod", () => {
-  it("is named once it has given up, also where the pod went with its machine", async () => {
+  it("is named once it has given up, even if the pod went with its machine", async () => {
     for (const hit of [pod, machine])
       assert.deepEqual((await look(hit, () => failed)).missing, [
         "job/export in shop has failed permanently (BackoffLimitExceeded) and has to be created again",
       ]);
   });
 
-  it("is not missed while it goes on, or once it is gone", async () => {
+  it("is not missing while it runs, or once it is deleted", async () => {
     for (const job of [{ status: { active: 1 } }, undefined])
       assert.deepEqual(await look(pod, () => job), { missing: [], notes: [] });
   });
 
-  it("is named with the command that tells, where these credentials may not look", async () => {
+  it("is named with a command to check it, if these credentials may not", async () => {
     const { missing, notes } = await look(pod, () =>
       Promise.reject(refusal(403, "", { verb: "get", resource: "jobs" }, "staging")),
     );
@@ -102,7 +102,7 @@ describe("the instance refresh of a group that was hit", () => {
     }
   }
 
-  it("is named if it has failed during the run, or is being rolled back", async () => {
+  it("is named if it failed during the run, or is being rolled back", async () => {
     const ended = await lookAt(
       refresh(
         "<Status>Failed</Status><StatusReason>an alarm went off</StatusReason><EndTime>2026-03-01T10:01:00Z</EndTime>",
@@ -119,7 +119,7 @@ describe("the instance refresh of a group that was hit", () => {
     assert.match(rolledBack.missing.join(), /given up \(RollbackInProgress\)/);
   });
 
-  it("is not named if there is none, if it goes on, or if it had failed before", async () => {
+  it("is not named if absent, in progress, or failed earlier", async () => {
     for (const said of [
       { xml: "<InstanceRefreshes/>" },
       refresh("<Status>InProgress</Status>"),
@@ -129,7 +129,7 @@ describe("the instance refresh of a group that was hit", () => {
     }
   });
 
-  it("gets a note that names the permission where it may not be read", async () => {
+  it("gets a note naming the permission if it can't be read", async () => {
     const { missing, notes } = await lookAt({ error: "AccessDenied", status: 403 });
     assert.deepEqual(missing, []);
     assert.match(notes.join(), /lack autoscaling:DescribeInstanceRefreshes$/);
@@ -139,7 +139,7 @@ describe("the instance refresh of a group that was hit", () => {
 const peer: Target = { ...machine, name: "peer-1", group: "peers", etcdMember: "111" };
 const webPod = podTarget("web-1", { workload: "deployment/web" });
 
-/** Machines in service, and pods of a workload that are ready, of as many as are wanted. */
+/** How many machines are in service and pods are ready, out of those desired. */
 function platform({
   machines = 3,
   of = 3,

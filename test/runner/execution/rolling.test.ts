@@ -44,7 +44,7 @@ async function roll(heals: () => boolean, options: Parameters<typeof runDrill>[2
 }
 
 describe("a rolling fault", () => {
-  it("takes the next target only when all is good again", async () => {
+  it("takes the next target only after recovery", async () => {
     const { outcome, service, of } = await roll(() => true);
     assert.equal(outcome, "finished");
     const kills = service.log.filter((line) => line.startsWith("kill"));
@@ -59,7 +59,7 @@ describe("a rolling fault", () => {
     assert.deepEqual(intents, ["f/peer-1", "f/peer-2", "f/peer-3"]);
   });
 
-  it("breaks nothing more when a wall of the environment is open", async () => {
+  it("stops when a wall of the environment is open", async () => {
     const ping = serviceKinds(new Service()).probes["ping"]!;
     let looks = 0;
     const separated: Probe = {
@@ -82,7 +82,7 @@ describe("a rolling fault", () => {
     );
   });
 
-  it("breaks nothing more when one does not come back", async () => {
+  it("stops when a target doesn't come back", async () => {
     const { outcome, service, of } = await roll(() => false);
     assert.equal(outcome, "failed");
     assert.equal(service.log.filter((line) => line.startsWith("kill")).length, 1);
@@ -92,7 +92,7 @@ describe("a rolling fault", () => {
     );
   });
 
-  it("of all nine members takes one at a time from quorum, and is refused where it could not be undone", async () => {
+  it("of all nine members counts one at a time against quorum, and is refused if it couldn't be undone", async () => {
     const inventory = samplePlatform();
     const kind = (undo: object | null): Fault => ({
       ...serviceKinds(new Service()).faults["kill"]!,

@@ -11,7 +11,7 @@ describe("a run", () => {
     service = new Service();
   });
 
-  it("waits for a baseline, breaks, undoes, waits for recovery, and says how it ended", async () => {
+  it("waits for a baseline, injects, undoes, waits for recovery, and records how it ended", async () => {
     const { outcome, entries, of } = await runDrill(service, {
       faults: [{ id: "f", kind: "stop", at: 500, for: 3_000 }],
     });
@@ -51,7 +51,7 @@ describe("a run", () => {
     assert.deepEqual(service.log, ["close"]);
   });
 
-  it("names itself as the cause where it was kept waiting for most of the baseline", async () => {
+  it("blames itself if it was stalled for most of the baseline", async () => {
     const { of } = await runDrill(
       service,
       {},
@@ -71,13 +71,13 @@ describe("a run", () => {
     );
   });
 
-  it("does not take an unknown for a good baseline", async () => {
+  it("doesn't count unknown answers as a good baseline", async () => {
     service.answer = () => ({ value: "unknown", why: "cannot tell" });
     assert.equal((await runDrill(service, {})).outcome, "no-baseline");
     assert.deepEqual(service.log, ["close"]);
   });
 
-  it("undoes at the beginning of the recovery what has no end of its own", async () => {
+  it("undoes faults without a duration when the recovery begins", async () => {
     const { entries } = await runDrill(service, {});
     const story = entries.flatMap((entry) =>
       entry.type === "phase" ? [entry.phase] : entry.type.startsWith("fault.") ? [entry.type] : [],
@@ -94,7 +94,7 @@ describe("a run", () => {
     ]);
   });
 
-  it("counts a target again that was taken for lost, once its undo has started it again", async () => {
+  it("counts a lost target again once its undo has restarted it", async () => {
     service.undoFindsAlive = ["i-1"];
     const lost: Probe = {
       ...serviceKinds(service).probes["ping"]!,
@@ -123,7 +123,7 @@ describe("a run", () => {
     assert.deepEqual(service.log, ["inject a", "inject b", "inject c", "undo c", "undo b", "undo a", "close"]);
   });
 
-  it("starts a fault when the one that it comes after was injected, however long that took", async () => {
+  it("starts a fault once the one it follows is injected, however long that takes", async () => {
     service.injectTakesMs = 2_000;
     const faults = [
       { id: "second", kind: "stop", after: "first", at: 1_000 },
@@ -136,7 +136,7 @@ describe("a run", () => {
     assert.ok(second.t - first!.t >= 1_000, `second started ${second.t - first!.t} ms after the first was injected`);
   });
 
-  it("waits for recovery no longer than its timeout, and says what was still wrong", async () => {
+  it("gives up on recovery at the timeout, and says what was still wrong", async () => {
     const { outcome, of } = await runDrill(
       service,
       { faults: [{ id: "f", kind: "kill" }], recovery: { timeout: 10_000, stableFor: 1_000 } },
@@ -149,7 +149,7 @@ describe("a run", () => {
     );
   });
 
-  it("does not wait for what is lost for good, says so, and the SLO on it is broken", async () => {
+  it("doesn't wait for what is permanently lost, says so, and breaks its SLO", async () => {
     const { outcome, entries, of } = await runDrill(
       service,
       {
@@ -177,7 +177,7 @@ describe("a run", () => {
     assert.match(verdict.headline, /entry 3 is missing.*can't heal/);
   });
 
-  it("ends at once and undoes when a stop condition holds", async () => {
+  it("stops at once and undoes on a stop condition", async () => {
     const { outcome, of } = await runDrill(service, {
       faults: [{ id: "f", kind: "stop", for: 60_000 }],
       abort: [{ probe: "p", badFor: 4_000 }],
@@ -193,7 +193,7 @@ describe("a run", () => {
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
   });
 
-  it("tells an injection that takes long when it is to end, and undoes it then", async () => {
+  it("tells a slow injection to stop, then undoes it", async () => {
     Object.assign(service, { injectTakesMs: 25_000, heedsStop: true });
     const { outcome, of } = await runDrill(
       service,
@@ -227,7 +227,7 @@ describe("a run", () => {
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
   });
 
-  it("lets an injection that is under way end before it undoes it", async () => {
+  it("lets an injection in progress finish before undoing it", async () => {
     service.injectTakesMs = 3_000;
     const { outcome } = await runDrill(
       service,
@@ -242,7 +242,7 @@ describe("a run", () => {
     assert.equal(service.broken.size, 0);
   });
 
-  it("says that others have ended a fault only where it had begun", async () => {
+  it("reports that others ended a fault only if it had begun", async () => {
     service.undoFindsEnded = "somebody started svc";
     const faults = [{ id: "f", kind: "stop", for: 1_000 }];
     assert.deepEqual((await runDrill(service, { faults })).of("fault.undone")[0]!.hadEnded, ["somebody started svc"]);
@@ -250,7 +250,7 @@ describe("a run", () => {
     assert.equal((await runDrill(service, { faults })).of("fault.undone")[0]!.hadEnded, undefined);
   });
 
-  it("is held up by an injection that gets no answer for five seconds at most, and undoes that one when its last call must have arrived", async () => {
+  it("waits at most five seconds for a hung injection, and undoes it once its last call must have arrived", async () => {
     const faults = [
       { id: "a", kind: "stop", at: 0 },
       { id: "b", kind: "stop", at: 1_000 },
@@ -278,7 +278,7 @@ describe("a run", () => {
     assert.ok(second!.t - first!.t >= 9_500, "what b has asked for may be done late");
   });
 
-  it("undoes a fault in its time although the injection of another takes long, once that has marked all that it changes", async () => {
+  it("undoes a fault on time during another's slow injection, once that has marked its targets", async () => {
     const faults = [
       { id: "a", kind: "stop", at: 0, for: 5_000 },
       { id: "b", kind: "stop", at: 1_000 },
@@ -324,7 +324,7 @@ describe("a run", () => {
     assert.ok(!service.log.includes("kill"));
   });
 
-  it("counts in no sum of the guard what an earlier fault has spared", async () => {
+  it("doesn't count targets that an earlier fault spared against the guard's limits", async () => {
     service.machineOf = (fault) => `i-${fault}`;
     const drill = {
       faults: [
@@ -341,7 +341,7 @@ describe("a run", () => {
     );
   });
 
-  it("breaks what is protected when its name was typed, and writes that down", async () => {
+  it("runs in a protected environment once its name is typed, and records that", async () => {
     const { outcome, of } = await runDrill(
       service,
       {},
@@ -356,7 +356,7 @@ describe("a run", () => {
     assert.equal((await runDrill(service, {})).of("run.started")[0]!.allowProtected, undefined);
   });
 
-  it("breaks nothing more when the time is over meanwhile, and undoes what it broke before", async () => {
+  it("injects nothing more once its time is up, and undoes what it broke", async () => {
     const { outcome, of } = await runDrill(
       service,
       {
@@ -381,7 +381,7 @@ describe("a run", () => {
     assert.equal(service.broken.size, 0);
   });
 
-  it("tries an undo again, and tells a human what to do when it never works", async () => {
+  it("retries an undo, and tells a human what to do if it keeps failing", async () => {
     service.undoErrors.push(new Error("throttled"), new Error("throttled"));
     assert.equal((await runDrill(service, {})).outcome, "finished");
     assert.equal(service.broken.size, 0);
@@ -394,7 +394,7 @@ describe("a run", () => {
     assert.equal(of("fault.undone")[0]!.verified, false);
   });
 
-  it("undoes by what the injection has learned, which is on disk before it goes on", async () => {
+  it("undoes with what the injection learned, which is on disk before it continues", async () => {
     service.learns = "id-1";
     const { of } = await runDrill(service, {});
     assert.ok(service.log.includes("undo f id-1"));
@@ -404,7 +404,7 @@ describe("a run", () => {
     );
   });
 
-  it("tries an undo for a minute, or for as long as the drill says", async () => {
+  it("retries an undo for a minute, or as long as the drill says", async () => {
     const triedForMs = async (undoTimeout?: number): Promise<number> => {
       const hopeless = new Service();
       for (let n = 0; n < 500; n += 1) hopeless.undoErrors.push(new Error("forbidden"));
@@ -417,7 +417,7 @@ describe("a run", () => {
     assert.ok(Math.abs((await triedForMs(6_000)) - 6_000) < 1_000);
   });
 
-  it("tells how an undo failed, and not that the time was over in the middle of the last try", async () => {
+  it("reports why an undo failed, not that its last attempt timed out", async () => {
     service.undoErrors.push(new Error("still suspended: peer-1"));
     service.undoTakesMs = 45_000;
     const { outcome, of } = await runDrill(service, {});
@@ -425,7 +425,7 @@ describe("a run", () => {
     assert.equal(of("fault.undone")[0]!.said, "still suspended: peer-1");
   });
 
-  it("tells what an undo was waiting for when its time was over", async () => {
+  it("reports what an undo was waiting for when it timed out", async () => {
     service.undoAwaits = "still suspended: peer-1";
     service.undoTakesMs = 90_000;
     const { outcome, of } = await runDrill(service, {});
@@ -433,7 +433,7 @@ describe("a run", () => {
     assert.equal(of("fault.undone")[0]!.said, "still suspended: peer-1");
   });
 
-  it("writes down how to undo it before it breaks anything", async () => {
+  it("writes the undo record before it breaks anything", async () => {
     let intentOnDisk = false;
     const written: string[] = [];
     service.answer = () => ({ value: "good" });

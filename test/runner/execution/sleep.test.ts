@@ -12,11 +12,11 @@ describe("a run whose machine sleeps", () => {
   beforeEach(() => {
     service = new Service();
   });
-  /** Sleeps, or has its clock set, half a minute into the fault. */
+  /** Sleeps, or has its clock set, 30 s into the fault. */
   const during = (change: (clock: SimulatedClock) => void) => ({
     during: (clock: SimulatedClock) => void clock.schedule(clock.now() + 30_000, () => change(clock)),
   });
-  /** How long the fault lasted after its injection, by the clock on the wall. */
+  /** How long the fault lasted after its injection, by the wall clock. */
   const lasted = ({ of }: Awaited<ReturnType<typeof runDrill>>): number =>
     Date.parse(of("fault.undone")[0]!.at) - Date.parse(of("fault.injected")[0]!.at);
 
@@ -73,7 +73,7 @@ describe("a run whose machine sleeps", () => {
     });
   }
 
-  it("waits for a recovery no longer than its timeout, sleep included", async () => {
+  it("counts the sleep against the recovery timeout", async () => {
     const ran = await runDrill(
       service,
       {
@@ -88,8 +88,8 @@ describe("a run whose machine sleeps", () => {
   });
 });
 
-describe("a process that stands still", () => {
-  it("knows of it whichever of its timers comes first, and not of what was before it looked", async () => {
+describe("a stalled process", () => {
+  it("notices the stall whichever timer fires first, and ignores earlier ones", async () => {
     const clock = simulatedClock();
     const stalls = watchForStalls(clock);
     await clock.advance(10_000);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Strikes } from "../../../runner/execution/injection.ts";
 import { podTarget } from "../probes/sample-cluster.ts";
 
-describe("what one injection has hit", () => {
+describe("the targets hit by an injection", () => {
   const targets = ["a", "b", "c"].map((id) => podTarget(id, { id }));
   const hitBy = async (isOver: (strikes: Strikes) => void): Promise<string[]> => {
     const strikes = new Strikes(targets, () => 5_000);
@@ -17,15 +17,15 @@ describe("what one injection has hit", () => {
       );
   };
 
-  it("is what its calls have hit, as long as it lasts", async () => {
+  it("are those of its calls so far, while it runs", async () => {
     assert.deepEqual(await hitBy(() => {}), ["a from 5000"]);
   });
 
-  it("is all that was not spared once it has returned", async () => {
+  it("are all that weren't spared, once it has returned", async () => {
     assert.deepEqual(await hitBy((strikes) => strikes.end("injected")), ["a from 5000", "b", "c"]);
   });
 
-  it("is not known of what no call has hit where it failed", async () => {
+  it("are unknown beyond its calls, if it failed", async () => {
     assert.deepEqual(await hitBy((strikes) => strikes.end("failed")), ["a from 5000", "b perhaps", "c perhaps"]);
   });
 });

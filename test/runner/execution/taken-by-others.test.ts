@@ -22,7 +22,7 @@ describe("what others remove while firedrill measures", () => {
   const inventory = samplePlatform();
   const measuring = drill({ faults: [], observe: "1h" });
 
-  it("is written down once, when it is seen to go, and has a way back in the report", () => {
+  it("is recorded once, when it goes, and its recovery is in the report", () => {
     const journal = new JournalBuilder(measuring).add(0, "fault.intent", {
       fault: "others",
       kind: "observe",
@@ -53,7 +53,7 @@ describe("what others remove while firedrill measures", () => {
     assert.match(run.verdict.headline, new RegExp(`${first!.name}.* was removed meanwhile`));
   });
 
-  it("is nothing where the drill breaks things itself", () => {
+  it("is not recorded if the drill has faults of its own", () => {
     assert.equal(
       takenByOthers({ scenario: drill(), inventory, environment: sampleEnvironment(), journal: { append: () => {} } }),
       undefined,
@@ -63,9 +63,9 @@ describe("what others remove while firedrill measures", () => {
 
 const observing = { faults: [], observe: 3_600_000, slos: [{ name: "s", probe: "p", longestOutage: 10_000 }] };
 
-describe("a drill without faults of its own", () => {
+describe("a drill without faults", () => {
   let service: Service;
-  /** The service is down for a while, as if others worked on it. */
+  /** The service is down for a while, as if someone were working on it. */
   const breakFor = (
     clock: { now(): number; schedule(atMs: number, task: () => void): unknown },
     atMs: number,
@@ -78,7 +78,7 @@ describe("a drill without faults of its own", () => {
     service = new Service();
   });
 
-  it("measures for its time, breaks nothing, and tells for how long something was down", async () => {
+  it("measures for its duration, breaks nothing, and reports outages", async () => {
     const { outcome, entries } = await runDrill(service, observing, {
       during: (clock) => breakFor(clock, 1_800_000, 4_000),
     });
@@ -101,7 +101,7 @@ describe("a drill without faults of its own", () => {
     assert.match(run.verdict.headline, /^Held: The platform was watched for .* Probe p was failing for 4/);
   });
 
-  it("says that an objective was missed", async () => {
+  it("reports a missed objective", async () => {
     const { entries } = await runDrill(service, observing, { during: (clock) => breakFor(clock, 60_000, 20_000) });
     assert.equal(judge(entries).verdict.exitCode, 1);
   });
@@ -129,7 +129,7 @@ describe("a drill without faults of its own", () => {
     });
   }
 
-  it("has measured nothing when it is ended before the platform is steady", async () => {
+  it("has measured nothing if stopped before the platform is steady", async () => {
     const { entries } = await runDrill(service, observing, {
       during: (clock, interrupt) =>
         void clock.schedule(clock.now() + 300, () => interrupt.abort(new ExpectedError("interrupted by SIGINT"))),
@@ -137,7 +137,7 @@ describe("a drill without faults of its own", () => {
     assert.equal(judge(entries).verdict.exitCode, 130);
   });
 
-  it("measures the rest where something is down already, which is no work of those that it watches", async () => {
+  it("measures the rest if something is already down, and doesn't blame the change for it", async () => {
     const short = defineProbe({
       ...serviceKinds(service).probes["ping"]!,
       open: async (_, { name }) => ({
@@ -164,7 +164,7 @@ describe("a drill without faults of its own", () => {
     assert.ok(run.run.endMs < 4_000_000, "nobody waits for what was never there");
   });
 
-  it("may run where nothing may be broken, and sends no load there", async () => {
+  it("may run where faults are forbidden, and sends no load there", async () => {
     const environment = {
       protected: true,
       timeZone: "UTC",

@@ -7,7 +7,7 @@ import { runDrill, Service } from "../engine.ts";
 import type { SimulatedClock } from "../simulated-clock.ts";
 import { SimulatedSender } from "./traffic/simulated-sender.ts";
 
-/** @param stallAtMs when firedrill stands still for 170 ms, by the time of the run */
+/** @param stallAtMs when firedrill stalls for 170 ms, in run time */
 function drill(stallAtMs?: number) {
   const service = new Service();
   const requests: Probe = {
@@ -43,7 +43,7 @@ function drill(stallAtMs?: number) {
 }
 
 describe("a run that stalls just before it would end", () => {
-  it("goes on until requests have been steady again, and has a verdict", async () => {
+  it("continues until requests are steady again, and has a verdict", async () => {
     const endMs = (await drill()).of("run.ended")[0]!.t;
     // The only request of the last window falls due during this stall.
     const { entries } = await drill(endMs - 55);

@@ -10,7 +10,7 @@ const walls = { vault: { from: { role: "web" }, to: { role: "vault" }, ports: 54
 const environment = { walls, reach: { local: {} } };
 const through: Answer = { value: "bad", why: "web-1 reached vault-1 on port 5432" };
 
-/** A drill that names no wall, on an environment that does; a look takes three seconds, as where nobody answers. */
+/** A drill without walls, in an environment that has one. A check takes three seconds, as when nothing answers. */
 async function drillBeside(look: (service: Service) => Answer, abort: Scenario["abort"] = []) {
   const service = new Service();
   let [under, most] = [0, 0];
@@ -46,7 +46,7 @@ async function drillBeside(look: (service: Service) => Answer, abort: Scenario["
 }
 
 describe("the walls of an environment", () => {
-  it("are watched by a drill that names none, one look at a time", async () => {
+  it("are watched even if the drill names none, one check at a time", async () => {
     const { verdict, wall, mostLooks, scenario } = await drillBeside(() => ({ value: "good" }));
     assert.equal(verdict.value, "held");
     assert.match(wall.measured, /^\d+ attempts, none got through$/);
@@ -54,7 +54,7 @@ describe("the walls of an environment", () => {
     assert.deepEqual(Object.keys(scenario.probes), ["p"], "the drill is as it was");
   });
 
-  it("lead the verdict when one opens, and nobody waits for it to close", async () => {
+  it("come first in the verdict when one opens, without waiting for it to close", async () => {
     let hasBroken = false;
     const { verdict, wall, run } = await drillBeside(({ broken }) => {
       hasBroken ||= broken.size > 0;
@@ -68,7 +68,7 @@ describe("the walls of an environment", () => {
     assert.ok(run.endMs < 60_000, `${run.endMs} ms`);
   });
 
-  it("end the run at once where the drill stops on them", async () => {
+  it("stop the run at once if they are a stop condition", async () => {
     const { verdict, run, service } = await drillBeside(
       ({ broken }) => (broken.size > 0 ? through : { value: "good" }),
       [{ probe: "wall vault", badFor: 1 }],
@@ -82,7 +82,7 @@ describe("the walls of an environment", () => {
     assert.ok(run.endMs < 20_000, `${run.endMs} ms, of a fault that lasts 40 s`);
   });
 
-  it("must be there where the drill stops on them", async () => {
+  it("must exist if they are a stop condition", async () => {
     const abort = [{ probe: "wall volt", badFor: 1 }];
     await assert.rejects(
       drillBeside(() => through, abort),
@@ -97,7 +97,7 @@ describe("the walls of an environment", () => {
     );
   });
 
-  it("are no doubt about a drill that takes the machines from which they are tried, once those are back", async () => {
+  it("cast no doubt on a drill that hits the machines they are checked from, once those are back", async () => {
     const { verdict, wall } = await drillBeside(({ broken }) =>
       broken.size > 0 ? { value: "unknown", why: "there is nothing to connect from" } : { value: "good" },
     );
@@ -105,7 +105,7 @@ describe("the walls of an environment", () => {
     assert.match(wall.reason, /\d more attempts had no result: there is nothing to connect from$/);
   });
 
-  it("make it inconclusive when nobody could look after the fault", async () => {
+  it("make it inconclusive if they couldn't be checked after the fault", async () => {
     let hasBroken = false;
     const { verdict, wall } = await drillBeside(({ broken }) => {
       hasBroken ||= broken.size > 0;
@@ -115,7 +115,7 @@ describe("the walls of an environment", () => {
     assert.match(verdict.headline, /Wall vault couldn't be tested after the fault: web-1 is silent/);
   });
 
-  it("let nothing be broken while one is open", async () => {
+  it("prevent any injection while one is open", async () => {
     const { verdict, service } = await drillBeside(() => through);
     assert.equal(verdict.value, "inconclusive");
     assert.match(verdict.headline, /^Breach: .* before anything was broken.* no steady baseline/);

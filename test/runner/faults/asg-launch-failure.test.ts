@@ -5,7 +5,7 @@ import { underTest } from "./fault-under-test.ts";
 const peer2 = { select: { names: ["peer-2"] } };
 
 describe("asg-launch-failure", () => {
-  it("makes nothing where it may not give each group its launch template back", async () => {
+  it("creates nothing if it may not restore every group's launch template", async () => {
     const one = underTest(asgLaunchFailure);
     const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
     one.aws.meddle = (what) =>
@@ -19,7 +19,7 @@ describe("asg-launch-failure", () => {
     assert.equal(await one.undo(plan), "this run created no launch template: every group still has its own");
   });
 
-  it("objects to a group that launches from what a fault has made, also while its tags are not told of yet", async () => {
+  it("objects to a group that launches from a fault's template, even before its tags show", async () => {
     const one = underTest(asgLaunchFailure);
     one.tellsLate({ ms: 60_000, only: "tags" });
     await one.inject(await one.plan(peer2));

@@ -5,14 +5,14 @@ import { underTest } from "./fault-under-test.ts";
 const peer2 = { select: { names: ["peer-2"] } };
 
 describe("asg-suspend", () => {
-  it("takes no instance", async () => {
+  it("hits no instance", async () => {
     const plan = await underTest(asgSuspend).plan(peer2);
     assert.deepEqual(plan.targets, []);
     assert.deepEqual(plan.groups, ["peer-2"]);
     assert.match(plan.says, /suspend Launch of peer-2/);
   });
 
-  it("suspends nothing that it may not resume, and has nothing to undo then", async () => {
+  it("suspends nothing that it may not resume, and then has nothing to undo", async () => {
     const one = underTest(asgSuspend);
     const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
     one.aws.meddle = (what) =>
@@ -26,7 +26,7 @@ describe("asg-suspend", () => {
     assert.equal(await one.undo(plan), "nothing to undo: nothing had been changed yet");
   });
 
-  it("objects where all is suspended already, and not where something is left to suspend", async () => {
+  it("objects only if everything is already suspended", async () => {
     const one = underTest(asgSuspend);
     one.aws.groups.get("peer-2")!.suspended = ["Launch"];
     assert.deepEqual((await one.plan(peer2)).objections, [

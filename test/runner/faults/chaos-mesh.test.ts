@@ -4,12 +4,12 @@ import { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
 import { injected, names, underTest, type UnderTest } from "./fault-under-test.ts";
 
-/** Against a controller that goes by the rules of the real one's source: see `fake-chaos-mesh.ts`. */
+/** The fake controller follows the real one's source: see `fake-chaos-mesh.ts`. */
 describe("chaos-mesh", () => {
   const delay = { chaos: "NetworkChaos", spec: { action: "delay", delay: { latency: "200ms" } }, for: 60_000 };
   const web = { ...delay, select: { namespace: "shop", owner: "deployment/web", names: ["web-1", "web-2"] } };
   const objects = ({ aws }: UnderTest) => aws.kubernetes.all("networkchaos");
-  /** The controller goes on by itself, a step a second. */
+  /** The controller takes one step a second. */
   const steps = ({ aws, clock }: UnderTest): void => {
     aws.kubernetes.chaosMesh.isPrompt = false;
     const step = (): void => {
@@ -19,7 +19,7 @@ describe("chaos-mesh", () => {
     clock.schedule(clock.now() + 1_000, step);
   };
 
-  it("makes an object for exactly the pods that the guard has counted, which ends by itself in time", async () => {
+  it("creates an expiring object for exactly the pods that the guard counted", async () => {
     const one = underTest(chaosMesh);
     const plan = await one.plan(web);
     assert.equal(
@@ -48,7 +48,7 @@ describe("chaos-mesh", () => {
     ]);
   });
 
-  it("waits until the controller says that all is injected, and that all is recovered", async () => {
+  it("waits for the controller to report all injected, then all recovered", async () => {
     const one = underTest(chaosMesh);
     steps(one);
     const plan = await one.plan(web);
@@ -67,7 +67,7 @@ describe("chaos-mesh", () => {
     assert.deepEqual(objects(one), []);
   });
 
-  it("says what the controller says when it cannot inject or recover", async () => {
+  it("quotes the controller when it can't inject or recover", async () => {
     const one = underTest(chaosMesh);
     const { chaosMesh: controller } = one.aws.kubernetes;
     const plan = await one.plan(web);
@@ -87,7 +87,7 @@ describe("chaos-mesh", () => {
     assert.match(await undone, /has recovered its pods/);
   });
 
-  it("does not take what was forgotten by force for recovered", async () => {
+  it("doesn't count a force-deleted object as recovered", async () => {
     const [one, plan] = await injected(chaosMesh, web);
     one.aws.kubernetes.chaosMesh.fails = { what: "Recover", why: "stuck" };
     objects(one)[0].metadata.annotations["chaos-mesh.chaos-mesh.org/cleanFinalizer"] = "forced";
@@ -97,7 +97,7 @@ describe("chaos-mesh", () => {
     );
   });
 
-  it("spares a pod that has gone, and does not hit one that came in its place", async () => {
+  it("spares a pod that is gone, and doesn't hit its replacement", async () => {
     const one = underTest(chaosMesh);
     const plan = await one.plan(web);
     one.aws.kubernetes.get("pods", "web-1").metadata.uid = "another";
@@ -106,7 +106,7 @@ describe("chaos-mesh", () => {
     assert.deepEqual(objects(one)[0].spec.selector, { pods: { shop: ["web-2"] } });
   });
 
-  it("breaks what is between pods, and counts both sides", async () => {
+  it("breaks traffic between pods, and counts both sides", async () => {
     const one = underTest(chaosMesh);
     const partition = { ...web, spec: { action: "partition", direction: "both" }, peers: { owner: "statefulset/db" } };
     const plan = await one.plan(partition);
@@ -130,7 +130,7 @@ describe("chaos-mesh", () => {
     assert.deepEqual(objects(late), []);
   });
 
-  it("counts the member of etcd that a pod runs", async () => {
+  it("counts the etcd member in a pod", async () => {
     const aws = new FakeAws();
     const inventory = aws.inventory();
     const { address } = inventory.kubernetes.pods.find(({ name }) => name === "db-0")!;
@@ -143,7 +143,7 @@ describe("chaos-mesh", () => {
     );
   });
 
-  it("ends pods by PodChaos, which stay ended", async () => {
+  it("kills pods with PodChaos, permanently", async () => {
     const one = underTest(chaosMesh);
     const plan = await one.plan({ ...web, chaos: "PodChaos", spec: { action: "pod-kill" } });
     assert.deepEqual(
@@ -163,7 +163,7 @@ describe("chaos-mesh", () => {
     );
   });
 
-  it("refuses pods that other chaos is at work on, and a cluster without Chaos Mesh", async () => {
+  it("refuses pods under other chaos, and a cluster without Chaos Mesh", async () => {
     const [one] = await injected(chaosMesh, web);
     assert.match(
       (await one.plan(web)).objections.join(),
@@ -175,7 +175,7 @@ describe("chaos-mesh", () => {
     ]);
   });
 
-  it("takes from a drill only what the guard need not know", () => {
+  it("accepts only settings that don't matter to the guard", () => {
     const { error } = chaosMesh.schema.safeParse({ chaos: "StressChaos", spec: { mode: "all" } });
     assert.match(error!.issues[0]!.message, /^leave out selector, mode, value, target, duration/);
     assert.equal(chaosMesh.schema.safeParse({ chaos: "AWSChaos", spec: {} }).success, false);

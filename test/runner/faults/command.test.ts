@@ -18,7 +18,7 @@ function named(commands: object, more: object = {}): UnderTest {
 describe("command", () => {
   const power = { run: "power-off", select: { role: "etcd", names: ["peer-2", "peer-3"] } };
 
-  it("hands the command what the drill selects, and the guard as well", async () => {
+  it("passes the selected targets to the command and to the guard", async () => {
     const one = underTest(command);
     const plan = await one.plan(power);
     assert.equal(
@@ -47,7 +47,7 @@ describe("command", () => {
     assert.deepEqual([...one.aws.commands.off], []);
   });
 
-  it("takes what a command always hits from the environment file: machines, or pods", async () => {
+  it("takes a command's fixed machines or pods from the environment file", async () => {
     const plan = await named({ a: { run: ["x"], hits: { leader: true } } }).plan({ run: "a" });
     assert.deepEqual(
       plan.targets.map(({ name, survives }) => [name, survives]),
@@ -64,7 +64,7 @@ describe("command", () => {
     );
   });
 
-  it("says that nobody knows what it hits where nobody says so", async () => {
+  it("says that its targets are unknown if nothing declares them", async () => {
     const plan = await named({ a: { run: ["x"] } }).plan({ run: "a" });
     assert.deepEqual(plan.targets, []);
     assert.match(plan.says, /no limit applies to it, because the environment file does not say what it hits \(hits\)/);
@@ -93,7 +93,7 @@ describe("command", () => {
   for (const [name, commands, spec, says] of refused)
     it(`refuses ${name}`, () => assert.rejects(named(commands).plan(spec), says));
 
-  it("refuses what is in force already, and an undo that the watchdog could not run", async () => {
+  it("refuses a fault that is already active, and an undo that the watchdog couldn't run", async () => {
     const one = underTest(command);
     for (const id of ["i-2", "i-3"]) one.aws.commands.off.add(id);
     assert.deepEqual((await one.plan(power)).objections, [
@@ -123,7 +123,7 @@ describe("command", () => {
     }
   });
 
-  it("runs the undo of the environment file, whatever a journal says", async () => {
+  it("runs the environment file's undo, whatever a journal says", async () => {
     const [one, plan] = await injected(command, power);
     const forged = { ...plan, undo: { ...plan.undo!, undo: "rm -rf /", marks: { x: {} } } };
     assert.equal(await one.undo(forged), "ran /ops/power.sh on i-2 i-3");
@@ -132,7 +132,7 @@ describe("command", () => {
     ]);
   });
 
-  it("is not undone while it is still in force", async () => {
+  it("is not undone while it is still active", async () => {
     const [one, plan] = await injected(command, power);
     one.aws.meddle = () => "ignored";
     await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has finished, but power-off is still in effect/);

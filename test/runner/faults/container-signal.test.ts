@@ -3,7 +3,7 @@ import containerSignal from "../../../runner/faults/container-signal.ts";
 import { refuses, underTest } from "./fault-under-test.ts";
 
 describe("container-signal", () => {
-  it("stops the processes of one container where they are shared, and lets them go on also when a sweep does it", async () => {
+  it("stops one container's processes in a shared namespace, and resumes them, also in a sweep", async () => {
     for (const undo of ["undo", "sweep"] as const) {
       const one = underTest(containerSignal);
       one.aws.kubernetes.get("pods", "web-1").spec.shareProcessNamespace = true;
@@ -58,7 +58,7 @@ describe("container-signal", () => {
 });
 
 describe("signals to the first process", () => {
-  it("sends what it handles, and what it holds back to fetch it itself as tini does", async () => {
+  it("sends those it handles, and those it blocks to wait for them, as tini does", async () => {
     for (const heard of [
       "SigBlk:\t0000000000000000\nSigCgt:\t0000000000004001",
       "SigBlk:\t0000000000004001\nSigCgt:\t0000000000000000",

@@ -8,7 +8,7 @@ describe("cpu-throttle", () => {
   const resources = (aws: FakeAws, pod = "web-1") => aws.kubernetes.get("pods", pod).spec.containers[0].resources;
   const web1 = { select: { names: ["web-1"] } };
 
-  it("lowers the limit while the pod runs, and the request with it, and puts both back", async () => {
+  it("lowers the limit and the request of a running pod, and restores both", async () => {
     const one = underTest(cpuThrottle);
     const plan = await one.plan({ ...web1, to: "100m" });
     assert.deepEqual(plan.objections, []);
@@ -18,7 +18,7 @@ describe("cpu-throttle", () => {
     );
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["patch pods web-1", "patch pods/resize web-1"], "the marks come first");
-    // A request of 100m would make it Guaranteed: its memory is.
+    // Its memory is Guaranteed, so a request of 100m would change its QoS class.
     assert.deepEqual(resources(one.aws), {
       limits: { cpu: "100m", memory: "64Mi" },
       requests: { cpu: "99m", memory: "64Mi" },
@@ -30,7 +30,7 @@ describe("cpu-throttle", () => {
     });
   });
 
-  it("takes a part of what the limit is, and leaves a request that fits", async () => {
+  it("takes a share of the current limit, and leaves a request that still fits", async () => {
     const [one] = await injected(cpuThrottle, { ...web1, to: "50%" });
     assert.deepEqual(resources(one.aws), {
       limits: { cpu: "250m", memory: "64Mi" },
@@ -38,7 +38,7 @@ describe("cpu-throttle", () => {
     });
   });
 
-  it("keeps a pod Guaranteed that is so", async () => {
+  it("keeps a Guaranteed pod Guaranteed", async () => {
     const one = underTest(cpuThrottle);
     resources(one.aws).requests.cpu = "0.5";
     const plan = await one.plan({ ...web1, to: "100m" });
@@ -51,7 +51,7 @@ describe("cpu-throttle", () => {
     assert.deepEqual(resources(one.aws).requests.cpu, "0.5", "as it was written");
   });
 
-  it("fails when the kubelet says that it cannot, or will not yet, and is undone all the same", async () => {
+  it("fails when the kubelet calls it infeasible or defers it, and is still undone", async () => {
     for (const [resizes, says] of [
       [
         "Infeasible",
@@ -68,7 +68,7 @@ describe("cpu-throttle", () => {
     }
   });
 
-  it("lowers none that was changed since the plan", async () => {
+  it("doesn't lower a limit that changed since the plan", async () => {
     const one = underTest(cpuThrottle);
     const plan = await one.plan({ ...web1, to: "100m" });
     resources(one.aws).limits.cpu = "300m";
@@ -79,7 +79,7 @@ describe("cpu-throttle", () => {
     assert.equal(resources(one.aws).limits.cpu, "300m");
   });
 
-  it("looks again when the pod was changed meanwhile, as kubelets do all the time", async () => {
+  it("retries when the pod changed meanwhile, as kubelets do all the time", async () => {
     const [one, plan] = await injected(cpuThrottle, { ...web1, to: "100m" });
     one.aws.kubernetes.resizeRefusals.push(failure(409, "Conflict"), failure(409, "Conflict"));
     assert.equal(await one.undo(plan), "restored the CPU limit of web-1 to 500m");

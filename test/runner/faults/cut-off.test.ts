@@ -8,7 +8,7 @@ import { underTest } from "./fault-under-test.ts";
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 const peer2 = { select: { names: ["peer-2"] } };
 
-describe("whether machines are cut off", () => {
+describe("that machines are cut off", () => {
   /** @param clientUrl what a member calls itself; the harness knows peer-2, peer-4 and peer-7 by name */
   const observed = async (
     fault: Parameters<typeof underTest>[0],
@@ -44,7 +44,7 @@ describe("whether machines are cut off", () => {
     return { before: before.map(({ took }) => took), after: await one.observe(plan) };
   };
 
-  it("is seen by a new connection that fails", async () => {
+  it("is seen when a new connection fails", async () => {
     const { before, after } = await observed(instanceIsolate, peer2, "444");
     assert.deepEqual(before, [false]);
     assert.deepEqual(after, [
@@ -57,7 +57,7 @@ describe("whether machines are cut off", () => {
     ]);
   });
 
-  it("is seen by whose endpoint it is, whatever addresses the members give to clients", async () => {
+  it("is seen by endpoint, whatever client URLs the members advertise", async () => {
     for (const clientUrl of [() => "https://10.200.1.12:2379", () => "https://[fd00::12]:2379"]) {
       assert.deepEqual(
         (await observed(instanceIsolate, peer2, "222", clientUrl)).after.map(({ says }) => says),
@@ -70,7 +70,7 @@ describe("whether machines are cut off", () => {
     }
   });
 
-  it("is told by the others, of a leader that the harness does not reach", async () => {
+  it("is reported by the other members, for a leader that the harness can't reach", async () => {
     const peer1 = { select: { leader: true } };
     assert.deepEqual((await observed(instanceIsolate, peer1, "111")).after, [
       {
@@ -85,7 +85,7 @@ describe("whether machines are cut off", () => {
     ]);
   });
 
-  it("is seen by etcd where the harness still reaches the zone, and holds for machines that nobody can ask", async () => {
+  it("is seen through etcd if the harness still reaches the zone, and covers machines that can't be checked", async () => {
     const { before, after } = await observed(zonePartition, zoneB, "222");
     assert.deepEqual(before, [false, false, false]);
     assert.deepEqual(
@@ -98,7 +98,7 @@ describe("whether machines are cut off", () => {
     );
   });
 
-  it("is said beforehand to be unseen where the harness reaches no member on them", async () => {
+  it("is declared unobservable if the harness reaches no member on them", async () => {
     assert.match(
       (await underTest(instanceIsolate).plan(peer2)).unobservable!,
       /cannot reach an etcd member on these machines/,

@@ -5,7 +5,7 @@ import { names, underTest } from "./fault-under-test.ts";
 const web = { owner: "deployment/web" };
 
 describe("daemon-kill", () => {
-  it("takes pods of DaemonSets only: of a node, of a zone, one in each zone", async () => {
+  it("hits only DaemonSet pods: by node, by zone, or one per zone", async () => {
     const { plan } = underTest(daemonKill);
     assert.deepEqual(names(await plan({ select: { node: "node-3" } })), ["agent-3"]);
     assert.deepEqual(names(await plan({ select: { owner: "daemonset/agent", zone: "eu-west-1c" } })), [
@@ -17,7 +17,7 @@ describe("daemon-kill", () => {
     assert.equal((await plan({ select: { owner: "daemonset/agent" } })).targets.length, 9);
   });
 
-  it("refuses another owner than a DaemonSet", () =>
+  it("refuses any owner but a DaemonSet", () =>
     assert.rejects(
       underTest(daemonKill).plan({ select: web }),
       /select.owner is deployment\/web; k takes a DaemonSet/,

@@ -22,7 +22,7 @@ describe("deployment-scale", () => {
     assert.equal(await one.undo(plan), "deployment/web has 6 replicas again");
   });
 
-  it("is not kept by marks of a fault that was undone, which came back from a ReplicaSet", async () => {
+  it("ignores stale ownership tags that came back from a ReplicaSet", async () => {
     const one = underTest(deploymentScale);
     const first = await one.plan({ select: web });
     await one.inject(first);
@@ -39,7 +39,7 @@ describe("deployment-scale", () => {
     assert.equal(spec.replicas, 0, "it was scaled");
   });
 
-  it("is put back although a rollout undo removed its annotations; where all marks are gone a human is called", async () => {
+  it("is restored even if a rollout undo removed its annotations, and needs a human if all tags are gone", async () => {
     const [one, plan] = await injected(deploymentScale, { select: web });
     one.aws.kubernetes.get("deployments", "web").metadata.annotations = {};
     assert.match(
@@ -56,7 +56,7 @@ describe("deployment-scale", () => {
     );
   });
 
-  it("leaves out what has this count already, and refuses where that is all: nothing would change", async () => {
+  it("skips workloads already at that count, and refuses if that leaves none", async () => {
     const one = underTest(deploymentScale);
     const { metadata, ...rest } = structuredClone(one.aws.kubernetes.get("deployments", "web"));
     one.aws.kubernetes.put("deployments", {

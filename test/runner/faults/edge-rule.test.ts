@@ -5,7 +5,7 @@ import { underTest } from "./fault-under-test.ts";
 const spec = { acl: "shop", url: "http://shop.example.com/", select: { namespace: "shop", owner: "deployment/web" } };
 
 describe("edge-rule", () => {
-  it("blocks the requests of its own run and nobody else, and leaves the rules of others alone", async () => {
+  it("blocks only its own run's requests, and leaves other rules alone", async () => {
     const one = underTest(edgeRule);
     const plan = await one.plan(spec);
     assert.equal(
@@ -36,7 +36,7 @@ describe("edge-rule", () => {
     );
   });
 
-  it("says which web ACLs there are when there is none of that name", async () => {
+  it("lists the web ACLs when none has that name", async () => {
     await assert.rejects(
       underTest(edgeRule).plan({ ...spec, acl: "none" }),
       /there is no web ACL none; there are shop and edge|there are shop, edge/,

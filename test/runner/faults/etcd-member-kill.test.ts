@@ -41,7 +41,7 @@ describe("etcd-member-kill, of members that run as pods", () => {
     assert.deepEqual(objections, []);
   });
 
-  it("takes the node's machine for a static pod, which the API can't end", async () => {
+  it("hits the node's machine for a static pod, which the API can't kill", async () => {
     const aws = new FakeAws();
     for (let n = 1; n <= 9; n += 1)
       etcdPod(aws, n, {
@@ -59,7 +59,7 @@ describe("etcd-member-kill, of members that run as pods", () => {
     );
   });
 
-  it("finds a static pod although its mirror pod is being deleted, and no other pod that is", async () => {
+  it("finds a static pod whose mirror pod is being deleted, but no other terminating pod", async () => {
     const aws = new FakeAws();
     const going = { deletionTimestamp: "2026-01-01T00:00:00Z" };
     etcdPod(aws, 1, { metadata: { ...going, annotations: { "kubernetes.io/config.mirror": "x" } } });
@@ -85,7 +85,7 @@ describe("etcd-member-kill, of members that run as pods", () => {
     );
   });
 
-  it("asks Kubernetes for nothing where every member has a machine", async () => {
+  it("doesn't call Kubernetes if every member has a machine", async () => {
     const aws = new FakeAws();
     const world = { ...aws.world(), kubernetes: () => Promise.reject(new Error("asked")) };
     const found = await etcdMemberKill.plan(

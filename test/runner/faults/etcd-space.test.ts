@@ -20,7 +20,7 @@ describe("etcd-space", () => {
     assert.match(says, /^make etcd refuse all writes/);
   });
 
-  it("says so where there is no etcd", async () => {
+  it("says when there is no etcd", async () => {
     const context = {
       inventory: { instances: [], groups: [], volumes: [], etcd: undefined },
       lastsMs: 1,
@@ -33,7 +33,7 @@ describe("etcd-space", () => {
     );
   });
 
-  it("objects where the watchdog is a Job in the cluster, which does not reach etcd", async () => {
+  it("objects if the watchdog is a Job in the cluster, which can't reach etcd", async () => {
     const { aws } = underTest(etcdSpace);
     const world = aws.world();
     const environment = {
@@ -46,7 +46,7 @@ describe("etcd-space", () => {
     );
   });
 
-  it("waits for an alarm of which nobody knows whether it was raised", async () => {
+  it("waits for an alarm that may or may not have been raised", async () => {
     const [one, plan] = await injected(etcdSpace);
     const [late] = [...one.aws.etcd.outOfSpace];
     one.aws.etcd.outOfSpace.clear();
@@ -56,7 +56,7 @@ describe("etcd-space", () => {
     assert.deepEqual(one.aws.etcd.state(), [[], []]);
   });
 
-  it("tells a human of an alarm that has lost its marks, and does not end it", async () => {
+  it("reports an alarm that lost its ownership tags, and doesn't disarm it", async () => {
     const [one] = await injected(etcdSpace);
     one.aws.etcd.keys.clear();
     const { undone, forHuman } = await one.sweep();
@@ -113,7 +113,7 @@ describe("etcd-space", () => {
       );
     });
 
-    it("is refused while an alarm is in force, whoever has raised it", async () => {
+    it("is refused while any alarm is active", async () => {
       const one = underTest(etcdSpace);
       const limits = { quorumLoss: "expected" } as const;
       const first = planned(await one.plan());

@@ -5,7 +5,7 @@ import { underTest } from "./fault-under-test.ts";
 const select = { namespace: "shop", owner: "deployment/web" };
 
 describe("event-poison", () => {
-  it("publishes to the topic that the environment names, and says whose consumers it is for", async () => {
+  it("publishes to the environment's topic, and names the consumers it is meant for", async () => {
     const one = underTest(eventPoison);
     const plan = await one.plan({ select, count: 2, text: "nonsense" });
     assert.equal(

@@ -1,18 +1,17 @@
 import type { Clock } from "../../../runner/core/clock.ts";
 
-/** How AWS lags behind what was changed. */
+/** How AWS's answers lag behind changes. */
 export interface Late {
-  /** For so long it tells of the past. */
   readonly ms: number;
-  /** Only tags are told late, and what was made without them at once. */
+  /** Only tags are late; new resources show at once, without them. */
   readonly only?: "tags";
-  /** Every other answer is a fresh one. */
+  /** Every other answer is up to date. */
   readonly flickers?: true;
 }
 
 type Things = ReadonlyMap<string, object>;
 
-/** What a platform was like before each of its changes, for answers that come from the past. */
+/** The platform's state before each change, for stale answers. */
 export class Past<T extends Readonly<Record<string, Things>>> {
   readonly #before: { readonly untilMs: number; readonly state: T }[] = [];
   readonly #now: () => T;
@@ -24,12 +23,12 @@ export class Past<T extends Readonly<Record<string, Things>>> {
     this.#now = now;
   }
 
-  /** Something is about to be changed. */
+  /** Call before each change. */
   keep(): void {
     if (this.clock) this.#before.push({ untilMs: this.clock.now(), state: structuredClone(this.#now()) });
   }
 
-  /** What is told when somebody asks now. */
+  /** What a caller sees now. */
   told(): T {
     const now = this.#now();
     if (!this.late || !this.clock) return now;

@@ -35,7 +35,6 @@ type Tags = Record<string, string>;
 type Changeable<T> = { -readonly [K in keyof T]: T[K] };
 export type FakeInstance = Changeable<Ec2Instance>;
 export type FakeGroup = Changeable<Omit<Group, "roles">>;
-/** With its targets, and what is set of it. */
 export interface FakeTargetGroup extends TargetGroup {
   readonly targets: RegisteredTarget[];
   readonly attributes: Tags;
@@ -45,14 +44,13 @@ export interface FakeAcl {
   vpc: string;
   tags: Tags;
   rules: AclRule[];
-  /** What ties each subnet to it, by subnet. */
+  /** Association ids, by subnet. */
   ties: Record<string, string>;
 }
 
 /**
- * The sample platform of nine members, as EC2 and Auto Scaling tell and change it, in memory. What a fault's tests may
- * ask of it: which calls were made, an error at the n-th change (before or after it took effect), the whole state as
- * text.
+ * The sample platform of nine members, as an in-memory EC2 and Auto Scaling. Tests can list the calls made, fail the
+ * n-th change (before or after it takes effect), and compare the whole state.
  */
 export class FakeAws {
   instances = new Map<string, FakeInstance>();
@@ -62,67 +60,61 @@ export class FakeAws {
   securityGroups = new Map<string, SecurityGroup>();
   interfaces = new Map<string, Changeable<NetworkInterface & { readonly subnet?: string }>>();
   templates = new Map<string, { id: string; name: string; tags: Tags }>();
-  /** Load balancers with what is set of them, and where they send requests to. */
   readonly balancers: (LoadBalancer & { readonly attributes: Tags })[] = [{ ...front, attributes: {} }];
   readonly targetGroups: FakeTargetGroup[] = [];
   /** Its nodes are the instances. */
   readonly kubernetes = new FakeKubernetes();
-  /** What commands on its machines have changed. */
   readonly machines = new FakeMachines(
     (id) => this.instances.get(id)?.state === "running",
     (what, effect) => this.#change(what, effect),
   );
-  /** A program here that turns its machines off and on. */
+  /** A local program that turns its machines off and on. */
   readonly commands = new FakeCommands(
     (id) => this.instances.get(id)?.state === "running",
     (what, effect) => this.#change(what, effect),
   );
-  /** Stops and reboots its machines. */
   readonly fis = new FakeFis(
     () => [...this.instances.values()],
     (what, effect) => this.#change(what, effect),
   );
-  /** Web ACLs, and requests that pass them. */
   readonly waf = new FakeWaf(
     (what, effect) => this.#change(what, effect),
     () => this.#past.told().webAclRules,
   );
-  /** Its alarms, and the keys that faults write. */
   readonly etcd = new FakeEtcd((what, effect) => this.#change(what, effect));
-  /** Traffic that is moved away from zones. */
   readonly shifts = new FakeShifts(
     () => this.balancers,
     (what, effect) => this.#change(what, effect),
   );
-  /** The changes that were asked for, in order: action and what it was about. */
+  /** The requested changes, in order: action and subject. */
   readonly changes: string[] = [];
   /** The change of this number (from 0) fails. */
   fails: { at: number; when: "before" | "after" } | undefined;
-  /** What becomes of a change: an error refuses it, `ignored` answers that it is done and does nothing. */
+  /** Intercepts a change: an error refuses it, `ignored` reports success and does nothing. */
   meddle: ((what: string) => Error | "ignored" | undefined) | undefined;
-  /** Machines that are protected from termination, and from being stopped. */
+  /** Machines with termination and stop protection. */
   readonly protected = new Set<string>();
   readonly unstoppable = new Set<string>();
-  /** Whether groups can launch what they lack. */
+  /** Whether groups can launch replacements. */
   hasCapacity = true;
-  /** Machines that reboot: nobody listens there, and they run all the same. */
+  /** Rebooting machines: still running, but not listening. */
   readonly rebooting = new Set<string>();
-  /** Address ranges that subnets have besides, by zone. */
+  /** Additional address ranges of subnets, by zone. */
   moreCidrs: string[][] = [];
-  /** By the ids of subnets. */
+  /** By subnet id. */
   subnetTags: Readonly<Record<string, Tags>> = {};
-  /** The events that were published; all are acknowledged. */
+  /** All are acknowledged. */
   readonly published: PublishedEvent[] = [];
-  /** Tags of what was deleted are told of all the same. */
+  /** Deleted resources keep showing their tags. */
   tagsOutlive = false;
   readonly #deleted: { readonly id: string; readonly type: string; readonly tags: Readonly<Tags> }[] = [];
-  /** How often a change made a difference; counted unless that would take too long. */
+  /** How many changes had an effect; not counted where that would be too slow. */
   altered = 0;
   counts = true;
   readonly #past = new Past(() => this.#all());
   #ids = 0;
 
-  /** @param machines by which it has groups, volumes and interfaces: each with a number of its own behind `i-` */
+  /** @param machines each with a unique number after `i-`; groups, volumes and interfaces are derived from them */
   constructor(machines: readonly Instance[] = samplePlatform().instances) {
     this.machines.inPod = (script) => this.kubernetes.byNode(script);
     this.acls.set("acl-main", {
@@ -162,12 +154,12 @@ export class FakeAws {
     }
   }
 
-  /** From now on, answers are from the past. */
+  /** From now on, answers are stale. */
   tellsLate(late: Late | undefined, clock: Clock): void {
     Object.assign(this.#past, { late, clock });
   }
 
-  /** Whether new connections reach a machine: no security group of a run is in the way. */
+  /** Whether new connections reach a machine, past any security group of a run. */
   takesConnections(instance: string): boolean {
     const isOpen = ({ instance: of, groups }: NetworkInterface): boolean =>
       of !== instance || groups.every((id) => !("firedrill:run" in this.securityGroups.get(id)!.tags));
@@ -185,7 +177,7 @@ export class FakeAws {
     return [...this.acls.values()].some(({ ties, tags }) => subnet in ties && "firedrill:run" in tags);
   }
 
-  /** Deletes what a run has made and nothing is under. */
+  /** Deletes what a run created and nothing uses. */
   deleteUnused(): void {
     const isOurs = ({ tags }: { readonly tags: Readonly<Tags> }): boolean => "firedrill:run" in tags;
     for (const acl of this.acls.values())
@@ -201,7 +193,7 @@ export class FakeAws {
       )
         this.templates.delete(template.id);
     }
-    // It is against requests of a run that sends none any more.
+    // It only blocks the requests of a run that has ended.
     for (const [acl, rules] of this.waf.rules)
       this.waf.rules.set(
         acl,
@@ -209,7 +201,7 @@ export class FakeAws {
       );
   }
 
-  /** All that there is, as it is told when somebody asks now. */
+  /** The whole state, as a caller sees it now. */
   told() {
     return this.#past.told();
   }
@@ -219,7 +211,7 @@ export class FakeAws {
     return { instances, volumes, groups, acls, securityGroups, interfaces, templates, webAclRules: waf.rules };
   }
 
-  /** All that there is, without ids that differ each time. */
+  /** The whole state, without generated ids. */
   state(): unknown {
     const { acls, ...rest } = this.#all();
     const aws = structuredClone([
@@ -237,7 +229,7 @@ export class FakeAws {
     ];
   }
 
-  /** Where the name of a load balancer leads; undefined for other names. */
+  /** Resolves a load balancer's name; undefined for other names. */
   addressesOf(name: string): string[] | undefined {
     const balancer = this.balancers.find(({ dnsName }) => dnsName === name);
     return balancer && this.shifts.addressesOf(balancer.arn);
@@ -488,7 +480,7 @@ export class FakeAws {
         [...this.#past.told().securityGroups.values()].filter(({ id, name, vpc, tags }) =>
           matches(filters, { "group-id": [id], "group-name": [name], "vpc-id": [vpc], ...asFilters(tags) }),
         ),
-      // Of rules that no fault changes it has none.
+      // It has only the rules that faults change.
       groupRules: async (filters) =>
         [...this.#past.told().securityGroups.values()].flatMap(({ id, name, vpc }) =>
           matches(filters, { "group-id": [id], "vpc-id": [vpc] }) ? [{ id, name, rules: [] }] : [],
@@ -630,7 +622,7 @@ export class FakeAws {
   }
 }
 
-/** Those of a VPC's own ACL. */
+/** The rules of a VPC's default ACL. */
 function openRules(): AclRule[] {
   return [true, false].map((egress) => ({ number: 100, egress, action: "allow", cidr: "0.0.0.0/0" }));
 }

@@ -10,9 +10,8 @@ const ofContainers = new Set(["IOChaos", "TimeChaos", "StressChaos", "DNSChaos",
  * condition) and the phases of `controllers/chaosimpl/networkchaos/`.
  */
 export class FakeChaosMesh {
-  /** It does all at once; else a step each time that it is told to. */
+  /** Does everything at once; otherwise one step per call. */
   isPrompt = true;
-  /** What keeps it from injecting or recovering. */
   fails: { readonly what: "Apply" | "Recover"; readonly why: string } | undefined;
   readonly #podAt: (namespace: string, name: string) => Raw;
 
@@ -20,7 +19,7 @@ export class FakeChaosMesh {
     this.#podAt = podAt;
   }
 
-  /** @returns whether the object may go */
+  /** @returns whether the object can be deleted */
   care(object: Raw): boolean {
     let goes = this.step(object);
     for (let steps = 0; this.isPrompt && steps < 5; steps += 1) goes = this.step(object) || goes;
@@ -47,7 +46,7 @@ export class FakeChaosMesh {
     return isDeleted && all("Not Injected") === "True";
   }
 
-  /** Pods that aren't there are passed over; of none at all it keeps no record. */
+  /** Missing pods are skipped; if all are missing, it keeps no record. */
   #select(kind: string, spec: Raw): Raw[] | undefined {
     const records = Object.entries({ ".": spec, ".Target": spec.target }).flatMap(([selectorKey, selects]) =>
       Object.entries<string[]>(selects?.selector.pods ?? {}).flatMap(([namespace, names]) =>

@@ -1,6 +1,6 @@
 import type { CommandMark, CommandsClient } from "../../../runner/platform/machines/commands.ts";
 
-/** What the sample environment file names: a program that cuts the power of machines, by a board in each of them. */
+/** The commands of the sample environment file: a program that cuts power through each machine's management board. */
 export const sampleCommands = {
   "power-off": {
     run: ["/ops/power.sh", "off", "$ids"],
@@ -11,11 +11,11 @@ export const sampleCommands = {
   },
 };
 
-/** That program, for machines in memory. */
+/** That program, for the fake machines. */
 export class FakeCommands {
   /** By key. */
   readonly marked = new Map<string, CommandMark>();
-  /** The ids of machines without power, of which no API knows. */
+  /** The ids of machines without power, which no API reports. */
   readonly off = new Set<string>();
   readonly #isThere: (id: string) => boolean;
   readonly #change: (what: string, effect: () => void) => Promise<void>;

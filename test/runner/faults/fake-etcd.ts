@@ -4,9 +4,9 @@ import type { EtcdStore } from "../../../runner/platform/etcd/store.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
 import { samplePlatform } from "../sample-platform.ts";
 
-/** An etcd of three members that knows alarms and keys: with an alarm it refuses writes, and takes deletions. */
+/** A three-member etcd with alarms and keys. During an alarm it refuses writes but accepts deletions. */
 export class FakeEtcd {
-  /** In whose name the alarm NOSPACE was raised, hexadecimal. */
+  /** The hex ids of members with a NOSPACE alarm. */
   readonly outOfSpace = new Set<string>();
   readonly keys = new Map<string, string>();
   readonly #change: (what: string, effect: () => void) => Promise<void>;
@@ -58,7 +58,7 @@ export class FakeEtcd {
             r: 1,
             rows: below(prefix).map((key) => [key.slice(prefix.length), this.keys.get(key)!, 1, 1, 1]),
           }),
-          // None that is asked for here has a comparison that holds.
+          // No transaction sent here has a comparison that holds.
           txn: async () => {
             this.#requireSpace();
             return { r: 1, succeeded: false, responses: [] };

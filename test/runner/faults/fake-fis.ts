@@ -70,13 +70,13 @@ const over = ["completed", "stopped", "failed"];
 const startTime = 1_767_323_045;
 
 /**
- * AWS FIS by the states and rules of its documentation. Its actions take effect as soon as an experiment is started,
- * while that is still told to be initiating; its states go on a step with each look.
+ * AWS FIS, following its documentation. Actions take effect as soon as an experiment starts, while it still reports
+ * initiating. The state advances one step per poll.
  */
 export class FakeFis {
   readonly templates = new Map<string, RawTemplate>([[sampleTemplate.id, sampleTemplate]]);
   readonly experiments = new Map<string, Experiment>();
-  /** Chooses these in place of what the template says. */
+  /** Overrides the template's targets. */
   chooses: readonly string[] | undefined;
   readonly #byToken = new Map<string, string>();
   readonly #machines: () => readonly Machine[];
@@ -87,7 +87,7 @@ export class FakeFis {
     this.#change = change;
   }
 
-  /** The time of all actions is over. */
+  /** Lets the duration of all actions run out. */
   elapse(): void {
     for (const experiment of this.experiments.values()) {
       if (over.includes(experiment.status)) continue;
@@ -177,7 +177,7 @@ export class FakeFis {
     );
   }
 
-  /** Only where the action says so. */
+  /** Only if the action asks for it. */
   #startAgain(experiment: Experiment): void {
     for (const machine of this.#stoppedBy(experiment, (parameters) => "startInstancesAfterDuration" in parameters))
       if (machine.state === "stopped") machine.state = "running";

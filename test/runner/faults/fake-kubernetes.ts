@@ -19,7 +19,7 @@ import { FakeChaosMesh } from "./fake-chaos-mesh.ts";
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-/** Makes a change, or fails it, as a test wants; shared with the fake AWS, so that one number counts all. */
+/** Applies or fails a change. Shared with the fake AWS, so that all changes are numbered together. */
 export type Change = (what: string, effect: () => void) => Promise<void>;
 
 /**
@@ -28,50 +28,48 @@ export type Change = (what: string, effect: () => void) => Promise<void>;
  */
 export class FakeKubernetes {
   readonly objects = new Map<string, Raw>();
-  /** What was read, as RBAC says it: `get pods`. */
+  /** What was read, in RBAC's terms: `get pods`. */
   readonly reads: string[] = [];
   /** The processes of a pod's container: state by pid. Without an entry the image has no shell. */
   readonly processes = new Map<string, Map<number, string>>();
-  /** Whether controllers do what Deployments and their like ask for, and say so. */
+  /** Whether controllers reconcile workloads and update their status. */
   controls = true;
-  /** The next call that ends a pod does so, and its answer never comes. */
+  /** The next call that ends a pod works, but its answer is lost. */
   losesAnswer = false;
-  /** Whether the network plugin puts policies in force. */
+  /** Whether the network plugin enforces policies. */
   enforces = true;
-  /** Whether nodes have the programs by which they connect for a pod. */
+  /** Whether nodes have the programs to connect from a pod's network. */
   nodesHaveTools = true;
-  /** Whether containers want more CPU than a low limit lets them have; undefined: nobody can read that. */
+  /** Whether a low CPU limit throttles containers; undefined if that can't be read. */
   busy: boolean | undefined = true;
   #throttled = 0;
-  /** What the status of first processes says of signals. */
+  /** The signal masks in the status of PID 1. */
   heard = "SigBlk:\t0000000000000000\nSigCgt:\tffffffffffffffff";
   /** How often the next evictions of a pod are refused by its budget. */
   readonly budgetRefusals = new Map<string, number>();
-  /** Pods that two budgets are about. */
+  /** Pods covered by two budgets. */
   readonly twoBudgets = new Set<string>();
-  /** What kubelets make of resizes: `Infeasible` and `Deferred` are said and not done. */
+  /** How kubelets answer resizes; `Infeasible` and `Deferred` are reported but not applied. */
   resizes: "done" | "Infeasible" | "Deferred" = "done";
-  /** An admission policy, asked about what a patch or a resize makes of an object, and about what is deleted. */
+  /** An admission policy: sees the result of a patch or resize, and what is deleted. */
   admits: (object: Raw) => boolean = () => true;
-  /** Thrown by the next resizes, while there are any. */
+  /** Thrown by the next resizes, one each. */
   readonly resizeRefusals: Error[] = [];
-  /** Whether the proxies that say that they can be told to delay do so. */
+  /** Whether proxies that advertise delays apply them. */
   delays = true;
-  /** Why no command can be started in any container. */
+  /** Makes every exec fail with this. */
   unstarted: Error | undefined;
   /** The namespaces in which these credentials may list; undefined: the whole cluster. */
   readable: readonly string[] | undefined;
-  /** Thrown by the next calls, while there are any. */
+  /** Thrown by the next calls, one each. */
   readonly answers: Error[] = [];
   /** Thrown by all calls while it is set. */
   down: Error | undefined;
-  /** Hears of each object that was made, changed or deleted. */
   onChange: (resource: string, object: Raw, isGone: boolean) => void = () => {};
-  /** Hears of each signal that a container's processes got. */
   onSignal: (pod: Raw, signal: string) => void = () => {};
   /** Pods that are deleted get a finalizer that nobody removes. */
   keepsPods = false;
-  /** Whether the budgets let go of a pod now, besides those who count how often they refuse. */
+  /** Whether budgets allow evicting a pod now, apart from `budgetRefusals`. */
   letsGo: (pod: Raw) => boolean = () => true;
   readonly chaosMesh = new FakeChaosMesh((namespace, name) =>
     this.objects.get(keyOf({ resource: "pods", namespace, name })),
@@ -120,7 +118,7 @@ export class FakeKubernetes {
     });
   }
 
-  /** A pod that is ready, with an init and one more process in its only container, which has a CPU limit. */
+  /** A ready pod with one container, which has a CPU limit, an init and one other process. */
   pod(
     name: string,
     labels: Record<string, string>,
@@ -192,21 +190,21 @@ export class FakeKubernetes {
     return this.objects.get(keyOf({ resource, namespace, name }));
   }
 
-  /** All that there is, without versions, which every change counts up. */
+  /** The whole state, without resource versions. */
   state(): unknown {
     const objects = copyOf([...this.objects].sort(([a], [b]) => (a < b ? -1 : 1)));
     for (const [, object] of objects) {
       delete object.metadata.resourceVersion;
       delete object.metadata.generation;
       delete object.status?.observedGeneration;
-      // Taken away and never there is the same.
+      // Empty and absent count as the same.
       for (const key of ["annotations", "labels"])
         if (Object.keys(object.metadata[key] ?? {}).length === 0) delete object.metadata[key];
     }
     return { objects, processes: [...this.processes].map(([pod, states]) => [pod, [...states]]) };
   }
 
-  /** The objects of a resource as they are kept, not copies. */
+  /** The stored objects of a resource, not copies. */
   all(resource: string): Raw[] {
     const found: Raw[] = [];
     for (const [key, object] of this.objects)
@@ -304,7 +302,7 @@ export class FakeKubernetes {
           same(found(placeOf(ref)), { uid });
           const object = found(placeOf(ref));
           if (!this.admits(object)) throw failure(422, "Invalid");
-          // What has a finalizer goes when its controller lets it.
+          // An object with a finalizer goes when its controller releases it.
           const end = (): void =>
             void (object.metadata.finalizers
               ? this.put(ref.resource.name, {
@@ -369,7 +367,7 @@ export class FakeKubernetes {
   }
 
   #control({ metadata, spec, status }: Raw): void {
-    // Whatever was changed: only that it goes up matters here.
+    // Only that it increases matters here.
     metadata.generation = Number(metadata.resourceVersion);
     const pods = spec.replicas ?? status.desiredNumberScheduled;
     Object.assign(status, {
@@ -400,7 +398,7 @@ export class FakeKubernetes {
     return pod;
   }
 
-  /** Whether our own policy keeps the pod away from everything, or everything from it. */
+  /** Whether our policy denies all of the pod's egress or ingress. */
   isCutOff(pod: Raw): boolean {
     const policies = this.all("networkpolicies").map((policy) => policy.spec.podSelector?.matchLabels ?? {});
     return (
@@ -413,7 +411,7 @@ export class FakeKubernetes {
     );
   }
 
-  /** As {@link scriptOnNode} ends, by the programs of a node. */
+  /** The result of {@link scriptOnNode}, given the node's programs. */
   byNode(script: string): { exitCode: number; output: string } | undefined {
     if (!script.includes("nsenter")) return undefined;
     if (!this.nodesHaveTools) return { exitCode: 1, output: "sh: nsenter: not found" };
@@ -458,7 +456,7 @@ export class FakeKubernetes {
   }
 }
 
-/** As an API server says it. */
+/** In the API server's words. */
 const twoBudgets = JSON.stringify({
   kind: "Status",
   apiVersion: "v1",

@@ -2,17 +2,17 @@ import { MachineUnreachable, type MachineRef, type Ran } from "../../../runner/p
 import type { MachinesClient } from "../../../runner/platform/machines/client.ts";
 
 /**
- * What is in force on machines, in memory: as the real client tells it, without running the scripts. Those have tests
- * of their own, on real shells.
+ * Tracks the faults active on machines as the real client reports them, without running the scripts, which are tested
+ * on real shells.
  */
 export class FakeMachines {
   /** The tags of each change, by machine and key. */
   readonly inForce = new Map<string, Readonly<Record<string, string>>>();
-  /** Machines on which something was changed for good. */
+  /** Machines with a permanent change. */
   readonly acted = new Set<string>();
-  /** What comes of a script that is run in the network of a pod; undefined for all others. */
+  /** The result of a script run in a pod's network; undefined for other scripts. */
   inPod: (script: string) => Ran | undefined = () => undefined;
-  /** What the kernel of a machine calls its boot; nothing where it doesn't tell. */
+  /** A machine's boot id; empty if unknown. */
   bootOf: (id: string) => string = () => "";
   readonly #isUp: (id: string) => boolean;
   readonly #change: (what: string, effect: () => void) => Promise<void>;
@@ -22,7 +22,7 @@ export class FakeMachines {
     this.#change = change;
   }
 
-  /** Whether something that is restored in time is changed on a machine. */
+  /** Whether a machine has a temporary change. */
   isChanged(id: string): boolean {
     return [...this.inForce.keys()].some((place) => place.startsWith(`${id} `));
   }

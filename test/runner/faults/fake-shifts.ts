@@ -4,7 +4,7 @@ import { tagsOfShift } from "../../../runner/undoing/untaggable.ts";
 import { zones } from "../sample-platform.ts";
 import { awsError } from "./fake-errors.ts";
 
-/** One in all zones, which can be shifted. */
+/** A load balancer in all zones that allows zonal shifts. */
 export const front: LoadBalancer = {
   arn: "arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/app/front/1a2b",
   name: "front",
@@ -17,15 +17,15 @@ export const zoneIds: Readonly<Record<string, string>> = Object.fromEntries(
   zones.map((zone, index) => [zone, `euw1-az${index + 1}`]),
 );
 
-/** The nodes of every load balancer, by their zones. */
+/** The nodes of every load balancer, by zone. */
 export const nodes = zones.map((zone, index) => ({ zone, address: `192.0.2.${index + 1}` }));
 
-/** Zonal shifts by the states and errors of AWS's documentation. */
+/** Zonal shifts, with the states and errors of AWS's documentation. */
 export class FakeShifts {
   readonly shifts = new Map<string, ZonalShift & { status: "ACTIVE" | "CANCELED" | "EXPIRED" }>();
-  /** Load balancers that allow none. */
+  /** Load balancers that allow no shifts. */
   readonly closed = new Set<string>();
-  /** They are said to be in force, and nothing comes of it. */
+  /** Shifts are reported as active but have no effect. */
   isIgnored = false;
   readonly #change: (what: string, effect: () => void) => Promise<void>;
 
@@ -36,12 +36,11 @@ export class FakeShifts {
     this.#change = change;
   }
 
-  /** What is in force, whoever has begun it. */
+  /** The active shifts, whoever started them. */
   state(): unknown {
     return this.inForce().map((shift) => [shift.resource, shift.awayFrom, tagsOfShift(shift)]);
   }
 
-  /** Where the name of a load balancer leads. */
   addressesOf(resource: string): string[] {
     return nodes.flatMap(({ zone, address }) => (zone === this.leftBy(resource) ? [] : [address]));
   }

@@ -2,20 +2,20 @@ import { isDeepStrictEqual } from "node:util";
 import type { HttpClient } from "../../../runner/platform/http/client.ts";
 import type { HeaderRule, WafClient, WebAcl } from "../../../runner/platform/aws/waf.ts";
 
-/** The firewall of a platform in memory: one web ACL, before everything that can be asked. */
+/** An in-memory firewall: one web ACL in front of every endpoint. */
 export class FakeWaf {
   readonly acls: readonly WebAcl[] = [
     { name: "shop", id: "acl-1" },
     { name: "edge", id: "acl-2" },
   ];
-  /** By web ACL, those of other people included. */
+  /** By web ACL, including other people's. */
   readonly rules = new Map<string, HeaderRule[]>(
     this.acls.map(({ id }) => [id, [{ name: "theirs", header: "x-bad", value: "yes", tags: {} }]]),
   );
   readonly #change: (what: string, effect: () => void) => Promise<void>;
   readonly #told: () => ReadonlyMap<string, readonly HeaderRule[]>;
 
-  /** @param told its rules as they are told when somebody asks now */
+  /** @param told its rules as a caller sees them now */
   constructor(
     change: (what: string, effect: () => void) => Promise<void>,
     told: () => ReadonlyMap<string, readonly HeaderRule[]>,
@@ -24,7 +24,6 @@ export class FakeWaf {
     this.#told = told;
   }
 
-  /** Whether some rule is against such a request. */
   blocks(headers: Readonly<Record<string, string>>): boolean {
     return [...this.rules.values()].flat().some(({ header, value }) => headers[header] === value);
   }
@@ -40,7 +39,7 @@ export class FakeWaf {
       },
       removeRule: async (acl, name) => {
         const rules = of(acl);
-        // Whoever was told of the past can change nothing.
+        // A caller with a stale view can change nothing.
         if (!isDeepStrictEqual(this.#told().get(acl.id), rules)) return false;
         await this.#change(
           `UpdateWebACL ${acl.name}`,
@@ -56,7 +55,7 @@ export class FakeWaf {
     };
   }
 
-  /** Whoever is not turned away gets 200. */
+  /** Requests that aren't blocked get 200. */
   http(): HttpClient {
     return {
       sender: ({ headers, expect: { status } }) => ({

@@ -8,37 +8,37 @@ import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 import type { Late } from "./fake-aws-past.ts";
 import { FakeAws } from "./fake-aws.ts";
 
-/** One fault on a platform of its own, by a simulated clock. */
+/** One fault on its own fake platform, with a simulated clock. */
 export interface UnderTest {
   readonly aws: FakeAws;
   readonly clock: SimulatedClock;
-  /** From now on AWS tells of the past. */
+  /** From now on, AWS's answers are stale. */
   tellsLate(late: Late | undefined): void;
   plan(spec?: Record<string, unknown>): Promise<FaultPlan>;
   inject(plan: FaultPlan, run?: string, also?: Pick<InjectContext, "stopping" | "allMarked">): Promise<void>;
   undo(plan: FaultPlan, run?: string): Promise<string>;
-  /** One look at whether it took effect. */
+  /** Checks once whether it took effect. */
   observe(plan: FaultPlan): Promise<readonly Sighting[]>;
   /** The same, as `took` and `says` of each sighting. */
   seen(plan: FaultPlan): Promise<[took: boolean, says: string][]>;
-  /** What of it is not back. */
+  /** Its targets that aren't back. */
   missing(plan: FaultPlan): Promise<readonly string[]>;
   /** Without the plan, as when the journal is lost. */
   sweep(): Promise<Swept>;
-  /** What a human is told to type when the undo can't do it. */
+  /** The commands that a human is given when the undo fails. */
   byHand(plan: FaultPlan): readonly string[];
-  /** What was written to the journal, and who was not hit after all. */
+  /** Notes in the journal, and spared targets. */
   readonly notes: string[];
   readonly spared: string[];
-  /** Who was hit by a call of its own. */
+  /** Targets hit by a call of their own. */
   readonly struck: string[];
-  /** What an undo found otherwise than it was before. */
+  /** What an undo found changed. */
   readonly missed: string[];
-  /** Who lives on after all. */
+  /** Targets that survived after all. */
   readonly alive: string[];
 }
 
-// Each kind has a spec of its own, which its schema has read here.
+// Each kind has its own spec, parsed here by its schema.
 export function underTest(
   // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,
@@ -134,9 +134,8 @@ export function refuses(
 }
 
 /**
- * What every undo owes: all is as before after the injection, after an injection that broke off anywhere (before or
- * after a call took effect), after a second undo, and when nothing was injected. A sweep, which has no record, owes the
- * same.
+ * What every undo must do: restore everything after an injection, after one that broke off anywhere (before or after a
+ * call took effect), when run twice, and when nothing was injected. A sweep must do the same without a record.
  */
 // oxlint-disable-next-line typescript/no-explicit-any
 export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown>): void {
@@ -148,7 +147,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
   const swept = async (one: UnderTest): Promise<void> => assert.deepEqual((await one.sweep()).forHuman, []);
   const broken = async (fails: FakeAws["fails"], restoreAll: typeof undo): Promise<{ calls: number }> => {
     const one = underTest(fault);
-    // Of another one just like it: what is taken out of the comparison has to be there for the plan.
+    // From an identical second platform, because the plan needs what the comparison removes.
     const before = stateOf(underTest(fault).aws);
     const plan = await one.plan(spec);
     one.aws.fails = fails;
@@ -197,11 +196,11 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
         const plan = await one.plan(spec);
         one.tellsLate(late);
         one.aws.fails = at === undefined ? undefined : { at, when: "after" };
-        // What it finds out too late may end it as well.
+        // Something that it finds out late may also make it fail.
         await one.inject(plan).catch((error: unknown) => assert.ok(error instanceof Error));
         one.aws.fails = undefined;
         await one.undo(plan);
-        // What nobody told the injection it had made may turn up later: nothing is under it, and a sweep finds it.
+        // A resource whose creation was never acknowledged may show up later: it is unused, and a sweep finds it.
         one.tellsLate(undefined);
         if (
           at === one.aws.changes.findIndex((change) => /^Create(NetworkAcl|SecurityGroup|LaunchTemplate)$/.test(change))
@@ -212,7 +211,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     });
   }
 
-  // Kubernetes tells of what is.
+  // Kubernetes answers are never stale.
   if (!fault.needs) {
     for (const told of ["as it was before", "as the run before had broken it"]) {
       it(`can be broken again right after it was put back, though AWS tells of it ${told}`, async () => {
@@ -232,7 +231,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     }
   }
 
-  it("puts everything back by a journal that tells neither of what was made nor of what was marked", async () => {
+  it("restores everything from a journal that lacks what was created and tagged", async () => {
     const one = underTest(fault);
     const before = stateOf(underTest(fault).aws);
     const plan = await one.plan(spec);
@@ -248,19 +247,19 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     assert.deepEqual(one.aws.changes, []);
   });
 
-  it("touches nothing that another run's tags are on", async () => {
+  it("touches nothing that has another run's tags", async () => {
     const one = underTest(fault);
     const plan = await one.plan(spec);
     await one.inject(plan);
     const changes = one.aws.changes.length;
-    // A partition of another run is no ACL of ours: the undo says what a human must do, and touches nothing either.
+    // Another run's partition is not our ACL: the undo says what a human must do, and touches nothing.
     await one
       .undo(plan, "run-2")
       .catch((error: unknown) => assert.match(String(error), /does not have our tags|ownership tags/));
     assert.equal(one.aws.changes.length, changes);
   });
 
-  it("tells a human the commands that put everything back, when the undo cannot", async () => {
+  it("gives a human the commands to restore everything when the undo fails", async () => {
     const one = underTest(fault);
     const commands = one.byHand(await one.plan(spec));
     assert.ok(commands.length > 0);
@@ -271,7 +270,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
       );
   });
 
-  it("marks what it creates and changes with the run, the drill and an end", async () => {
+  it("tags what it creates and changes with the run, the drill and an expiry", async () => {
     const one = underTest(fault);
     const plan = await one.plan(spec);
     await one.inject(plan);
@@ -282,7 +281,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
   });
 }
 
-/** What is killed is not undone: groups launch other machines, and pods are left out of the comparison. */
+/** Kills aren't undone: groups launch new machines, and pods are left out of the comparison. */
 function replaceKilled({ instances, kubernetes }: FakeAws, { iam, rbac = [] }: Permissions): void {
   if (iam.includes("ec2:TerminateInstances")) for (const instance of instances.values()) instance.state = "running";
   if (!rbac.some(({ resources }) => resources.includes("pods/eviction"))) return;

@@ -19,9 +19,9 @@ function having(template: Partial<RawTemplate>): UnderTest {
   return one;
 }
 
-/** Against a service that goes by the states of the real one's documentation: see `fake-fis.ts`. */
+/** The fake service follows the real one's documentation: see `fake-fis.ts`. */
 describe("fis-experiment", () => {
-  it("counts every instance that may be chosen, and hits those that are", async () => {
+  it("counts every candidate instance, and hits those chosen", async () => {
     const one = underTest(fisExperiment);
     const plan = await one.plan(spec);
     assert.match(
@@ -58,7 +58,7 @@ describe("fis-experiment", () => {
     return [quorum!.taken, quorum!.holds, blastRadius.instances, blastRadius.zonesLost.length];
   };
 
-  it("takes the worst that can be drawn for the quorum", async () => {
+  it("assumes the worst draw for the quorum", async () => {
     assert.deepEqual(await sums("COUNT(4)"), [4, true, 4, 3]);
     assert.deepEqual(await sums("PERCENT(60)"), [5, false, 5, 3]);
     assert.deepEqual(
@@ -125,7 +125,7 @@ describe("fis-experiment", () => {
     it(`refuses ${name}`, async () => assert.match((await having(template).plan(spec)).objections.join(), says));
   }
 
-  it("refuses what the drill does not mean, has hit before, or does not run", async () => {
+  it("refuses instances that are unselected, already hit, or not running", async () => {
     const one = underTest(fisExperiment);
     assert.match(
       (await one.plan({ ...spec, select: { names: ["peer-5", "peer-6"] } })).objections.join(),
@@ -141,7 +141,7 @@ describe("fis-experiment", () => {
     ]);
   });
 
-  it("says when there is no such template, or nothing for it to hit", async () => {
+  it("says when the template doesn't exist, or has no targets", async () => {
     await assert.rejects(
       underTest(fisExperiment).plan({ template: "EXTnone" }),
       /AWS FIS has no experiment template EXTnone in this account and region/,
@@ -152,7 +152,7 @@ describe("fis-experiment", () => {
     );
   });
 
-  it("is told in the journal, with the times of each action, until it is undone", async () => {
+  it("is recorded in the journal, with each action's times, until it is undone", async () => {
     const { entries, run } = await liveThrough({ fault: fisExperiment, spec: { template: sampleTemplate.id } });
     const notes = entries.flatMap((entry) => (entry.type === "note" ? [entry.text] : []));
     const since = "since 2026-01-02T03:04:05.000Z";
@@ -165,7 +165,7 @@ describe("fis-experiment", () => {
     assert.match(run.faults[0]!.undone!.said, /^stopped experiment EXP1; peer-5 is running; peer-6 is running$/);
   });
 
-  it("starts what the experiment would leave stopped, and stops it only once", async () => {
+  it("starts instances that the experiment leaves stopped, and stops the experiment only once", async () => {
     const one = having({ actions: { stop: { actionId: stop, targets: { Instances: "some" } } } });
     const plan = await one.plan(spec);
     await one.inject(plan);
@@ -178,7 +178,7 @@ describe("fis-experiment", () => {
     );
   });
 
-  it("finds an experiment that has ended by itself, and says what was lost meanwhile", async () => {
+  it("finds an experiment that already ended, and says what was lost meanwhile", async () => {
     const one = underTest(fisExperiment);
     one.aws.groups.clear();
     const plan = await one.plan(spec);
@@ -192,7 +192,7 @@ describe("fis-experiment", () => {
     assert.deepEqual(one.missed, ["peer-5 was replaced by its group, or terminated: left unchanged"]);
   });
 
-  it("does not go on with an experiment that hits what was not counted, and puts that back too", async () => {
+  it("stops an experiment that hits uncounted instances, and restores those too", async () => {
     const one = underTest(fisExperiment);
     const plan = await one.plan(spec);
     one.aws.fis.chooses = ["i-9"];
@@ -215,7 +215,7 @@ describe("fis-experiment", () => {
     await assert.rejects(one.inject(plan), /AWS FIS has ended experiment EXP1: failed \(Unable to stop EC2 instances/);
   });
 
-  it("says that nobody sees a reboot where no etcd member shows it", async () => {
+  it("declares a reboot unobservable without an etcd member", async () => {
     const plan = await having({
       actions: { again: { actionId: "aws:ec2:reboot-instances", targets: { Instances: "some" } } },
     }).plan(spec);

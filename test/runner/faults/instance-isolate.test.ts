@@ -5,7 +5,7 @@ import { injected, underTest } from "./fault-under-test.ts";
 const peer2 = { select: { names: ["peer-2"] } };
 
 describe("instance-isolate", () => {
-  it("counts the isolated as taken, though they live", async () => {
+  it("counts isolated machines as hit, though they keep running", async () => {
     const { targets, says } = await underTest(instanceIsolate).plan(peer2);
     assert.deepEqual(
       targets.map(({ etcdMember, survives }) => [etcdMember, survives]),
@@ -14,7 +14,7 @@ describe("instance-isolate", () => {
     assert.match(says, /open, tracked connections stay open/);
   });
 
-  it("gives back what is left of the groups where somebody has deleted one meanwhile, and says so", async () => {
+  it("restores the remaining groups if someone deleted one, and says so", async () => {
     const one = underTest(instanceIsolate);
     one.aws.interfaces.get("eni-2")!.groups = ["sg-etcd", "sg-other"];
     const plan = await one.plan(peer2);
@@ -25,7 +25,7 @@ describe("instance-isolate", () => {
     assert.deepEqual([one.missed, one.aws.interfaces.get("eni-2")!.groups], [[said], ["sg-etcd"]]);
   });
 
-  it("says that a machine is still cut off where somebody has deleted all of its groups", async () => {
+  it("reports a machine as still cut off if all its groups were deleted", async () => {
     const [one, plan] = await injected(instanceIsolate, peer2);
     one.aws.securityGroups.delete("sg-etcd");
     await assert.rejects(
@@ -34,7 +34,7 @@ describe("instance-isolate", () => {
     );
   });
 
-  it("removes only its own group where someone else has added one, and reports that the originals are not back", async () => {
+  it("removes only its own group if someone added another, and reports that the originals aren't back", async () => {
     const [one, plan] = await injected(instanceIsolate, peer2);
     one.aws.interfaces.get("eni-2")!.groups = [...one.aws.interfaces.get("eni-2")!.groups, "sg-other"];
     await one.undo(plan);

@@ -14,7 +14,7 @@ describe("instance-reboot", () => {
     one = underTest(instanceReboot, aws, { ...aws.world(), etcd: async () => fakeEtcd(aws) });
   });
 
-  it("reboots all in one call, and expects the same machines to be back", async () => {
+  it("reboots all in one call, and expects the same machines back", async () => {
     const plan = await one.plan(two);
     await one.inject(plan);
     assert.deepEqual(aws.changes, ["RebootInstances i-2 i-5"]);
@@ -28,7 +28,7 @@ describe("instance-reboot", () => {
     assert.match(plan.says, /^reboot peer-2, peer-5 \(RebootInstances, not undone: they have to come back up\)$/);
   });
 
-  it("is seen by an etcd member that takes no connection, though EC2 calls its machine running", async () => {
+  it("is seen when an etcd member refuses connections, though EC2 says running", async () => {
     const plan = await one.plan(two);
     assert.deepEqual(await one.seen(plan), [
       [false, "peer-2 still accepts connections"],
@@ -42,7 +42,7 @@ describe("instance-reboot", () => {
     ]);
   });
 
-  it("does not take a machine that has ended for one that restarts", async () => {
+  it("doesn't mistake a terminated machine for a rebooting one", async () => {
     const plan = await one.plan(two);
     await one.inject(plan);
     aws.instances.get("i-2")!.state = "terminated";
@@ -52,7 +52,7 @@ describe("instance-reboot", () => {
     );
   });
 
-  it("is seen by another boot of the machine itself, where no member runs that the harness reaches", async () => {
+  it("is seen by a new boot id, if the harness reaches no member there", async () => {
     const other = underTest(instanceReboot);
     other.aws.machines.bootOf = (id) => `${id} ${other.aws.rebooting.has(id) ? "second" : "first"}`;
     const plan = await other.plan(two);
@@ -67,7 +67,7 @@ describe("instance-reboot", () => {
     ]);
   });
 
-  it("says beforehand that nobody can see it where neither tells", async () => {
+  it("is declared unobservable if neither is available", async () => {
     assert.match(
       (await underTest(instanceReboot).plan(two)).unobservable!,
       /^firedrill cannot reach an etcd member on these machines to check that they restart, and cannot read the boot id of all of them/,

@@ -6,7 +6,7 @@ import { injected, underTest } from "./fault-under-test.ts";
 const peer2 = { select: { names: ["peer-2"] } };
 
 describe("instance-stop", () => {
-  it("says that a group treats a stopped instance as dead, and counts it as lost then", async () => {
+  it("warns that a group replaces a stopped instance, and counts it as lost", async () => {
     const one = underTest(instanceStop);
     const plan = await one.plan(peer2);
     assert.match(plan.says, /treats a stopped instance as dead and replaces peer-2/);
@@ -15,7 +15,7 @@ describe("instance-stop", () => {
     assert.equal((await one.plan(peer2)).targets[0]!.survives, true);
   });
 
-  it("counts it as living on where its group is kept from replacing it, and says what is lost all the same", async () => {
+  it("expects it to survive if its group can't replace it, and says what is still lost", async () => {
     const one = underTest(instanceStop);
     one.aws.groups.get("peer-2")!.suspended = ["HealthCheck", "ReplaceUnhealthy"];
     const { targets, says } = await one.plan(peer2);
@@ -26,21 +26,21 @@ describe("instance-stop", () => {
     );
   });
 
-  it("counts it as living on in standby, which is there for this", async () => {
+  it("expects it to survive in standby", async () => {
     const one = underTest(instanceStop);
     const group = one.aws.groups.get("peer-2")!;
     group.members = group.members.map((member) => ({ ...member, lifecycle: "Standby" }));
     assert.equal((await one.plan(peer2)).targets[0]!.survives, true);
   });
 
-  it("tells that a machine lives on whose group has not noticed", async () => {
+  it("reports that a machine survived if its group didn't notice", async () => {
     const [one, plan] = await injected(instanceStop, { select: { names: ["peer-2", "peer-3"] } });
     one.aws.instances.get("i-3")!.state = "terminated";
     await one.undo(plan);
     assert.deepEqual(one.alive, ["i-2"]);
   });
 
-  it("says which right it needs to start again what is encrypted, as no dry run tells it", async () => {
+  it("names the permission to restart an encrypted machine, which no dry run checks", async () => {
     const one = underTest(instanceStop);
     assert.doesNotMatch((await one.plan(peer2)).says, /kms/);
     one.aws.volumes.get("vol-2")!.kmsKey = "arn:aws:kms:eu-west-1:123456789012:key/1";
@@ -52,7 +52,7 @@ describe("instance-stop", () => {
     }
   });
 
-  it("does not start what its group has terminated meanwhile", async () => {
+  it("doesn't start an instance that its group has terminated", async () => {
     const [one, plan] = await injected(instanceStop, peer2);
     one.aws.instances.get("i-2")!.state = "terminated";
     assert.match(await one.undo(plan), /^peer-2 was replaced by its group, or terminated: left unchanged$/);

@@ -30,7 +30,7 @@ describe("instance-terminate", () => {
     });
   }
 
-  it("says that nothing replaces a machine whose group launches none", async () => {
+  it("warns that a machine won't be replaced if its group can't launch", async () => {
     const one = underTest(instanceTerminate);
     one.aws.groups.set("peer-2", { ...one.aws.groups.get("peer-2")!, suspended: ["AZRebalance", "Launch"] });
     assert.match(
@@ -39,13 +39,13 @@ describe("instance-terminate", () => {
     );
   });
 
-  it("says which machine it is where others have the same name", async () => {
+  it("says which machine it means when names are shared", async () => {
     const one = underTest(instanceTerminate);
     for (const id of ["i-1", "i-2"]) one.aws.instances.set(id, { ...one.aws.instances.get(id)!, name: "web" });
     assert.match((await one.plan({ select: { names: ["i-2"] } })).says, /^kill web i-2 \(/);
   });
 
-  it("objects to machines that are protected from being stopped, as that keeps them from being terminated, too", async () => {
+  it("objects to machines with stop protection, which also blocks termination", async () => {
     const one = underTest(instanceTerminate);
     one.aws.unstoppable.add("i-2");
     const refusal =
@@ -54,7 +54,7 @@ describe("instance-terminate", () => {
     assert.deepEqual((await underTest(instanceStop, one.aws).plan(peer2)).objections, [refusal]);
   });
 
-  it("spares a machine that was protected since, and kills the others, those of its zone too", async () => {
+  it("spares a machine protected since the plan, and kills the others, even in its zone", async () => {
     const one = underTest(instanceTerminate);
     const plan = await one.plan({ select: { names: ["peer-1", "peer-2", "peer-4"] } });
     one.aws.protected.add("i-2");
@@ -66,7 +66,7 @@ describe("instance-terminate", () => {
     );
   });
 
-  it("spares in order, too, what was protected since and what its group has lost, and ends the others", async () => {
+  it("when graceful, spares machines since protected or detached from their group, and ends the others", async () => {
     const one = underTest(instanceTerminate);
     const plan = await one.plan({ select: { names: ["peer-1", "peer-2", "peer-3", "peer-4"] }, how: "orderly" });
     one.aws.protected.add("i-2");
@@ -85,7 +85,7 @@ describe("instance-terminate", () => {
     );
   });
 
-  it("objects to ending in order what has no group", async () => {
+  it("objects to gracefully terminating a machine without a group", async () => {
     const one = underTest(instanceTerminate);
     one.aws.groups.delete("peer-2");
     assert.match(

@@ -12,7 +12,7 @@ import podEvict from "../../../runner/faults/pod-evict.ts";
 import podKill from "../../../runner/faults/pod-kill.ts";
 import rolloutRestart from "../../../runner/faults/rollout-restart.ts";
 
-/** What is seen from outside of those that were hit. */
+/** The observed effect on each target. */
 async function seen(
   { observe, spared }: UnderTest,
   plan: FaultPlan,
@@ -32,10 +32,10 @@ async function seen(
 const { faults } = await loadKinds();
 const web2 = { select: { names: ["web-2"] } };
 
-describe("what is seen of a fault of Kubernetes", () => {
+describe("the observed effect of a Kubernetes fault", () => {
   interface Case {
     readonly spec: Record<string, unknown>;
-    /** Without the fault having done anything, and after it. */
+    /** Before and after the fault takes effect. */
     readonly not: RegExp;
     readonly took: RegExp;
   }
@@ -121,7 +121,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     });
   }
 
-  it("a Deployment is neither scaled nor restarted before its controller has done something", async () => {
+  it("a Deployment isn't scaled or restarted until its controller acts", async () => {
     for (const [fault, says] of [
       [deploymentScale, "deployment/web has 6 pods"],
       [rolloutRestart, "deployment/web has 0 pods with the new template"],
@@ -135,7 +135,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     }
   });
 
-  it("network-deny: takes effect in part, as nobody sees what becomes of connections that are open", async () => {
+  it("network-deny: is partial, as open connections can't be observed", async () => {
     const [one, plan] = await injected(networkDeny, web2);
     const sightings = await one.observe(plan);
     assert.deepEqual(
@@ -144,7 +144,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     );
   });
 
-  describe("network-deny, of a pod whose image has nothing to connect with", () => {
+  describe("network-deny, on a pod whose image has no tool to connect with", () => {
     function withoutTools(...pods: readonly string[]): UnderTest {
       const one = underTest(networkDeny);
       for (const name of pods) one.aws.kubernetes.processes.delete(name);
@@ -186,7 +186,7 @@ describe("what is seen of a fault of Kubernetes", () => {
       });
     }
 
-    it("is looked for by one pod of each workload: others have the same image", async () => {
+    it("is checked in one pod per workload, as the others have the same image", async () => {
       const one = withoutTools(...everyPod.filter((name) => name !== "db-0"));
       one.aws.kubernetes.nodesHaveTools = false;
       const plan = await one.plan(web2);
@@ -194,7 +194,7 @@ describe("what is seen of a fault of Kubernetes", () => {
       assert.match((await seen(one, plan))["web-2"]!.says, /^db-0 reached web-2 before/);
     });
 
-    it("is said beforehand where nobody can see it", async () => {
+    it("is declared unobservable if nothing can check it", async () => {
       const one = withoutTools(...everyPod);
       one.aws.kubernetes.nodesHaveTools = false;
       assert.match(
@@ -203,7 +203,7 @@ describe("what is seen of a fault of Kubernetes", () => {
       );
     });
 
-    it("is told by the others that are hit, as it is the same policy", async () => {
+    it("is inferred from the other targets, which share the policy", async () => {
       const one = withoutTools(...everyPod.filter((name) => name !== "web-1"));
       one.aws.kubernetes.nodesHaveTools = false;
       const plan = await one.plan({ select: { names: ["web-1", "web-2"] } });
@@ -216,7 +216,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     });
   });
 
-  it("cpu-throttle: a container that wants little is held back by no limit; the limit alone counts where nobody can read that", async () => {
+  it("cpu-throttle: an idle container isn't throttled; the limit alone counts if that can't be read", async () => {
     const [one, plan] = await injected(cpuThrottle, web2);
     one.aws.kubernetes.busy = false;
     assert.deepEqual(await seen(one, plan), {
@@ -234,7 +234,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     });
   });
 
-  it("where no command can be started in a container, the reason is not its image", async () => {
+  it("a failed exec is not blamed on the image", async () => {
     const one = underTest(networkDeny);
     Object.assign(one.aws.kubernetes, { unstarted: failure(500, "InternalError"), nodesHaveTools: false });
     assert.match((await one.plan(web2)).unobservable!, /enforces the policy: said 500 InternalError; /);
@@ -242,7 +242,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     assert.deepEqual(objections, ["web-2: said 500 InternalError"]);
   });
 
-  it("container-signal: TERM is seen by the next start of the container; of USR1 nothing can be seen, which is said beforehand", async () => {
+  it("container-signal: TERM is seen by the container's restart; USR1 is declared unobservable", async () => {
     const [one, plan] = await injected(containerSignal, { ...web2, signal: "TERM" });
     assert.deepEqual(await seen(one, plan), {
       "web-2": { took: false, says: "tini (1) of web-2 is still running" },
@@ -257,7 +257,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     );
   });
 
-  it("a pod that a finalizer keeps in the API has ended once it serves nothing any more", async () => {
+  it("a pod kept by a finalizer counts as ended once it stops serving", async () => {
     const one = underTest(podKill);
     const plan = await one.plan(web2);
     const pod = one.aws.kubernetes.get("pods", "web-2");
@@ -271,7 +271,7 @@ describe("what is seen of a fault of Kubernetes", () => {
     });
   });
 
-  it("waits as long for a pod to end as its own grace asks", async () => {
+  it("waits for a pod's own grace period", async () => {
     const one = underTest(podKill);
     one.aws.kubernetes.get("pods", "web-2").spec.terminationGracePeriodSeconds = 600;
     assert.equal((await one.plan(web2)).effectWithinMs, 660_000);
@@ -279,8 +279,8 @@ describe("what is seen of a fault of Kubernetes", () => {
   });
 });
 
-describe("pods that are told to end", () => {
-  it("are ours where the answer was lost: what is gone by the next try was not gone before", async () => {
+describe("pods that are deleted or evicted", () => {
+  it("count as hit if the answer was lost and they are gone by the retry", async () => {
     for (const fault of [podKill, podEvict]) {
       const one = underTest(fault);
       const plan = await one.plan(web2);
@@ -290,7 +290,7 @@ describe("pods that are told to end", () => {
     }
   });
 
-  it("do not count as hit by an eviction that is refused", async () => {
+  it("don't count as hit if the eviction is refused", async () => {
     const one = underTest(podEvict);
     one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
     await one.inject(await one.plan({ ...web2, within: "5s" }));
@@ -298,7 +298,7 @@ describe("pods that are told to end", () => {
     assert.deepEqual(one.aws.changes, []);
   });
 
-  it("are not looked for in another pod of their name", async () => {
+  it("are not confused with a new pod of the same name", async () => {
     const one = underTest(containerSignal);
     const plan = await one.plan({ ...web2, signal: "TERM" });
     one.aws.kubernetes.get("pods", "web-2").metadata.uid = "another";
@@ -308,7 +308,7 @@ describe("pods that are told to end", () => {
   });
 });
 
-describe("a pod that had gone before it was hit", () => {
+describe("a pod that was gone before it was hit", () => {
   const agents = { select: { owner: "daemonset/agent", zone: "eu-west-1a" } };
   for (const name of ["container-signal", "cpu-throttle", "mesh-latency", "network-deny"]) {
     it(`${name}: is spared, and not missed when the others are put back; one that goes later is`, async () => {

@@ -12,7 +12,7 @@ describe("mesh-latency", () => {
   const delaying = (aws: FakeAws): string[] =>
     agents.filter((name) => annotations(aws, name)[delayKeys.inForce] !== undefined);
 
-  it("tells the proxies of the selected nodes only, and that it is over", async () => {
+  it("signals start and end only to the proxies on the selected nodes", async () => {
     const one = underTest(meshLatency);
     const plan = await one.plan({ select, delay: "300ms", of: ["accounts.bank"], share: "50%" });
     assert.deepEqual(plan.objections, []);
@@ -31,12 +31,12 @@ describe("mesh-latency", () => {
     assert.deepEqual(delaying(one.aws), []);
   });
 
-  it("is for all services and all requests unless told otherwise", async () => {
+  it("applies to all services and requests by default", async () => {
     const plan = await underTest(meshLatency).plan({ select: { ...select, pick: 1 } });
     assert.match(plan.says, /^delay requests by 200ms in agent-\d in shop on node-\d /);
   });
 
-  it("fails when a proxy does not say that it delays, or that it has stopped", async () => {
+  it("fails when a proxy doesn't confirm the start or the end", async () => {
     const one = underTest(meshLatency);
     const plan = await one.plan({ select });
     one.aws.kubernetes.delays = false;
@@ -52,7 +52,7 @@ describe("mesh-latency", () => {
     assert.match(await one.undo(plan), /removed the delay/);
   });
 
-  it("is told only once that it is over, however often the undo is tried", async () => {
+  it("signals the end only once, however often the undo is retried", async () => {
     const [one, plan] = await injected(meshLatency, { select });
     one.aws.kubernetes.delays = false;
     await assert.rejects(one.undo(plan), /has not confirmed that it has stopped delaying requests/);
@@ -74,7 +74,7 @@ describe("mesh-latency", () => {
     ],
   ]);
 
-  it("takes the daemons of a DaemonSet only, and services with their namespace", async () => {
+  it("accepts only DaemonSet pods, and services with a namespace", async () => {
     await assert.rejects(underTest(meshLatency).plan({ select: { owner: "deployment/web" } }), /k takes a DaemonSet/);
     assert.match(
       meshLatency.schema.safeParse({ of: ["accounts"] }).error!.issues[0]!.message,

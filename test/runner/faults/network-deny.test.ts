@@ -3,7 +3,7 @@ import networkDeny from "../../../runner/faults/network-deny.ts";
 import { injected, underTest } from "./fault-under-test.ts";
 
 describe("network-deny", () => {
-  it("lets the pods go where the cluster forbids deleting its policy, and deletes that once it may", async () => {
+  it("releases the pods if it may not delete its policy, and deletes that later", async () => {
     const one = underTest(networkDeny);
     const plan = await one.plan({ select: { names: ["web-1"] } });
     const labels = () => one.aws.kubernetes.get("pods", "web-1").metadata.labels;
@@ -16,7 +16,7 @@ describe("network-deny", () => {
     assert.match(await one.undo(plan), /^deleted network policy/);
   });
 
-  it("cuts off only those that were picked, by a policy of its own", async () => {
+  it("cuts off only the picked pods, with its own policy", async () => {
     const [one, plan] = await injected(networkDeny, { select: { names: ["web-1", "web-4"] }, direction: "ingress" });
     const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith("networkpolicies "))!;
     const [label, value] = Object.entries(policy.spec.podSelector.matchLabels)[0]!;
@@ -28,7 +28,7 @@ describe("network-deny", () => {
     assert.match(await one.undo(plan), /^deleted network policy firedrill-[0-9a-f]{16} in shop$/);
   });
 
-  it("refuses pods that use the network of their node, which policies leave alone, and looks for no effect on them", async () => {
+  it("refuses host-network pods, which policies ignore, and expects no effect on them", async () => {
     const one = underTest(networkDeny);
     one.aws.kubernetes.get("pods", "web-1").spec.hostNetwork = true;
     const { objections, before, unobservable } = await one.plan({ select: { names: ["web-1", "web-2"] } });
@@ -102,7 +102,7 @@ describe("network-deny", () => {
     });
   }
 
-  it("names its own policy, and no other, to whoever has to delete it by hand", async () => {
+  it("names only its own policy for deletion by hand", async () => {
     const [one, plan] = await injected(networkDeny, { select: { names: ["web-1"] } });
     const own = [...one.aws.kubernetes.objects.keys()]
       .find((key) => key.startsWith("networkpolicies "))!
@@ -112,7 +112,7 @@ describe("network-deny", () => {
     assert.match(commands[1]!, new RegExp(`label pods -l firedrill.dev/cut-off=${own} firedrill.dev/cut-off-$`));
   });
 
-  it("deletes its policy although the pods are gone meanwhile", async () => {
+  it("deletes its policy even if the pods are gone", async () => {
     const [one, plan] = await injected(networkDeny, { select: { names: ["web-1"] } });
     one.aws.kubernetes.objects.delete("pods shop/web-1");
     await one.undo(plan);
@@ -122,7 +122,7 @@ describe("network-deny", () => {
     );
   });
 
-  it("leaves a policy of its name alone that is somebody else's", async () => {
+  it("leaves someone else's policy of the same name alone", async () => {
     const [one, plan] = await injected(networkDeny, { select: { names: ["web-1"] } });
     const [, policy] = [...one.aws.kubernetes.objects].find(([key]) => key.startsWith("networkpolicies "))!;
     policy.metadata.annotations = {};

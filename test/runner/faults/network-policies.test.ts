@@ -28,8 +28,8 @@ describe("a connection that a node makes for a pod", () => {
   });
 
   /**
-   * Runs the script on a real shell. Control groups and networks take root: a process of ours stands in for the pod, in
-   * this network.
+   * Runs the script on a real shell. Control groups and namespaces need root, so one of our processes stands in for the
+   * pod.
    */
   async function run(
     environment: Record<string, string>,
@@ -65,7 +65,7 @@ describe("a connection that a node makes for a pod", () => {
     assert.deepEqual(await run({}, { host: "127.0.0.1", port }), { code: 0, output: "begun" });
   });
 
-  it("that cannot be made is told from one that was not tried", async () => {
+  it("distinguishes failed from not tried", async () => {
     server.close();
     await once(server, "close");
     assert.deepEqual(await run({}, { host: "127.0.0.1", port }), { code: 1, output: "begun" });

@@ -25,7 +25,7 @@ describe("node-drain", () => {
     assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, undefined);
   });
 
-  it("leaves a node cordoned that was so before", async () => {
+  it("leaves an already cordoned node cordoned", async () => {
     const aws = new FakeAws();
     aws.kubernetes.get("nodes", "node-2").spec.unschedulable = true;
     const one = underTest(nodeDrain, aws);
@@ -35,7 +35,7 @@ describe("node-drain", () => {
     assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
   });
 
-  it("counts a node as untouched that no pod could leave, and uncordons it all the same", async () => {
+  it("counts a node as untouched if no pod could leave, and still uncordons it", async () => {
     const one = underTest(nodeDrain);
     one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
     const plan = await one.plan({ select: { node: "node-2" }, within: "5s" });
@@ -45,7 +45,7 @@ describe("node-drain", () => {
     assert.equal(await one.undo(plan), "uncordoned node-2");
   });
 
-  it("says which pods a disruption budget keeps now", async () => {
+  it("names the pods that a disruption budget currently protects", async () => {
     const aws = new FakeAws();
     aws.kubernetes.budgetRefusals.set("web-2", 1_000);
     const one = underTest(nodeDrain, aws);
@@ -59,7 +59,7 @@ describe("node-drain", () => {
     );
   });
 
-  it("leaves a pod where it is that nothing makes anew, unless the drill says otherwise", async () => {
+  it("leaves a pod without a controller in place, unless the drill says otherwise", async () => {
     const aws = new FakeAws();
     aws.kubernetes.pod("by-hand", {}, 2);
     const one = underTest(nodeDrain, aws);
@@ -84,7 +84,7 @@ describe("node-drain", () => {
     ]);
   });
 
-  it("drains no node that has nothing to evict: it would show nothing", async () => {
+  it("doesn't drain a node with nothing to evict, which would prove nothing", async () => {
     const aws = new FakeAws();
     aws.kubernetes.objects.delete("pods shop/web-2");
     const { plan } = underTest(nodeDrain, aws);

@@ -37,11 +37,11 @@ import zonePartition from "../../../runner/faults/zone-partition.ts";
 
 const foreverMs = 600_000;
 
-describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
+describe("a fault on an EC2 with IPv6 that never shows tags", () => {
   let lab: AwsUnderTest;
   let world: World;
   let instance: string;
-  /** How late states are told; tags never are. */
+  /** How late states are reported; tags never are. */
   const start = async (statesMs = 0, zone: string = zones[0]): Promise<void> => {
     lab = await startAws({ ipv6: true, lag: { statesMs, tagsMs: foreverMs } });
     const aws = {
@@ -119,7 +119,7 @@ describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
     return () => fault.undo!(record, context);
   }
 
-  it("leaves no way out of an isolated machine, and gives it its groups back", async () => {
+  it("blocks all egress from an isolated machine, and restores its groups", async () => {
     await start();
     const before = await network();
     const undo = await breakBy(instanceIsolate, { select: { names: [instance] } });
@@ -130,8 +130,8 @@ describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
     assert.deepEqual(await network(), before);
   });
 
-  it("denies the other zones by IPv6 as well, their subnets without IPv4 too, keeps the rules of the subnet, and gives it its ACL back", async () => {
-    // The first zone has a subnet of IPv6 alone.
+  it("denies the other zones over IPv6 too, even IPv6-only subnets, keeps the subnet's rules, and restores its ACL", async () => {
+    // The first zone has an IPv6-only subnet.
     await start(0, zones[1]);
     const before = await network();
     const undo = await breakBy(zonePartition, { select: { zone: zones[1] } });
@@ -156,7 +156,7 @@ describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
     assert.deepEqual(await network(), before);
   });
 
-  it("cuts a machine off at each of its interfaces, and gives each what it had", async () => {
+  it("isolates every interface of a machine, and restores each", async () => {
     await start();
     const launched = await lab.ec2.send(
       new RunInstancesCommand({
@@ -237,7 +237,7 @@ describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
   for (const [fault, right, on = ""] of [
     [asgSuspend, "autoscaling:ResumeProcesses"],
     [asgLaunchFailure, "autoscaling:UpdateAutoScalingGroup"],
-    // The fault itself does without: its own launch template has no instance profile.
+    // The fault itself doesn't need it: its own launch template has no instance profile.
     [asgLaunchFailure, "iam:PassRole", " on the role of instance profile machine"],
   ] as const) {
     it(`changes no group where its undo lacks ${right}`, async () => {
@@ -263,7 +263,7 @@ describe("a fault on EC2 that never tells of its tags, with IPv6", () => {
     });
   }
 
-  it("attaches a volume by the card that it had, and has it go with its instance again where it did before", async () => {
+  it("reattaches a volume on its original card, and restores delete-on-termination", async () => {
     await start();
     const VolumeId = await lab.aws.createVolume({ name: "data", zone: zones[0] });
     await lab.ec2.send(

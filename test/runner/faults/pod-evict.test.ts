@@ -3,7 +3,7 @@ import podEvict from "../../../runner/faults/pod-evict.ts";
 import { underTest } from "./fault-under-test.ts";
 
 describe("pod-evict", () => {
-  it("asks again what a disruption budget refuses, and tells how often", async () => {
+  it("retries evictions that a disruption budget refuses, and says how often", async () => {
     const one = underTest(podEvict);
     const plan = await one.plan({ select: { names: ["web-2", "web-3"] } });
     one.aws.kubernetes.budgetRefusals.set("web-3", 4);
@@ -16,7 +16,7 @@ describe("pod-evict", () => {
     );
   });
 
-  it("takes a refusal until its deadline for an answer: the pod is spared", async () => {
+  it("spares a pod whose eviction is refused until the deadline", async () => {
     const one = underTest(podEvict);
     const plan = await one.plan({ select: { names: ["web-2", "web-3"] }, within: "5s" });
     assert.equal(plan.waitsMs, 5_000);
@@ -27,7 +27,7 @@ describe("pod-evict", () => {
     assert.match(one.notes.join("\n"), /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
   });
 
-  it("waits for no budget any more once the run is to end, and holds up no undo before", async () => {
+  it("stops waiting for a budget when the run is stopping, and never delays an undo", async () => {
     const said: string[] = [];
     const stopping = new AbortController();
     const one = underTest(podEvict);
@@ -41,7 +41,7 @@ describe("pod-evict", () => {
     assert.match(one.notes.at(-1)!, /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
   });
 
-  it("looks at the uid first: an eviction that fails on it would use the budget up", async () => {
+  it("checks the uid first, as an eviction that fails on it would use up the budget", async () => {
     const one = underTest(podEvict);
     const plan = await one.plan({ select: { names: ["db-0"] } });
     one.aws.kubernetes.get("pods", "db-0").metadata.uid = "another";
@@ -52,7 +52,7 @@ describe("pod-evict", () => {
 });
 
 describe("evictions", () => {
-  it("says at once that a pod with two budgets cannot be evicted, and asks no more", async () => {
+  it("give up at once on a pod with two budgets", async () => {
     const one = underTest(podEvict);
     const plan = await one.plan({ select: { names: ["web-2"] } });
     one.aws.kubernetes.twoBudgets.add("web-2");

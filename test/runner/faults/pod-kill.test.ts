@@ -30,14 +30,14 @@ describe("pod-kill", () => {
     );
   });
 
-  it("says what it finds nothing with", async () => {
+  it("names the selection that matches nothing", async () => {
     await assert.rejects(
       underTest(podKill).plan({ select: { namespace: "shop", labels: { app: "wbe" } } }),
       /select \{ namespace: shop, labels: \{"app":"wbe"\} \} matches no pod/,
     );
   });
 
-  it("says of a namespace that it ends, or that there is none", async () => {
+  it("says when a namespace is terminating or missing", async () => {
     const one = underTest(podKill);
     await assert.rejects(
       one.plan({ select: { namespace: "shp" } }),
@@ -52,7 +52,7 @@ describe("pod-kill", () => {
     );
   });
 
-  it("deletes by uid with the grace of the drill, and tells what makes new ones", async () => {
+  it("deletes by uid with the drill's grace period, and names the controller", async () => {
     const one = underTest(podKill);
     const plan = await one.plan({ select: { names: ["web-2"] }, graceSeconds: 0 });
     assert.match(
@@ -73,7 +73,7 @@ describe("pod-kill", () => {
     assert.deepEqual(one.spared.sort(), ["uid-pods-db-0", "uid-pods-web-3"]);
   });
 
-  it("tries again while the API is down, and says so", async () => {
+  it("retries while the API is down, and says so", async () => {
     const one = underTest(podKill);
     const plan = await one.plan({ select: { names: ["web-2"] } });
     one.aws.kubernetes.answers.push(failure(0, ""), failure(504, "Timeout"));
@@ -82,14 +82,14 @@ describe("pod-kill", () => {
     assert.match(one.notes.join("\n"), /trying again: said 504 Timeout/);
   });
 
-  it("does not try again what is forbidden", async () => {
+  it("doesn't retry a forbidden call", async () => {
     const one = underTest(podKill);
     const plan = await one.plan({ select: { names: ["web-2"] } });
     one.aws.kubernetes.answers.push(failure(403, "Forbidden"));
     await assert.rejects(one.inject(plan), /403/);
   });
 
-  it("objects to static pods: deleting their picture does nothing", async () => {
+  it("objects to static pods, as deleting a mirror pod does nothing", async () => {
     const aws = new FakeAws();
     aws.kubernetes.pod("etcd-node-1", {}, 1, undefined, {
       metadata: { annotations: { "kubernetes.io/config.mirror": "x" } },
@@ -98,14 +98,14 @@ describe("pod-kill", () => {
     assert.match(objections[0]!, /etcd-node-1 is a static pod on node node-1: the API can't stop it; use node-loss/);
   });
 
-  it("leaves pods alone that have ended or are ending", async () => {
+  it("skips finished and terminating pods", async () => {
     const aws = new FakeAws();
     aws.kubernetes.get("pods", "web-1").status.phase = "Succeeded";
     aws.kubernetes.get("pods", "web-2").metadata.deletionTimestamp = "2026-01-01T00:00:00Z";
     assert.deepEqual(names(await underTest(podKill, aws).plan({ select: web })), ["web-3", "web-4", "web-5", "web-6"]);
   });
 
-  it("counts no pod by which we get onto a node, like all that takes whole nodes", async () => {
+  it("doesn't count firedrill's node-access pods, nor does any fault on whole nodes", async () => {
     const aws = new FakeAws();
     const plans = () =>
       Promise.all([

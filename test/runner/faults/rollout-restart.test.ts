@@ -5,7 +5,7 @@ import { refuses, underTest } from "./fault-under-test.ts";
 const web = { owner: "deployment/web" };
 
 describe("rollout-restart", () => {
-  it("changes the pod template as kubectl does, and counts what its strategy lets go at once", async () => {
+  it("changes the pod template as kubectl does, and counts the pods its strategy takes down at once", async () => {
     const one = underTest(rolloutRestart);
     const plan = await one.plan({ select: web });
     assert.equal(plan.targets[0]!.takes, 1, "25% of 6, rounded down");

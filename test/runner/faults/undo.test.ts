@@ -2,7 +2,7 @@ import asgSuspend from "../../../runner/faults/asg-suspend.ts";
 import zonePartition from "../../../runner/faults/zone-partition.ts";
 import { undoesEverything } from "./fault-under-test.ts";
 
-/** As each kind is used when a drill says nothing more, `test/contracts/undo.test.ts` has it. */
+/** `test/contracts/undo.test.ts` covers each kind with its defaults. */
 describe("the undo of", () => {
   describe("asg-suspend, of several processes", () =>
     undoesEverything(asgSuspend, { select: { names: ["peer-2", "peer-5"] }, processes: ["Launch", "HealthCheck"] }));

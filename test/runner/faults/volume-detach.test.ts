@@ -15,7 +15,7 @@ describe("volume-detach", () => {
     );
   });
 
-  it("attaches a volume again that was still on its way off, and told to be attached, when the undo began", async () => {
+  it("reattaches a volume that was still detaching, but reported as attached, when the undo began", async () => {
     const one = underTest(volumeDetach);
     const plan = await one.plan(peer2);
     one.aws.meddle = (what) => (what.startsWith("DetachVolume") ? "ignored" : undefined);
@@ -28,7 +28,7 @@ describe("volume-detach", () => {
     assert.equal(one.aws.volumes.get("vol-2")!.attachment?.instanceId, "i-2");
   });
 
-  it("tells a human how a volume goes with its instance again", async () => {
+  it("tells a human how to restore delete-on-termination", async () => {
     const one = underTest(volumeDetach);
     one.aws.instances.get("i-2")!.volumes = [{ id: "vol-2", device: "/dev/xvdf", deleteOnTermination: true }];
     assert.deepEqual(one.byHand(await one.plan(peer2)), [
@@ -37,14 +37,14 @@ describe("volume-detach", () => {
     ]);
   });
 
-  it("leaves a volume to the replacement of its instance", async () => {
+  it("leaves a volume to its instance's replacement", async () => {
     const [one, plan] = await injected(volumeDetach, peer2);
     one.aws.instances.get("i-2")!.state = "terminated";
     assert.match(await one.undo(plan), /peer-2 \(i-2\) is gone, and its replacement will attach it/);
     assert.ok(!one.aws.changes.includes("AttachVolume vol-2"));
   });
 
-  it("has a volume go with its instance again whichever answer is from the past", async () => {
+  it("restores delete-on-termination whichever answer is stale", async () => {
     for (let every = 6; every <= 12; every += 1) {
       const aws = new FakeAws();
       const had = [{ id: "vol-2", device: "/dev/xvdf", deleteOnTermination: true }];

@@ -6,7 +6,7 @@ import { injected, underTest } from "./fault-under-test.ts";
 const spec = { select: { names: ["front"], zone: "eu-west-1b" }, for: 60_000 };
 
 describe("zonal-shift", () => {
-  it("moves traffic away by the id of the zone, and is in force once the name leads nowhere there", async () => {
+  it("shifts traffic by zone id, and takes effect once DNS no longer points there", async () => {
     const one = underTest(zonalShift);
     const plan = await one.plan(spec);
     assert.equal(
@@ -28,7 +28,7 @@ describe("zonal-shift", () => {
     assert.deepEqual([one.aws.shifts.inForce(), one.missed], [[], []]);
   });
 
-  it("does not take it for in force because AWS says so", async () => {
+  it("doesn't take AWS's word that it is active", async () => {
     const one = underTest(zonalShift);
     one.aws.shifts.isIgnored = true;
     const plan = await one.plan(spec);
@@ -39,7 +39,7 @@ describe("zonal-shift", () => {
     );
   });
 
-  it("objects where no shift is allowed, and where traffic is moved already", async () => {
+  it("objects if shifts aren't allowed, or one is already active", async () => {
     const one = underTest(zonalShift);
     await one.inject(await one.plan({ ...spec, select: { zone: "eu-west-1a" } }), "another-run");
     assert.match(
@@ -52,7 +52,7 @@ describe("zonal-shift", () => {
     ]);
   });
 
-  it("wants a zone, and says which load balancers are there when it finds none of that name", async () => {
+  it("needs a zone, and lists the load balancers when none has that name", async () => {
     await assert.rejects(
       underTest(zonalShift).plan({ select: { names: ["front"] } }),
       /response f: select\.zone is missing; give the zone to move traffic away from, such as \$zone/,
@@ -63,18 +63,18 @@ describe("zonal-shift", () => {
     );
   });
 
-  it("knows its own shift again when the answer to its beginning was lost", async () => {
+  it("recognises its own shift when the answer to the start was lost", async () => {
     const one = underTest(zonalShift);
     const plan = await one.plan(spec);
     one.aws.fails = { at: 0, when: "after" };
     await assert.rejects(one.inject(plan), /was answered by nobody/);
-    // The SDK tries again, and AWS tells of a conflict.
+    // The SDK retries, and AWS reports a conflict.
     await one.inject(plan);
     await one.undo(plan);
     assert.deepEqual(one.aws.shifts.inForce(), []);
   });
 
-  it("leaves a shift that somebody else has begun meanwhile, and says so", async () => {
+  it("leaves a shift that someone else started meanwhile, and says so", async () => {
     const [one, plan] = await injected(zonalShift, spec);
     const client = one.aws.shifts.client();
     await client.cancel(one.aws.shifts.inForce()[0]!.id);

@@ -7,7 +7,7 @@ import { injected, names, underTest } from "./fault-under-test.ts";
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 
 describe("zone-partition", () => {
-  it("counts pods that have an address in its subnets and their node elsewhere", async () => {
+  it("counts pods with an address in its subnets whose node is elsewhere", async () => {
     const aws = new FakeAws();
     const one = underTest(zonePartition, aws, { ...aws.world(), etcd: async () => fakeEtcd(aws) });
     const pod = (name: string, node: number, podIP: string, phase = "Running") =>
@@ -68,7 +68,7 @@ describe("zone-partition", () => {
     );
   });
 
-  it("cuts all subnets off in which the selected machines have an interface, and counts whoever else has one there", async () => {
+  it("cuts off every subnet of the selected machines' interfaces, and counts the other machines there", async () => {
     const one = underTest(zonePartition);
     one.aws.acls.get("acl-main")!.ties["subnet-b2"] = "aclassoc-b2";
     Object.assign(one.aws.instances.get("i-4")!, { otherSubnets: ["subnet-b2"] });
@@ -97,7 +97,7 @@ describe("zone-partition", () => {
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-b2", "subnet-c"]);
   });
 
-  it("says of a machine with an interface elsewhere that it is not cut off there, and takes nobody else's word that it is", async () => {
+  it("warns that a machine with an interface elsewhere is reachable there, and doesn't infer its isolation from others", async () => {
     const aws = new FakeAws();
     Object.assign(aws.instances.get("i-5")!, { otherSubnets: ["subnet-b2"] });
     aws.subnetTags = { "subnet-b": { tier: "data" } };
@@ -140,7 +140,7 @@ describe("zone-partition", () => {
     );
   });
 
-  it("finds the zone of the leader, with all that stands there", async () => {
+  it("finds the leader's zone, with everything in it", async () => {
     const { targets, says } = await underTest(zonePartition).plan({ select: { role: "etcd", leader: true } });
     assert.deepEqual(
       targets.map(({ name }) => name),
@@ -150,7 +150,7 @@ describe("zone-partition", () => {
     await assert.rejects(underTest(zonePartition).plan({ select: { role: "etcd" } }), /choose the zone to cut off/);
   });
 
-  it("cuts only the subnets off that have the tags it was given", async () => {
+  it("cuts off only subnets with the given tags", async () => {
     const one = underTest(zonePartition);
     one.aws.subnetTags = { "subnet-b": { tier: "data" } };
     assert.equal((await one.plan({ ...zoneB, subnets: { tier: "data" } })).targets.length, 3);
@@ -160,7 +160,7 @@ describe("zone-partition", () => {
     );
   });
 
-  it("tells of an edit of our ACL, and puts the subnet back all the same", async () => {
+  it("reports an edit of our ACL, and still restores the subnet", async () => {
     const [one, plan] = await injected(zonePartition, zoneB);
     ourAcl(one.aws).rules.push({ number: 50, egress: false, action: "allow", cidr: "0.0.0.0/0" });
     assert.match(
@@ -170,7 +170,7 @@ describe("zone-partition", () => {
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-c"]);
   });
 
-  it("knows its ACL again that has lost its tags, and says what a human must do where the journal does not tell", async () => {
+  it("recognises its ACL without tags, and says what a human must do if the journal lacks it", async () => {
     const [one, plan] = await injected(zonePartition, zoneB);
     ourAcl(one.aws).tags = {};
     await assert.rejects(
@@ -182,7 +182,7 @@ describe("zone-partition", () => {
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-c"]);
   });
 
-  it("does not delete our ACL while somebody has another subnet under it", async () => {
+  it("doesn't delete our ACL while another subnet uses it", async () => {
     const [one, plan] = await injected(zonePartition, zoneB);
     one.aws.acls.get("acl-main")!.ties = { "subnet-a": "aclassoc-a" };
     ourAcl(one.aws).ties["subnet-c"] = "aclassoc-c";
@@ -190,7 +190,7 @@ describe("zone-partition", () => {
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b"]);
   });
 
-  it("breaks nothing when the subnet has got another ACL since the plan", async () => {
+  it("breaks nothing if the subnet's ACL changed since the plan", async () => {
     const one = underTest(zonePartition);
     const plan = await one.plan(zoneB);
     one.aws.acls.get("acl-main")!.ties = { "subnet-a": "aclassoc-a", "subnet-c": "aclassoc-c" };

@@ -8,7 +8,7 @@ describe("zone-power-loss", () => {
   it("suspends launches before it kills", async () => {
     const [one] = await injected(zonePowerLoss, zoneB);
     assert.deepEqual(one.aws.changes, [
-      // Of what is not suspended: it changes nothing, and fails where the undo would.
+      // Resuming what isn't suspended changes nothing, but fails where the undo would.
       "ResumeProcesses peer-4",
       "ResumeProcesses peer-5",
       "ResumeProcesses peer-6",
@@ -20,7 +20,7 @@ describe("zone-power-loss", () => {
     ]);
   });
 
-  it("leaves a group suspended that was so before", async () => {
+  it("leaves an already suspended group suspended", async () => {
     const one = underTest(zonePowerLoss);
     one.aws.groups.get("peer-5")!.suspended = ["Launch", "AZRebalance"];
     const plan = await one.plan(zoneB);
@@ -32,7 +32,7 @@ describe("zone-power-loss", () => {
     );
   });
 
-  it("keeps groups of the zone from launching that have no instance just now", async () => {
+  it("also suspends the zone's groups that are currently empty", async () => {
     const one = underTest(zonePowerLoss);
     one.aws.instances.get("i-4")!.state = "terminated";
     const { undo, targets } = await one.plan(zoneB);
@@ -43,7 +43,7 @@ describe("zone-power-loss", () => {
     assert.match(JSON.stringify(undo), /peer-4/);
   });
 
-  it("objects to groups of several zones, to data that would die, and asks for a zone", async () => {
+  it("objects to multi-zone groups and to data loss, and needs a zone", async () => {
     const one = underTest(zonePowerLoss);
     one.aws.groups.get("peer-4")!.zones = ["eu-west-1a", "eu-west-1b"];
     one.aws.instances.get("i-5")!.volumes = [{ id: "vol-5", device: "/dev/xvdf", deleteOnTermination: true }];

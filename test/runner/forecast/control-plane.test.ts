@@ -17,7 +17,7 @@ const payments = ({ services }: Forecast): Forecast["services"][number] =>
   services.find(({ id }) => id === "bank/deployment/payments")!;
 
 describe("the column for the loss of the control plane", () => {
-  it("tells what runs on and is not replaced, for the majority that is worst for each", () => {
+  it("shows what keeps running without being replaced, for each service's worst majority", () => {
     const made = withControlPlane(["node-0", "node-1", "node-5"]);
     assert.deepEqual(made.controlPlane, { nodes: ["node-0", "node-1", "node-5"], needs: 2 });
     assert.deepEqual(payments(made).withoutApi, {
@@ -40,13 +40,13 @@ describe("the column for the loss of the control plane", () => {
     );
   });
 
-  it("is not there where the cluster shows no such nodes", () => {
+  it("is absent if the cluster shows no control plane nodes", () => {
     const made = forecastWith(() => {});
     assert.deepEqual([made.controlPlane, payments(made).withoutApi], [undefined, undefined]);
     assert.doesNotMatch(forecastText(made), /control plane/);
   });
 
-  it("names what goes with that majority, and is started nowhere else", () => {
+  it("names what goes down with that majority and isn't rescheduled", () => {
     const made = withControlPlane(["node-0", "node-1", "node-2"], ({ pods }) => pods.pop());
     assert.deepEqual([payments(made).withoutApi!.state, payments(made).withoutApi!.back], ["down", "stays"]);
     assert.deepEqual(
@@ -55,7 +55,7 @@ describe("the column for the loss of the control plane", () => {
     );
   });
 
-  it("says that it cannot tell where the name server may be lost as well", () => {
+  it("is unknown if DNS may be lost as well", () => {
     const made = withControlPlane(["node-3", "node-4", "node-5"], (snapshot) =>
       addNameServer(snapshot, "node-3", "node-4"),
     );
@@ -63,7 +63,7 @@ describe("the column for the loss of the control plane", () => {
     assert.match(payments(made).withoutApi!.why!, /names may not resolve/);
   });
 
-  it("claims of no service that it comes back elsewhere after a failure that takes the majority too", () => {
+  it("never claims rescheduling after a failure that also takes the majority", () => {
     const single = ({ pods, workloads }: Snapshot): void => void (pods.splice(1), (workloads[0]!.wants = 1));
     assert.equal(payments(withControlPlane(["node-1", "node-2", "node-4"], single)).worst!.back, "elsewhere");
     const made = withControlPlane(["node-0"], single);

@@ -3,10 +3,7 @@ import type { Rng } from "../../../runner/core/rng.ts";
 
 const usual: PodNeeds = { cpuMilli: 100, memoryBytes: 1_000, priority: 0, selector: {}, tolerations: [] };
 
-/**
- * A small cluster: nodes in up to three zones, workloads of all sizes wherever chance puts them, etcd on machines of
- * its own or on the nodes.
- */
+/** A small random cluster: up to three zones, workloads of all sizes, etcd on its own machines or on the nodes. */
 export function drawPlatform(rng: Rng): Snapshot {
   const below = (limit: number): number => Math.floor(rng.next() * limit);
   const happens = (share: number): boolean => rng.next() < share;

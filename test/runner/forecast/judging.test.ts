@@ -9,7 +9,7 @@ const weak = forecastWith(({ pods }) => pods.forEach((pod) => (pod.node = "node-
 const id = "one-machine bank/deployment/payments";
 
 describe("a forecast in CI", () => {
-  it("fails for a service that one failure takes down, and for nothing else", () => {
+  it("fails only for a service with a single point of failure", () => {
     assert.deepEqual(
       [exitCodeOf(sound, "down"), exitCodeOf(sound, "risk"), exitCodeOf(weak, "down"), exitCodeOf(weak, undefined)],
       [0, 0, 1, 0],
@@ -18,7 +18,7 @@ describe("a forecast in CI", () => {
     assert.deepEqual([exitCodeOf(blocked, "down"), exitCodeOf(blocked, "risk")], [0, 1]);
   });
 
-  it("says that it cannot tell where something was not read", () => {
+  it("is inconclusive if something couldn't be read", () => {
     const blind = forecastWith((snapshot) => void (snapshot.unread.pods = "not allowed"));
     assert.equal(exitCodeOf(blind, "down"), 4);
     const without = forecastWith((snapshot) => void (snapshot.unread.certificates = "no answer"));
@@ -29,14 +29,14 @@ describe("a forecast in CI", () => {
     );
   });
 
-  it("takes a risk that was accepted, until its last day is over", () => {
+  it("allows an accepted risk through its last day", () => {
     const accepted = [{ risk: "one-machine bank/*", why: "moved next month", until: "2027-01-31" }];
     const codeOn = (today: string): number =>
       exitCodeOf({ ...weak, risks: withAccepted(weak.risks, accepted, today) }, "down");
     assert.deepEqual([codeOn("2027-01-31"), codeOn("2027-02-01")], [0, 1]);
   });
 
-  it("tells what a change has made worse, and what better", () => {
+  it("reports what a change made worse and better", () => {
     const there = compareForecasts(sound, weak);
     assert.deepEqual(
       there.worse.map(({ says }) => says),
@@ -55,7 +55,7 @@ describe("a forecast in CI", () => {
     assert.equal(back.better.length, 3);
   });
 
-  it("takes for no change what a file is too old to tell", () => {
+  it("doesn't count data that an old file lacks as a change", () => {
     const looked = (until: string) =>
       platformWith((snapshot) =>
         Object.assign(snapshot, {
@@ -77,7 +77,7 @@ describe("a forecast in CI", () => {
   });
 });
 
-describe("a claim of a forecast", () => {
+describe("a forecast's claim", () => {
   const { proof } = weak.claims.find((claim) => claim.id === id)!;
   const run = (
     name: string,
@@ -94,7 +94,7 @@ describe("a claim of a forecast", () => {
   });
   const after = (...runs: ProvingRun[]): unknown => withProofs(weak, runs).risks.find((risk) => risk.id === id)!.proven;
 
-  it("is confirmed or refuted by the newest run that can tell", () => {
+  it("is confirmed or refuted by the newest conclusive run", () => {
     assert.deepEqual(after(run("2", "broken"), run("1", "held")), { as: "confirmed", run: "2" });
     assert.deepEqual(after(run("3", "inconclusive"), run("2", "held"), run("1", "broken")), {
       as: "refuted",
@@ -102,12 +102,12 @@ describe("a claim of a forecast", () => {
     });
   });
 
-  it("that a service falls stays confirmed when it has come back in another zone; what was lost elsewhere and held says nothing", () => {
+  it("of an outage stays confirmed if the service came back in another zone; a held loss elsewhere doesn't count", () => {
     const elsewhere = { set: { ...proof.set, zone: "eu-west-1z" } };
     assert.deepEqual(after(run("2", "held", elsewhere), run("1", "broken", elsewhere)), { as: "confirmed", run: "1" });
   });
 
-  it("stays a claim after runs of another platform, another service, or that nobody can judge", () => {
+  it("is unaffected by runs on other platforms or services, and by inconclusive ones", () => {
     assert.equal(
       after(
         run("1", "broken", { environment: "lab" }),
@@ -118,7 +118,7 @@ describe("a claim of a forecast", () => {
     );
   });
 
-  it("goes both ways: what should fall, and what should stand", () => {
+  it("covers both what should fail and what should survive", () => {
     assert.deepEqual(
       mostImportant(weak.claims).map(({ expects }) => expects),
       ["broken"],

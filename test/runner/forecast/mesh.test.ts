@@ -9,7 +9,7 @@ import { RawCluster, type RawWorkload } from "./raw-cluster.ts";
 const clock = simulatedClock();
 const nodes = ["node-1", "node-2", "node-3"];
 const nodeIp = { name: "NODE_IP", valueFrom: { fieldRef: { fieldPath: "status.hostIP" } } };
-/** As linkerd's documentation has it. */
+/** From linkerd's documentation. */
 const sends = { env: [nodeIp, { name: "http_proxy", value: "$(NODE_IP):4140" }] };
 const api: RawWorkload = { name: "api", on: nodes, container: sends };
 const linkerd: RawWorkload = {
@@ -33,8 +33,8 @@ async function forecastWith(...workloads: readonly RawWorkload[]): Promise<Forec
 const cellOf = ({ services }: Forecast, name: string): Forecast["services"][number]["withoutMesh"] =>
   services.find((one) => one.name === `shop/${name}`)!.withoutMesh;
 
-describe("the column for the mesh’s daemon of a node", () => {
-  it("tells how many pods still reach others, and which services are cut off", async () => {
+describe("the column for a node's mesh daemon", () => {
+  it("shows how many pods still reach others, and which services are cut off", async () => {
     const made = await forecastWith(
       linkerd,
       { name: "api", on: ["node-1", "node-2", "node-2"], container: sends },
@@ -57,7 +57,7 @@ describe("the column for the mesh’s daemon of a node", () => {
     );
   });
 
-  it("counts nodes on which it does not work already", async () => {
+  it("counts nodes where it is already down", async () => {
     const made = await forecastWith(
       { ...linkerd, on: ["node-1"] },
       { name: "api", on: ["node-1", "node-2"], container: sends },
@@ -66,7 +66,7 @@ describe("the column for the mesh’s daemon of a node", () => {
     assert.equal(cellOf(made, "api")!.cutOff, true);
   });
 
-  it("calls nothing fine of which it cannot be told", async () => {
+  it("never reports an unknown as fine", async () => {
     const doubtful: Readonly<Record<string, Omit<RawWorkload, "name" | "on">>> = {
       "knows its node": { container: { env: [nodeIp] } },
       "shares its node’s network": { spec: { hostNetwork: true } },
@@ -96,7 +96,7 @@ describe("the column for the mesh’s daemon of a node", () => {
     assert.deepEqual([cellOf(unclear, "odd")!.state, cellOf(unclear, "alone")!.state], ["unknown", "unknown"]);
   });
 
-  it("is not there for other daemons on nodes", async () => {
+  it("is absent for other daemons", async () => {
     const agent = { ...linkerd, name: "agent", container: { ports: [{ containerPort: 8126, hostPort: 8126 }] } };
     const made = await forecastWith(agent, {
       name: "api",
@@ -106,7 +106,7 @@ describe("the column for the mesh’s daemon of a node", () => {
     assert.deepEqual([made.mesh, cellOf(made, "api")], [undefined, undefined]);
   });
 
-  it("says in a comparison who is cut off now", async () => {
+  it("shows newly cut-off services in a comparison", async () => {
     const before = await forecastWith(linkerd, api, { name: "reports", on: ["node-3"] });
     const after = await forecastWith(linkerd, api, { name: "reports", on: ["node-3"], container: sends });
     assert.deepEqual(compareForecasts(before, after).worse, [

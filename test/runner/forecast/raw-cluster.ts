@@ -5,7 +5,7 @@ import { KubernetesFailure } from "../../../runner/platform/kubernetes/failure.t
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeKubernetesApi } from "../fake-kubernetes-api.ts";
 
-/** As an API server of some version has them: with all that is none of a forecast's business left out. */
+/** As an API server returns them, without what a forecast ignores. */
 export interface RawWorkload {
   readonly name: string;
   /** The nodes of its pods. */
@@ -13,15 +13,15 @@ export interface RawWorkload {
   readonly kind?: "Deployment" | "StatefulSet" | "DaemonSet";
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly container?: Readonly<Record<string, unknown>>;
-  /** Of its pods, in the cluster's network. */
+  /** Its pods' addresses. */
   readonly addresses?: readonly string[];
-  /** The zone of the disk that each pod has. */
+  /** The zone of each pod's disk. */
   readonly diskIn?: string;
 }
 
 const hash = "7cd44c8fd8";
 
-/** A cluster in memory, with a Service before each workload; `zones` are those of `node-1`, `node-2` and so on. */
+/** An in-memory cluster with a Service for each workload; `zones` are those of `node-1`, `node-2` and so on. */
 export class RawCluster {
   readonly api: FakeKubernetesApi;
   /** Resources that these credentials may not list. */
@@ -109,7 +109,6 @@ export class RawCluster {
     });
   }
 
-  /** As the harness reaches it. */
   world(): World {
     const { api, denied } = this;
     const connection = {

@@ -16,8 +16,8 @@ async function forecastOf(cluster: RawCluster): Promise<Forecast> {
 const serviceIn = ({ services }: Forecast, name: string): Forecast["services"][number] =>
   services.find((one) => one.name === `shop/${name}`)!;
 
-describe("a forecast of what the Kubernetes API tells", () => {
-  it("names what is one machine or one zone from being down, where it goes then, and the drill that shows it", async () => {
+describe("a forecast from the Kubernetes API", () => {
+  it("names what one machine or zone takes down, where it moves, and the drill that shows it", async () => {
     const cluster = new RawCluster(clock, zones);
     cluster.run({ name: "web", on: ["node-1", "node-3", "node-4"] });
     cluster.run({ name: "reports", on: ["node-2"] });
@@ -43,7 +43,7 @@ describe("a forecast of what the Kubernetes API tells", () => {
       serviceIn(made, "search").zones.map(({ state }) => state),
       ["down", "fine"],
     );
-    // Its disk is in zone b: node-4 can take it over, and nothing can when the zone is lost.
+    // Its disk is in zone b: node-4 can take over, unless the zone is lost.
     assert.equal(serviceIn(made, "ledger").worst!.back, "elsewhere");
     assert.equal(serviceIn(made, "ledger").zones[1]!.back, "unknown");
     assert.deepEqual(
@@ -57,7 +57,7 @@ describe("a forecast of what the Kubernetes API tells", () => {
     });
   });
 
-  it("tells the rest where a right is missing, and never calls fine what it could not read", async () => {
+  it("reports the rest if a permission is missing, and never calls unread data fine", async () => {
     for (const resource of [
       "pods",
       "nodes",
@@ -83,7 +83,7 @@ describe("a forecast of what the Kubernetes API tells", () => {
     }
   });
 
-  it("fails where nothing could be read", async () => {
+  it("fails if nothing could be read", async () => {
     const cluster = new RawCluster(clock, []);
     cluster.api.down = new (await import("../../../runner/core/errors.ts")).ExpectedError(
       "https://api cannot be reached",
@@ -92,7 +92,7 @@ describe("a forecast of what the Kubernetes API tells", () => {
     await assert.rejects(forecastOf(cluster), /nothing in staging could be read: https:\/\/api cannot be reached/);
   });
 
-  it("asks again where the API server gave no answer", async () => {
+  it("retries when the API server doesn't answer", async () => {
     const cluster = new RawCluster(clock, zones);
     cluster.run({ name: "web", on: ["node-1", "node-3"] });
     cluster.api.down = refused();
@@ -100,7 +100,7 @@ describe("a forecast of what the Kubernetes API tells", () => {
     assert.deepEqual((await forecastOf(cluster)).unread, {});
   });
 
-  it("reads a cluster again that has changed meanwhile", async () => {
+  it("rereads a cluster that changed meanwhile", async () => {
     const cluster = new RawCluster(clock, zones);
     cluster.run({ name: "web", on: ["node-1", "node-9"] });
     clock.schedule(clock.now() + 500, () => cluster.node("node-9", "c"));

@@ -4,9 +4,7 @@ import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
 import { catalogue } from "../../../scenarios/find.ts";
 import { forecastWith, soundPlatform, zones } from "./sound-platform.ts";
 
-/**
- * What is changed on a sound platform, the risks that have to be found then, and a part of the first one's evidence.
- */
+/** A change to a sound platform, the expected risks, and part of the first one's evidence. */
 const weaknesses: Readonly<
   Record<string, readonly [change: (snapshot: Snapshot) => void, ids: readonly string[], seen: string]>
 > = {
@@ -129,7 +127,7 @@ const weaknesses: Readonly<
   ],
 };
 
-/** One of a year, by how many days are left of it when the sound platform is seen. */
+/** A one-year certificate with this many days left. */
 function certificate(
   of: NonNullable<Snapshot["certificates"]>[number]["of"],
   days: number,
@@ -138,7 +136,7 @@ function certificate(
   return { of, at: "server:443", from: at(days - 365), until: at(days) };
 }
 
-/** The group of workers has a subnet in each zone, with so many free addresses, and two machines there. */
+/** Gives the worker group two machines and a subnet with this many free addresses in each zone. */
 function launchInto(snapshot: Snapshot, free: readonly number[]): void {
   snapshot.subnets = zones.map((zone, index) => ({ id: `subnet-${index}`, zone, freeAddresses: free[index]! }));
   snapshot.groups[5]!.subnets = snapshot.subnets.map(({ id }) => id);
@@ -162,7 +160,7 @@ describe("the risks of a forecast", () => {
     });
   }
 
-  it("weigh a certificate by the time that is left of its own", () => {
+  it("rate a certificate by the share of its lifetime that is left", () => {
     const severityOf = (days: number, change: object = {}): string | undefined =>
       forecastWith((snapshot) => void (snapshot.certificates = [{ ...certificate("api-server", days), ...change }]))
         .risks[0]?.severity;

@@ -15,14 +15,14 @@ const cellOf = (
 ): Forecast["services"][number]["roles"][number] => services.find((one) => one.id === id)!.roles[roles.indexOf(role)]!;
 const payments = "bank/deployment/payments";
 
-/** A name server on one node, which has a role of its own. */
+/** DNS on a single node, which has its own role. */
 function withLonelyNames(snapshot: Snapshot): void {
   snapshot.machines.find(({ id }) => id === "i-w5")!.roles = ["names"];
   addNameServer(snapshot, "node-5");
 }
 
 describe("the columns for a machine of each role", () => {
-  it("tell what the worst machine of that role takes", () => {
+  it("show what the worst machine of that role takes down", () => {
     const made = forecastWith(({ pods }) =>
       pods.forEach((pod, index) => (pod.node = index === 0 ? "node-1" : "node-0")),
     );
@@ -38,7 +38,7 @@ describe("the columns for a machine of each role", () => {
     );
   });
 
-  it("call nothing fine of which it cannot be told", () => {
+  it("never report an unknown as fine", () => {
     const names = cellOf(forecastWith(withLonelyNames), payments, "names");
     assert.deepEqual([names.state, names.things], ["unknown", [{ kind: "node", name: "node-5" }]]);
     assert.match(names.why!, /names do not resolve/);
@@ -58,7 +58,7 @@ describe("the columns for a machine of each role", () => {
     );
   });
 
-  it("are beside each other in a wide terminal, and a line each below in a narrow one", () => {
+  it("are side by side in a wide terminal, and one per line in a narrow one", () => {
     const made = forecast(soundPlatform());
     const wide = forecastText(made);
     assert.match(wide, /one etcd +one worker/);
@@ -71,12 +71,12 @@ describe("the columns for a machine of each role", () => {
     );
   });
 
-  it("give their name to the smallest failures", () => {
+  it("name the smallest failures", () => {
     const made = forecastWith(({ etcd }) => void etcd!.members.splice(3));
     assert.match(forecastText(made), /^etcd .* any 2 of its 3 etcd machines$/m);
   });
 
-  it("are compared where one machine is no news", () => {
+  it("are compared when the single-machine column hasn't changed", () => {
     const before = forecastWith(({ pods }) => void pods.splice(1));
     const after = forecastWith(({ pods, machines }) => {
       pods.splice(1);
@@ -88,7 +88,7 @@ describe("the columns for a machine of each role", () => {
     );
   });
 
-  it("know nodes by their addresses where the cluster does not name their machines", () => {
+  it("match nodes by address if the cluster doesn't name their machines", () => {
     const { nodes } = soundPlatform();
     const bare = nodes
       .slice(0, 3)

@@ -7,10 +7,7 @@ import { drawPlatform } from "./drawn-platform.ts";
 const platforms = 3_000;
 const orders = 6;
 
-/**
- * A scheduler that takes pods as they come and any node that fits: whether one of a workload gets a place after these
- * nodes are lost.
- */
+/** A first-fit scheduler: whether any pod of a workload is placed after these nodes are lost. */
 function comesBack(
   snapshot: Snapshot,
   workload: string,
@@ -47,7 +44,7 @@ function comesBack(
   return isBack;
 }
 
-describe("whether a service that is down comes back on the nodes that are left", () => {
+describe("whether a service comes back on the remaining nodes", () => {
   it(`is true of every order in which a scheduler may take the pods, on ${platforms} platforms`, () => {
     const seen = { elsewhere: 0, not: 0, unknown: 0 };
     for (let seed = 1; seed <= platforms; seed += 1) {

@@ -18,7 +18,7 @@ const clock = simulatedClock();
 const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 const crossing = "load_balancing.cross_zone.enabled";
 
-/** Without etcd, which has rows of its own. */
+/** Without etcd, which has its own rows. */
 const ofAws = environmentSchema.parse({ name: "staging", aws: sampleEnvironment().aws });
 
 const forecastOf = async (world: World): Promise<Forecast> => forecast(await clock.until(readPlatform(world, clock)));
@@ -60,7 +60,7 @@ describe("the rows of target groups", () => {
     [...aws.instances.values()].filter((one) => one.zone === zone).map(({ id }) => id);
   const [a, b, c] = zones.map((zone) => idsIn(new FakeAws(), zone));
 
-  it("fall with their machines and zones, and name the failure that takes all of them", async () => {
+  it("go down with their machines and zones, and name the failure that takes them all", async () => {
     const made = await forecastOn(balanced([a![0]!, a![1]!]));
     const row = rowOf(made, "target-group/web");
     assert.deepEqual(states(row), ["weaker 1", "down 0", "fine 2", "fine 2"]);
@@ -78,7 +78,7 @@ describe("the rows of target groups", () => {
     );
   });
 
-  it("tell what a zone is without its last machine where nothing is sent across zones", async () => {
+  it("show a zone losing its last machine when cross-zone balancing is off", async () => {
     const targets = [a![0]!, b![0]!, b![1]!, c![0]!, c![1]!];
     const apart = await forecastOn(balanced(targets));
     assert.deepEqual(
@@ -101,7 +101,7 @@ describe("the rows of target groups", () => {
     }
   });
 
-  it("are down when no target is healthy, and leave out what nobody balances", async () => {
+  it("are down when no target is healthy, and omit groups without a load balancer", async () => {
     const aws = balanced([a![0]!]);
     aws.targetGroups[0]!.targets.splice(0, 1, { id: a![0]!, state: "unhealthy" }, { id: b![0]!, state: "draining" });
     aws.targetGroups.push(
@@ -119,7 +119,7 @@ describe("the rows of target groups", () => {
     );
   });
 
-  it("say where a right is missing, and all others are told as before", async () => {
+  it("name a missing permission, and leave other rows unchanged", async () => {
     const aws = balanced([a![0]!, b![0]!]);
     const sound = await forecastOn(new FakeAws());
     const world = worldOf(aws);
@@ -142,7 +142,7 @@ describe("the rows of target groups", () => {
     }
   });
 
-  it("take no other rights than the documentation names", async () => {
+  it("need only the documented permissions", async () => {
     const lab = await startAws();
     const world = connect(
       environmentSchema.parse({
@@ -170,7 +170,7 @@ describe("the rows of target groups", () => {
     }
   });
 
-  it("fall with the pods that have the addresses, and do not claim what machines strange addresses are on", async () => {
+  it("go down with the pods behind the addresses, and don't guess the machines of unknown ones", async () => {
     const cluster = new RawCluster(clock, zones);
     cluster.run({ name: "web", on: ["node-1", "node-2"], addresses: ["10.1.0.1", "10.1.0.2"] });
     const aws = balanced([]);
@@ -228,7 +228,7 @@ describe("the rows of topics", () => {
 
   async function forecastWith(kept: KeptTopics | ExpectedError, asked: unknown[] = []): Promise<Forecast> {
     const cluster = new RawCluster(clock, zones);
-    // Pods of a StatefulSet are called after it, as the servers of NATS are.
+    // A StatefulSet's pods are named after it, like the NATS servers.
     cluster.run({ name: "nats", kind: "StatefulSet", on: ["node-3", "node-1", "node-2", "node-3"] });
     const world = cluster.world();
     const events = {
@@ -245,7 +245,7 @@ describe("the rows of topics", () => {
     return forecastOf({ ...world, environment, events: async () => events } as unknown as World);
   }
 
-  it("are weaker with each broker, and down without a majority of their copies", async () => {
+  it("are degraded by each lost broker, and down without a majority of replicas", async () => {
     const asked: unknown[] = [];
     const made = await forecastWith(
       {
@@ -280,7 +280,7 @@ describe("the rows of topics", () => {
     });
   });
 
-  it("of several partitions are down with the first that is", async () => {
+  it("are down as soon as one partition is", async () => {
     const topic: KeptTopic = {
       kind: "topic",
       name: "orders",
@@ -304,7 +304,7 @@ describe("the rows of topics", () => {
     );
   });
 
-  it("say what a stream or all brokers do not tell", async () => {
+  it("say what a stream or the brokers don't report", async () => {
     const silent = await forecastWith({ topics: [{ ...stream("payments", 3), silence: "no answer" }], brokers });
     assert.match(rowOf(silent, "stream/payments").unknown!, /no answer/);
     const unreachable = await forecastWith(new ExpectedError("NATS can't be reached"));

@@ -12,7 +12,7 @@ const text = (things: readonly Thing[]): string =>
     .sort()
     .join(" + ");
 
-/** Every set of up to three of these, the small ones first. */
+/** Every subset of up to three, smallest first. */
 function setsOf<T>(all: readonly T[]): T[][] {
   const ones = all.map((one) => [one]);
   const larger = (sets: readonly T[][]): T[][] =>
@@ -21,7 +21,7 @@ function setsOf<T>(all: readonly T[]): T[][] {
   return [[], ...ones, ...twos, ...larger(twos)];
 }
 
-/** With brokers on some of its nodes, and topics of a few partitions, whose copies some of these have. */
+/** Adds brokers on some nodes, and topics with a few partitions replicated among them. */
 function withTopics(snapshot: Snapshot, rng: Rng): Snapshot {
   const brokers = rng
     .sample(snapshot.nodes, Math.min(4, snapshot.nodes.length))
@@ -38,7 +38,7 @@ function withTopics(snapshot: Snapshot, rng: Rng): Snapshot {
   return { ...snapshot, brokers, topics };
 }
 
-/** How many of a service's replicas go on, told from the raw snapshot and by nothing of the forecast. */
+/** How many of a service's replicas survive, computed from the snapshot without the forecast's code. */
 function leftOf(
   id: string,
   lost: (place: string) => boolean,

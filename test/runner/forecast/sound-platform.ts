@@ -4,10 +4,7 @@ import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"] as const;
 const gib = 1024 ** 3;
 
-/**
- * A platform in which nothing is to be found: five members of etcd and two nodes in each of three zones, and a service
- * on three of them.
- */
+/** A platform without risks: five etcd members, two nodes in each of three zones, and a service on three of them. */
 export function soundPlatform(): Snapshot {
   const zone = (index: number): string => zones[index % zones.length]!;
   const peers = [0, 1, 2, 3, 4].map((index) => ({
@@ -100,7 +97,6 @@ export function soundPlatform(): Snapshot {
   };
 }
 
-/** The same, changed. */
 export function platformWith(change: (snapshot: Snapshot) => void): Snapshot {
   const snapshot = structuredClone(soundPlatform());
   change(snapshot);

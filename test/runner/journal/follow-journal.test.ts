@@ -25,9 +25,7 @@ describe("following a journal", () => {
     await rm(folder, { recursive: true });
   });
 
-  /**
-   * The numbers of the entries that come next, until there are so many; `again` stands before those of another file.
-   */
+  /** The numbers of the next `count` entries; `again` marks the start of another file. */
   async function next(count: number): Promise<(number | "again")[]> {
     const seen: (number | "again")[] = [];
     while (seen.filter((one) => one !== "again").length < count) {
@@ -38,7 +36,7 @@ describe("following a journal", () => {
     return seen;
   }
 
-  it("waits for one that is not there yet, and goes with it as it grows", async () => {
+  it("waits for it to exist, and follows it as it grows", async () => {
     const first = next(1);
     await writeFile(path, line(0));
     assert.deepEqual(await first, [0]);
@@ -46,7 +44,7 @@ describe("following a journal", () => {
     assert.deepEqual(await next(2), [1, 2]);
   });
 
-  it("waits for the rest of half a line, also where a character is cut", async () => {
+  it("waits for the rest of a partial line, even mid-character", async () => {
     const bytes = Buffer.from(line(1, "zürich ⚡"));
     const cut = bytes.indexOf(0xe2) + 1;
     await writeFile(path, Buffer.concat([Buffer.from(line(0)), bytes.subarray(0, cut)]));
@@ -60,19 +58,19 @@ describe("following a journal", () => {
     );
   });
 
-  it("leaves out a line that is not an entry", async () => {
+  it("skips a line that is not an entry", async () => {
     await writeFile(path, `${line(0)}no entry\n\n${line(1)}`);
     assert.deepEqual(await next(2), [0, 1]);
   });
 
-  it("begins again when it is cut", async () => {
+  it("starts over when it is truncated", async () => {
     await writeFile(path, line(0) + line(1));
     assert.deepEqual(await next(2), [0, 1]);
     await truncate(path, Buffer.byteLength(line(0)));
     assert.deepEqual(await next(1), ["again", 0]);
   });
 
-  it("begins again when another takes its place", async () => {
+  it("starts over when it is replaced", async () => {
     await writeFile(path, line(0));
     assert.deepEqual(await next(1), [0]);
     await writeFile(`${path}.new`, line(7) + line(8));
@@ -80,14 +78,14 @@ describe("following a journal", () => {
     assert.deepEqual(await next(2), ["again", 7, 8]);
   });
 
-  it("reads one that is longer than it reads at a time", async () => {
+  it("reads one that is larger than its buffer", async () => {
     const count = 3_000;
     await writeFile(path, Array.from({ length: count }, (_, seq) => line(seq, "x".repeat(1_000))).join(""));
     const seen = await next(count);
     assert.deepEqual([seen.length, seen[0], seen.at(-1)], [count, 0, count - 1]);
   });
 
-  it("ends when nobody wants it any more", async () => {
+  it("ends when aborted", async () => {
     await writeFile(path, line(0));
     await next(1);
     const ended = following.next();

@@ -35,7 +35,7 @@ describe("the journal on disk", () => {
     assert.equal(text.split("\n").length, 101);
   });
 
-  it("is never written over", async () => {
+  it("is never overwritten", async () => {
     await (await openJournal({ folder, clock: realClock, mask: createMask() })).close();
     await assert.rejects(
       openJournal({ folder, clock: realClock, mask: createMask() }),
@@ -71,7 +71,7 @@ describe("the journal on disk", () => {
     await journal.close();
   });
 
-  it("is read up to where it was cut, wherever that is", async () => {
+  it("is read up to wherever it was truncated", async () => {
     const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
     for (let n = 0; n < 5; n += 1) journal.append("note", { text: `note ${n} – with “quotes” and\nlines` });
     await journal.close();
@@ -85,14 +85,14 @@ describe("the journal on disk", () => {
     );
   });
 
-  it("with a broken line in the middle is refused with the line", () => {
+  it("is rejected, with the line, if damaged in the middle", () => {
     assert.throws(
       () => parseJournal('{"seq":0,"t":0,"type":"note"}\ngarbage\n{"seq":1,"t":0,"type":"note"}\n', "j"),
       /^ExpectedError: j:2 is not a journal entry: garbage/,
     );
   });
 
-  it("that is empty or missing is refused", async () => {
+  it("is rejected if empty or missing", async () => {
     assert.throws(
       () => [...readJournal(join(folder, "nothing")).entries],
       /can't be read: ENOENT.*give the folder of a run/,
@@ -111,7 +111,7 @@ describe("a journal on a platform with secrets", () => {
   const mask = createMask();
   mask.add("hunter2", { of: "etcd.password" });
 
-  it("has none of them in it, and shows none to who listens", async () => {
+  it("contains none of them, and shows none to listeners", async () => {
     const heard: string[] = [];
     const journal = await openJournal({
       folder,
@@ -134,7 +134,7 @@ describe("a journal on a platform with secrets", () => {
     assert.match(written, /etcd says: \*\*\* is wrong/);
   });
 
-  it("is not gone on with when an undo record has one of them in it: nothing may be broken that cannot be put back", async () => {
+  it("fails if an undo record contains one, so nothing is broken that couldn't be restored", async () => {
     const journal = await openJournal({ folder, clock: realClock, mask });
     journal.append("fault.intent", {
       fault: "f",

@@ -9,7 +9,7 @@ import { answers, JournalBuilder } from "../journal-builder.ts";
 
 const formats = Object.values(await loadFormats());
 
-describe("a journal that something happened to", () => {
+describe("a damaged or unusual journal", () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "firedrill-journal-"));
@@ -29,13 +29,13 @@ describe("a journal that something happened to", () => {
     return found;
   };
 
-  it("is judged as it is when nothing happened", async () => {
+  it("is judged normally when intact", async () => {
     const { run, problems } = await renders(`${linesOf(whole()).join("\n")}\n`);
     assert.equal(run.verdict.value, "held");
     assert.deepEqual(problems, []);
   });
 
-  it("counts once what stands in it twice, as after a write that was tried again", async () => {
+  it("counts duplicates once, as after a retried write", async () => {
     const lines = linesOf(whole());
     const { run, problems } = await renders(`${lines.flatMap((line) => [line, line]).join("\n")}\n`);
     const once = (await renders(`${lines.join("\n")}\n`)).run;
@@ -47,7 +47,7 @@ describe("a journal that something happened to", () => {
     assert.deepEqual(problems, []);
   });
 
-  it("says that the run never ended, when it is cut off, also within a line", async () => {
+  it("says that the run never ended if truncated, even mid-line", async () => {
     const lines = linesOf(whole());
     for (const cut of [
       lines.slice(0, 4).join("\n"),
@@ -61,7 +61,7 @@ describe("a journal that something happened to", () => {
     }
   });
 
-  it("says where it has a gap, tells the rest, and is not held", async () => {
+  it("reports a gap and the rest, and is not held", async () => {
     const entries = whole();
     const { run, problems } = await renders(`${linesOf(entries.filter(({ seq }) => seq !== 2)).join("\n")}\n`);
     assert.match(problems.join("\n"), /journal\.ndjson:3 is entry 3, and the one before was 1: the journal has a gap/);
@@ -72,7 +72,7 @@ describe("a journal that something happened to", () => {
     assert.ok(run.notes.some(({ text }) => /has a gap: entry 3 comes after entry 1/.test(text)));
   });
 
-  it("leaves out lines that are not entries, and says which", async () => {
+  it("skips lines that are not entries, and names them", async () => {
     const lines = linesOf(whole());
     lines.splice(3, 1, "garbage", '{"half":');
     const { run, problems } = await renders(`${lines.join("\n")}\n`);
@@ -80,7 +80,7 @@ describe("a journal that something happened to", () => {
     assert.equal(run.verdict.value, "inconclusive");
   });
 
-  it("names the line and the key of an entry that is damaged, and is not held", async () => {
+  it("names the line and key of a damaged entry, and is not held", async () => {
     const entries = whole();
     const at = entries.findIndex(({ type }) => type === "observations");
     const { run, problems } = await renders(
@@ -107,19 +107,19 @@ describe("a journal that something happened to", () => {
     assert.equal(run.verdict.value, "inconclusive");
   });
 
-  it("is not blamed for an error of firedrill's own", async () => {
+  it("is not blamed for firedrill's own errors", async () => {
     const unwritten = [{ seq: 999, at: "", t: 0, type: "observations" } as Entry];
     await assert.rejects(reportOf(written(`${linesOf(whole()).join("\n")}\n`), { unwritten }), TypeError);
   });
 
-  it("counts damage that is much", async () => {
+  it("summarises heavy damage as a count", async () => {
     const lines = linesOf(whole());
     const { problems } = await renders(`${lines[0]!}\n${"garbage\n".repeat(50)}${lines.slice(1).join("\n")}\n`);
     assert.equal(problems.length, 6);
     assert.match(problems.at(-1)!, /has 45 more lines that are not entries/);
   });
 
-  it("is told what is known of it when a newer firedrill wrote it, with a word on that", async () => {
+  it("from a newer firedrill is read as far as it is understood, with a note", async () => {
     const newer = whole().map((entry) =>
       entry.type === "run.started" ? { ...entry, version: journalVersion + 1 } : entry,
     );
@@ -171,7 +171,7 @@ describe("a journal that something happened to", () => {
       ));
   }
 
-  it("is refused in words when it is not there, or no file", async () => {
+  it("is rejected with a message if missing, or not a file", async () => {
     await assert.rejects(reportOf(join(folder, "no")), /can't be read: ENOENT.*give the folder of a run/);
     await assert.rejects(reportOf(join(folder, "..", ".ndjson")), /can't be read/);
   });

@@ -13,7 +13,7 @@ import { verifyRun } from "../../../runner/journal/verify-run.ts";
 import { journalText } from "../../../runner/recovery/watchdog/secret.ts";
 import { JournalBuilder } from "../journal-builder.ts";
 
-describe("a run that is verified", () => {
+describe("verifying a run", () => {
   let folder: string;
   let path: string;
   const history = "a history\n";
@@ -52,7 +52,7 @@ describe("a run that is verified", () => {
     await journal.close();
   };
 
-  it("is whole as it was written, and says that hashes alone prove little", async () => {
+  it("passes an unchanged journal, and says that hashes alone prove little", async () => {
     const verified = await verifyRun(folder);
     assert.deepEqual([verified.changes, verified.proof, verified.lines, verified.signature], [[], "hashes", 7, null]);
     assert.match(
@@ -62,7 +62,7 @@ describe("a run that is verified", () => {
     assert.equal(verified.sha256, createHash("sha256").update(readFileSync(path)).digest("hex"));
   });
 
-  it("names the line that was changed, whichever it is", async () => {
+  it("names whichever line was changed", async () => {
     const before = lines();
     for (const [index, line] of before.entries()) {
       write(before.with(index, line.replace(/"at":"2/, '"at":"3')));
@@ -70,7 +70,7 @@ describe("a run that is verified", () => {
     }
   });
 
-  it("names the place where lines were cut out, also at the beginning", async () => {
+  it("names where lines were removed, even at the start", async () => {
     const before = lines();
     for (let index = 0; index < before.length - 1; index += 1) {
       write(before.toSpliced(index, 1));
@@ -80,7 +80,7 @@ describe("a run that is verified", () => {
     }
   });
 
-  it("names a line that was added, with a hash or without, and one that is not an entry", async () => {
+  it("names an added line, with or without a hash, and one that is not an entry", async () => {
     const before = lines();
     const forged = '{"seq":3,"at":"2026-11-23T10:00:00.000Z","t":1,"type":"note","text":"all was well"}';
     for (const [added, why] of [
@@ -95,14 +95,14 @@ describe("a run that is verified", () => {
     assert.match((await changes()).join(), /^line 8 has no hash/);
   });
 
-  it("covers the histories that it names", async () => {
+  it("covers the histories that the journal names", async () => {
     appendFileSync(join(folder, "history.ndjson"), "more");
     assert.deepEqual(await changes(), ["history.ndjson was changed"]);
     rmSync(join(folder, "history.ndjson"));
     assert.deepEqual(await changes(), ["history.ndjson is gone"]);
   });
 
-  it("is whole when it was killed within a line, and when it was recovered afterwards", async () => {
+  it("passes a run that was killed mid-line, also after its recovery", async () => {
     writeFileSync(path, readFileSync(path).subarray(0, -30));
     const killed = await verifyRun(folder);
     assert.deepEqual([killed.changes, killed.lines], [[], 6]);
@@ -111,14 +111,14 @@ describe("a run that is verified", () => {
     assert.deepEqual([await changes(), lines().length], [[], 8]);
   });
 
-  it("is whole when it was killed right before the end of a line, and recovered", async () => {
+  it("passes a run that was killed just before a newline, and recovered", async () => {
     writeFileSync(path, readFileSync(path).subarray(0, -1));
     assert.deepEqual(await changes(), []);
     await goOn();
     assert.deepEqual([await changes(), lines().length], [[], 9]);
   });
 
-  it("is whole when it is a copy of the undo records to which a watchdog has added", async () => {
+  it("passes a copy of the undo records that a watchdog appended to", async () => {
     const entries = parseJournal(readFileSync(path, "utf8"), path).map(({ hash: _hash, ...entry }) => entry);
     writeFileSync(path, journalText([entries[0]!, entries[2]!] as Parameters<typeof journalText>[0]));
     await goOn();
@@ -140,7 +140,7 @@ describe("a run that is verified", () => {
     after(() => rmSync(keys, { recursive: true }));
     const signers = (): string => join(keys, "signers");
 
-    it("says who signed it, and that nobody asked whose key it is", async () => {
+    it("says which key signed it, and that its owner wasn't checked", async () => {
       await signJournal(folder, join(keys, "ours"));
       const { changes: none, proof, signature, notes } = await verifyRun(folder, signers());
       assert.deepEqual(
@@ -150,7 +150,7 @@ describe("a run that is verified", () => {
       assert.match((await verifyRun(folder)).notes.join(), /the key's owner was not checked/);
     });
 
-    it("says so when only its own timestamps put it within the life of its key", async () => {
+    it("says when only the run's own timestamps place it within the key's validity", async () => {
       rmSync(path);
       const backdated = await openJournal({
         folder,
@@ -169,7 +169,7 @@ describe("a run that is verified", () => {
       assert.match(notes.join(), /retired no longer allows its key, and only the journal's own timestamps say/);
     });
 
-    it("is found out when its end was cut off, or all hashes were made anew", async () => {
+    it("detects a truncated end, and recomputed hashes", async () => {
       await signJournal(folder, join(keys, "ours"));
       const before = readFileSync(path);
       write(lines().slice(0, -2));
@@ -185,7 +185,7 @@ describe("a run that is verified", () => {
       assert.match((await changes()).join(), /^journal\.7\.sig does not fit the first 7 lines/);
     });
 
-    it("stays signed as far as it was when something is appended, which has to be signed as well where signers are named", async () => {
+    it("keeps the signed part valid after an append, which must be signed too if signers are named", async () => {
       await signJournal(folder, join(keys, "ours"));
       await goOn();
       const unnamed = await verifyRun(folder);
@@ -199,7 +199,7 @@ describe("a run that is verified", () => {
       assert.deepEqual((await verifyRun(folder, signers())).changes, []);
     });
 
-    it("counts as changed for those who name signers when none of them has signed it", async () => {
+    it("counts it as changed if none of the named signers signed it", async () => {
       assert.match((await verifyRun(folder, signers())).changes.join(), /^nobody has signed it/);
       await signJournal(folder, join(keys, "other"));
       assert.match(
@@ -208,7 +208,7 @@ describe("a run that is verified", () => {
       );
     });
 
-    it("is not signed without a key, and a key that is gone is told and no failure", async () => {
+    it("doesn't sign without a key, and reports a missing key without failing", async () => {
       const said: string[] = [];
       await signEnd(folder, {}, (line) => said.push(line));
       assert.deepEqual([said, existsSync(join(folder, "journal.7.sig"))], [[], false]);

@@ -23,7 +23,7 @@ const attached: Told = ["volume", "attached", 2_500, { id: "vol-1", instance: "i
 interface Case {
   readonly targets?: readonly Target[];
   readonly told: readonly Told[];
-  /** The probe that is bad, from the fault on and for how long. */
+  /** The probe that goes bad at the fault, and for how long. */
   readonly probe?: string;
   readonly badMs?: number;
   readonly why?: string;
@@ -39,7 +39,7 @@ const probes = {
   gone: { kind: "pods-gone", every: "100ms", timeout: "1s" },
 };
 
-/** Targets are hit at 0, and what is told of them is told of each. */
+/** Targets are hit at 0, and each gets the same history. */
 function run({
   targets = [instance(1)],
   told,
@@ -98,13 +98,13 @@ const pod: Target = {
   workload: "deployment/web",
 };
 
-describe("the cause of what did not hold", () => {
-  it("is a group's refused launch, in EC2's words, for the group and for what would run there", () => {
+describe("the cause of a broken SLO", () => {
+  it("is a group's failed launch, in EC2's words, for the group and what would run on it", () => {
     expectCause(noCapacity, { told: [...gone, refused], probe: "groups" });
     expectCause(noCapacity, { told: [...gone, refused], probe: "members" });
   });
 
-  it("is a refused launch also where a later one went well, and too late", () => {
+  it("is a failed launch even if a later one succeeded too late", () => {
     expectCause(noCapacity, {
       told: [...gone, refused, ["instance", "running", 7_000, { id: "i-new" }]],
       probe: "groups",
@@ -112,11 +112,11 @@ describe("the cause of what did not hold", () => {
     });
   });
 
-  it("is not what went on when all was well again", () => {
+  it("is never something that happened after the recovery", () => {
     expectCause(/^the (slowest step was|limit is) /, { told: [...gone, refused], probe: "members", badMs: 7_100 });
   });
 
-  it("is not that of one member for what a majority can do", () => {
+  it("is not one member's problem if a majority suffices", () => {
     const { slos } = run({ told: [...gone, refused], probe: "writes" });
     assert.equal(slos[0]!.cause, noCapacity, "without a plan nobody knows the majority");
     const journal = new JournalBuilder(
@@ -132,19 +132,19 @@ describe("the cause of what did not hold", () => {
     assert.equal(judge(journal.end(10, 20_000).entries).slos[0]!.cause, undefined);
   });
 
-  it("is a machine that has not come, or does not run", () => {
+  it("is a machine that never launched, or isn't running", () => {
     expectCause("no replacement was launched for peer-1", { told: gone });
     expectCause("EC2 still reports peer-1 as “pending”", {
       told: [...gone, ["instance", "pending", 900, { id: "i-new" }]],
     });
   });
 
-  it("is a volume that is not attached, but not for the groups", () => {
+  it("is an unattached volume, except for the groups", () => {
     expectCause("the volume of peer-1 is not attached: EC2 reports it as “available”", { told: [...gone, replaced] });
     expectCause(undefined, { told: [...gone, replaced], probe: "groups" });
   });
 
-  it("is a zone that is still cut off, though that was undone", () => {
+  it("is a zone that is still cut off after the undo", () => {
     const told: Told[] = [["member", "down", 300, { why: "no answer" }]];
     expectCause("the fault was undone, but zone eu-west-1c is still cut off: no answer from peer-7 and peer-8", {
       targets: cutOff,
@@ -158,13 +158,13 @@ describe("the cause of what did not hold", () => {
     });
   });
 
-  it("is an etcd that does not come up where all that it needs is there", () => {
+  it("is an etcd that doesn't start although it has all it needs", () => {
     expectCause("etcd does not come up on peer-1, though the machine is running with its disk: “connection refused”", {
       told: [...gone, replaced, attached, ["member", "down", 3_000, { why: "connection refused" }]],
     });
   });
 
-  it("is an etcd that refuses its disk where it was seen to end after each start", () => {
+  it("is an etcd that rejects its disk, if it exited after each start", () => {
     const [starts, ends] = [
       (seen: number): Told => ["member", "starting", seen],
       (seen: number): Told => ["member", "down", seen, { why: "connection refused" }],
@@ -177,7 +177,7 @@ describe("the cause of what did not hold", () => {
     );
   });
 
-  it("is etcd's alarm, also where writes were back in time", () => {
+  it("is etcd's alarm, even if writes were back in time", () => {
     const why = "etcdserver: mvcc: database space exceeded";
     const said =
       "etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”";
@@ -206,7 +206,7 @@ describe("the cause of what did not hold", () => {
     }
   });
 
-  it("is the fault itself where that makes etcd refuse writes, and no surprise where writes were back in time", () => {
+  it("is the fault itself if that makes etcd refuse writes, and no surprise if they were back in time", () => {
     const why = "etcdserver: mvcc: database space exceeded";
     const causes = (badMs: number, limit: string): (string | undefined)[] => {
       const journal = new JournalBuilder(
@@ -225,7 +225,7 @@ describe("the cause of what did not hold", () => {
     ]);
   });
 
-  it("is told of a run that was aborted for it, too", () => {
+  it("is also given for a run that it aborted", () => {
     const journal = new JournalBuilder(
       drill({ probes, slos: [{ name: "writes go on", probe: "writes", longestOutage: "5s" }] }),
     ).fault(0, "it", [instance(1)]);
@@ -240,7 +240,7 @@ describe("the cause of what did not hold", () => {
     );
   });
 
-  it("is what keeps a pod from running, in the words of Kubernetes", () => {
+  it("is what keeps a pod from running, in Kubernetes's words", () => {
     const waits = (why: string): Case => ({
       targets: [pod],
       told: [
@@ -259,7 +259,7 @@ describe("the cause of what did not hold", () => {
     );
   });
 
-  it("is the finalizer that keeps a pod from going, whatever other pods wait for", () => {
+  it("is the finalizer that keeps a pod, whatever other pods wait for", () => {
     const others = ["u-2", "u-3"].map((uid): Told => [
       "pod",
       "waiting",
@@ -280,11 +280,11 @@ describe("the cause of what did not hold", () => {
       told: [["pod", "waiting", 400, facts]],
       probe: "gone",
     });
-    // A Deployment makes another pod all the same.
+    // A Deployment creates another pod anyway.
     expectCause(/couldn't start: “Unschedulable/, { targets: [pod], told: told("deployment/web"), probe: "pods" });
   });
 
-  it("is how far the replacement came, where nothing says why it goes no further", () => {
+  it("is how far the replacement got, if nothing explains why it is stuck", () => {
     const told: Told[] = [
       ["pod", "gone", 300],
       ["pod", "created", 400, { uid: "u-2", workload: "deployment/web", namespace: "shop" }],
@@ -296,7 +296,7 @@ describe("the cause of what did not hold", () => {
     });
   });
 
-  it("is the slowest step where all came back, and too late", () => {
+  it("is the slowest step if everything came back too late", () => {
     const told: Told[] = [
       ...gone,
       ["instance", "running", 9_000, { id: "i-new" }],

@@ -31,7 +31,7 @@ function judged(
   return { run, slo: run.slos[0]! };
 }
 
-describe("an SLO that etcd does not lie", () => {
+describe("an SLO on etcd's consistency", () => {
   it("is held when every check is, in one line", () => {
     const { slo, run } = judged(honest);
     assert.equal(slo.verdict, "held", slo.reason);
@@ -56,7 +56,7 @@ describe("an SLO that etcd does not lie", () => {
     assert.ok(run.verdict.headline.includes(cause), run.verdict.headline);
   });
 
-  it("is inconclusive when a check cannot be told, and when the history was cut short", () => {
+  it("is inconclusive when a check is, or the history is truncated", () => {
     const { slo } = judged(honest.filter((record) => !("hash" in record)));
     assert.equal(slo.verdict, "inconclusive");
     assert.match(slo.reason, /^the members agree check couldn't decide/);
@@ -66,7 +66,7 @@ describe("an SLO that etcd does not lie", () => {
     assert.equal(none.run.consistency, undefined);
   });
 
-  it("tells what the record has cost the cluster", () => {
+  it("reports the load that recording put on the cluster", () => {
     assert.deepEqual(judged(honest).run.consistency?.[0]?.cost, {
       operations: 2,
       ok: 2,
@@ -80,7 +80,7 @@ describe("an SLO that etcd does not lie", () => {
     });
   });
 
-  it("tells what a write took before the workload and beside it, until the first fault", () => {
+  it("reports write latency with and without the workload, before the first fault", () => {
     const put = (callMs: number, tookMs: number, r: number): HistoryRecord => ({
       c: 0,
       t: [callMs, callMs + tookMs],

@@ -9,7 +9,7 @@ import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts"
 
 const budget = "Cannot evict pod as it would violate the pod's disruption budget.";
 
-/** A run in which every answer was good, and what is known of the effect of its one fault. */
+/** A run with only good answers, and these observations of its fault's effect. */
 function judged(
   injected: Omit<EntryBodies["fault.injected"], "fault">,
   effects: Omit<EntryBodies["fault.effect"], "fault">[],
@@ -48,7 +48,7 @@ function seen(index: number, took = true): Omit<EntryBodies["fault.effect"], "fa
 const spared = [instance(1).id, instance(2).id];
 
 describe("a verdict of held", () => {
-  it("stands when the fault was seen to take effect on all that it hit, and says when", () => {
+  it("stands when the fault took effect on every target, and says when", () => {
     const { verdict, faults } = judged({}, [seen(1), seen(2)], true);
     assert.equal(verdict.value, "held");
     assert.deepEqual(faults[0]!.effect, {
@@ -60,17 +60,17 @@ describe("a verdict of held", () => {
     });
   });
 
-  it("needs the effect on each of them: one that went on running makes it inconclusive, and comes first", () => {
+  it("needs an effect on every target: one that kept running makes it inconclusive, and is named first", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true);
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
     assert.equal(verdict.headline, "Inconclusive: The fault was not seen to take effect: peer-2 is running.");
   });
 
-  it("is none when a journal that should tell of the effect tells nothing", () => {
+  it("is withheld when a journal lacks the effect that it should have", () => {
     assert.equal(judged({}, [], true).verdict.value, "inconclusive");
   });
 
-  it("is none when every target was spared, in the words of the platform, also in a journal from before effects were recorded", () => {
+  it("is withheld when every target was spared, quoting the platform, even in a journal that predates effects", () => {
     const why = Object.fromEntries(spared.map((id) => [id, budget]));
     assert.equal(
       judged({ spared, why }, [], true).verdict.headline,
@@ -82,7 +82,7 @@ describe("a verdict of held", () => {
     );
   });
 
-  it("says once what the API server answered for each of several pods", () => {
+  it("quotes the API server's answer once for several pods", () => {
     const said = "Cannot evict pod as it would violate the pod's disruption budget.";
     const refusal = (pod: string): string => `Kubernetes: create pods/eviction ${pod} in namespace shop: ${said} (429)`;
     const [one, other] = spared as [string, string];
@@ -94,7 +94,7 @@ describe("a verdict of held", () => {
     assert.equal(headline, `Inconclusive: The fault hit nothing: peer-1, peer-2 were spared (${said}).`);
   });
 
-  it("stands for those that were hit when others were spared", () => {
+  it("stands for the targets that were hit when others were spared", () => {
     const { verdict, faults } = judged({ spared: [instance(2).id] }, [seen(1)], true);
     assert.equal(verdict.value, "held");
     assert.deepEqual(
@@ -163,7 +163,7 @@ describe("a verdict of held", () => {
       assert.match(faults[0]!.effect!.says, /; 1 of 4 pods was spared \(web-1\): /);
     });
 
-    it("is none when nothing could leave that an SLO is about", () => {
+    it("is withheld when no pod that an SLO covers could leave", () => {
       const { verdict } = drained([dns], web);
       assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
       assert.equal(
@@ -172,7 +172,7 @@ describe("a verdict of held", () => {
       );
     });
 
-    it("stands when it is others that could not leave, or nobody can tell whom an SLO is about", () => {
+    it("stands when only other pods couldn't leave, or the SLO's pods are unknown", () => {
       assert.equal(drained(web, [dns]).verdict.value, "held");
       assert.match(
         drained([dns], web, {}).verdict.headline,
@@ -181,25 +181,25 @@ describe("a verdict of held", () => {
     });
   });
 
-  it("is qualified when nobody can see whether the fault took effect, in a run from before that had to be seen", () => {
+  it("is qualified when the effect is unobservable, in a run under the old rules", () => {
     const { verdict } = judged({}, [], "the pods have no shell", "g", 1);
     assert.equal(verdict.value, "held");
     assert.match(verdict.headline, /\. Nobody could see whether fault one took effect: the pods have no shell\.$/);
   });
 
-  describe("of a fault that nobody can see by itself", () => {
+  describe("of an unobservable fault", () => {
     interface Case {
       readonly is: string;
       readonly value: "held" | "inconclusive";
-      /** When the probe was bad, and what it is. */
+      /** When the probe was bad, and its spec. */
       readonly bad?: readonly [number, number];
       readonly probe?: Record<string, unknown>;
       readonly indirect?: true;
-      /** When a pod that was asked itself answered no more. */
+      /** When a directly checked pod stopped answering. */
       readonly silentMs?: number;
-      /** When another fault hit something, which was seen. */
+      /** When another fault visibly hit something. */
       readonly otherMs?: number;
-      /** It is seen to be in force, and may miss what its target is asked for. */
+      /** The fault is seen to be active, but may miss the probed traffic. */
       readonly mayMiss?: true;
     }
     const cases: readonly Case[] = [
@@ -301,7 +301,7 @@ describe("a verdict of held", () => {
       );
     }
 
-    it("is none: it lasted only so long, and the report says so beside the undo", () => {
+    it("is withheld, and the report says next to the undo how long it lasted", () => {
       const { verdict, faults } = endedAfter("g");
       assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
       assert.equal(
@@ -316,17 +316,16 @@ describe("a verdict of held", () => {
       });
     });
 
-    it("is none either where an SLO was broken, which stays broken", () =>
-      assert.equal(endedAfter("b").verdict.value, "broken"));
+    it("stays broken if an SLO was broken", () => assert.equal(endedAfter("b").verdict.value, "broken"));
 
-    it("is one where it may have lasted as long as it was to: the machine ends it by itself, where the undo comes late", () => {
+    it("stands if it may have lasted its full time, as when the machine ends it before a late undo", () => {
       const { verdict, faults } = endedAfter("g", 15_000);
       assert.equal(verdict.value, "held", verdict.headline);
       assert.equal(faults[0]!.effect!.over, undefined);
     });
   });
 
-  it("is qualified when the fault took effect in part only", () => {
+  it("is qualified when the fault took only partial effect", () => {
     const { verdict } = judged(
       { spared: [instance(2).id] },
       [{ ...seen(1), partly: true, says: "peer-1 took no new connection" }],
@@ -336,7 +335,7 @@ describe("a verdict of held", () => {
     assert.match(verdict.headline, / only in part: peer-1 took no new connection\.$/);
   });
 
-  it("says once what is true of each of many targets", () => {
+  it("says once what is true of many targets", () => {
     const partly = [1, 2].map((index) => ({
       ...seen(index),
       partly: true as const,
@@ -353,15 +352,15 @@ describe("a verdict of held", () => {
     );
   });
 
-  it("stands in a journal from before effects were recorded", () => {
+  it("stands in a journal that predates effects", () => {
     const { verdict, faults } = judged({}, []);
     assert.equal(verdict.value, "held");
     assert.equal("effect" in faults[0]!, false);
   });
 });
 
-describe("what an undo did not find", () => {
-  it("was not put back: the run is not held, though nothing is broken any more, and says what it was", () => {
+describe("what an undo didn't find", () => {
+  it("is named as not restored, and the run is not held although nothing is still broken", () => {
     const journal = new JournalBuilder(drill()).fault(0, "alone", [instance(1)], { group: "sg-1" });
     journal.add(900, "fault.undone", {
       fault: "alone",
@@ -377,7 +376,7 @@ describe("what an undo did not find", () => {
     );
   });
 
-  it("is written down by the engine", async () => {
+  it("is recorded by the engine", async () => {
     const service = new Service();
     service.undoMisses = "svc";
     const { of } = await runDrill(service, {});
@@ -388,8 +387,8 @@ describe("what an undo did not find", () => {
   });
 });
 
-describe("a platform that was bad", () => {
-  it("is no finding while the fault had hit nothing, and is told", () => {
+describe("a bad platform", () => {
+  it("is reported, but not as a finding, if the fault had hit nothing", () => {
     const { verdict } = judged({ spared }, [], true, "b");
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
     assert.match(
@@ -398,7 +397,7 @@ describe("a platform that was bad", () => {
     );
   });
 
-  it("is broken when less was hit than the drill meant to", () => {
+  it("is broken even if fewer targets were hit than planned", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true, "b");
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1]);
     assert.match(
@@ -421,7 +420,7 @@ describe("the engine", () => {
     return runDrill(service, { faults: [{ id: "f", at: 0, ...faults }] });
   }
 
-  it("looks until the effect is there, writes down when that was, and takes nothing before it for a recovery", async () => {
+  it("polls until the fault takes effect, records when, and counts no recovery before that", async () => {
     const { outcome, of } = await observedBy(
       (times) => [{ id: target, took: times > 20, says: times > 20 ? "svc is gone" : "svc runs" }],
       { kind: "kill" },
@@ -434,7 +433,7 @@ describe("the engine", () => {
     assert.ok(done.t - effect!.seen >= 1_000, "the probes were good for a while after it");
   });
 
-  it("says that it was not there when the fault is undone before it is, with what there was instead", async () => {
+  it("records no effect, and what it saw instead, if the fault is undone first", async () => {
     const { outcome, of } = await observedBy(() => [{ id: target, took: false, says: "svc still answers" }], {
       kind: "stop",
       for: 2_000,
@@ -458,7 +457,7 @@ describe("the engine", () => {
       return runDrill(service, { faults: [{ id: "f", at: 0, kind: "stop", for: 2_000 }] });
     }
 
-    it("sees what is told after the undo", async () => {
+    it("sees an effect that is reported after the undo", async () => {
       const { of } = await toldAfterMs(5_000);
       assert.deepEqual(
         of("fault.effect").map(({ took, says }) => [took, says]),
@@ -467,7 +466,7 @@ describe("the engine", () => {
       assert.ok(of("fault.effect")[0]!.t - of("fault.undone")[0]!.t > 4_000);
     });
 
-    it("waits half a minute for it at the most", async () => {
+    it("waits at most 30 seconds for it", async () => {
       const { of } = await toldAfterMs(Infinity);
       assert.deepEqual(
         of("fault.effect").map(({ took }) => took),
@@ -480,7 +479,7 @@ describe("the engine", () => {
 
   describe("once the effect was seen", () => {
     const whole = 15_000;
-    /** @param isInForce so long after the first look */
+    /** @param isInForce by the time since the first check */
     async function watched(
       isInForce: (sinceMs: number) => boolean | undefined,
       kind = "stop",
@@ -498,7 +497,7 @@ describe("the engine", () => {
       return { ran, looksAtMs };
     }
 
-    it("goes on looking until the undo, and no more often than it has to", async () => {
+    it("keeps checking until the undo, no more often than needed", async () => {
       const { ran, looksAtMs } = await watched(() => true);
       const distances = looksAtMs.slice(1).map((ms, index) => ms - looksAtMs[index]!);
       assert.ok(
@@ -509,7 +508,7 @@ describe("the engine", () => {
       assert.deepEqual(ran.of("fault.over"), []);
     });
 
-    it("writes down when somebody else ended it", async () => {
+    it("records when someone else ended it", async () => {
       const { ran } = await watched((sinceMs) => sinceMs < 2_000);
       const [over, ...more] = ran.of("fault.over");
       assert.deepEqual([over!.id, over!.says, more.length], [target, "svc runs", 0]);
@@ -520,22 +519,22 @@ describe("the engine", () => {
       );
     });
 
-    it("sees that also right before the undo", async () => {
+    it("notices that even just before the undo", async () => {
       const { ran } = await watched((sinceMs) => sinceMs < whole - 2_000);
       assert.equal(ran.of("fault.over").length, 1);
     });
 
-    it("does not believe an API that tells of the past once, or tells nothing", async () => {
+    it("ignores a single stale answer, and a silent API", async () => {
       const { ran } = await watched((sinceMs) => (sinceMs < 2_000 || sinceMs > 4_000 ? true : undefined));
       assert.deepEqual(ran.of("fault.over"), []);
       let late = 0;
       assert.deepEqual((await watched((sinceMs) => sinceMs < 2_000 || (late += 1) % 2 === 0)).ran.of("fault.over"), []);
     });
 
-    it("looks no more at a kill", async () => assert.equal((await watched(() => true, "kill")).looksAtMs.length, 1));
+    it("stops checking a kill", async () => assert.equal((await watched(() => true, "kill")).looksAtMs.length, 1));
   });
 
-  it("says that it could not look", async () => {
+  it("says when it couldn't check", async () => {
     const { of } = await observedBy(
       () => {
         throw new Error("the API is down");

@@ -10,11 +10,11 @@ const keys = 2;
 const everyMs = 100;
 const endMs = 20_000;
 
-/** An event of the journal, by its number: sent at `n * everyMs` after the fault. */
+/** What happens to the n-th event, sent `n * everyMs` after the fault. */
 interface Fate {
   /** Null: never acknowledged. */
   readonly ackedAfterMs?: number | null;
-  /** After how long it was read back, each time. */
+  /** The delay of each delivery. */
   readonly cameAfterMs?: readonly number[];
 }
 
@@ -25,7 +25,7 @@ const slos = {
   latency: { latency: { max: "200ms" } },
 };
 
-/** The verdicts on a hundred events, of which those in `odd` met another fate than to be read back after 5 ms. */
+/** The verdicts on a hundred events. All but those in `odd` are read back after 5 ms. */
 function judged(
   odd: Readonly<Record<number, Fate>>,
   {
@@ -75,7 +75,7 @@ function verdicts(...given: Parameters<typeof judged>): string {
 const allHeld = "lossless held, duplicates held, ordered held, latency held";
 
 describe("SLOs about events", () => {
-  it("are held when each event has arrived once, in order and in time, and say of how many", () => {
+  it("hold when every event arrived once, in order and in time, and give the count", () => {
     const found = judged({});
     assert.equal(verdicts({}), allHeld);
     assert.deepEqual(
@@ -117,7 +117,7 @@ describe("SLOs about events", () => {
     it(`${what}: ${says}`, () => assert.equal(verdicts(odd), says));
   }
 
-  it("name the first event that is lost", () => {
+  it("name the first lost event", () => {
     const { lossless } = judged({ 50: { cameAfterMs: [] }, 70: { cameAfterMs: [] } });
     assert.equal(lossless.measured, "2 of 100 events lost");
     assert.equal(
@@ -126,14 +126,14 @@ describe("SLOs about events", () => {
     );
   });
 
-  it("say when the first was sent that was on its way as the fault struck", () => {
+  it("say when the first event in flight at the fault was sent", () => {
     assert.match(
       judged({ 9: { cameAfterMs: [] } }, { fromMs: -1_000 }).lossless.reason,
       /^event 9, sent 100 ms before the fault, /,
     );
   });
 
-  it("name who was hit while an event was on its way, or last before it", () => {
+  it("name the target that was hit while an event was in flight, or last before it", () => {
     const targets = ["ledger-1", "nats-2"].map((name): Target => ({
       kind: "pod",
       name,
@@ -151,7 +151,7 @@ describe("SLOs about events", () => {
     assert.match(judged(odd, { targets }).lossless.reason, /; ledger-1 and nats-2 were hit 900 ms before it was sent$/);
   });
 
-  it("take none for lost that a consumer may still have in hand, as one that is stuck on another event", () => {
+  it("don't count an event as lost that a stuck consumer may still hold", () => {
     const odd = { 50: { cameAfterMs: [] }, 70: { cameAfterMs: [] } };
     const held = judged(odd, { inHand: 3 }).lossless;
     assert.deepEqual(
@@ -161,7 +161,7 @@ describe("SLOs about events", () => {
     assert.equal(judged(odd, { inHand: 1 }).lossless.verdict, "broken", "one of them nobody has");
   });
 
-  it("can tell nothing when nobody read back, or nothing was acknowledged", () => {
+  it("are inconclusive when nothing was read back or acknowledged", () => {
     const all = (fate: Fate) => Object.fromEntries(Array.from({ length: 100 }, (_, n) => [n, fate]));
     const nothing = "lossless inconclusive, duplicates inconclusive, ordered inconclusive, latency inconclusive";
     assert.equal(verdicts(all({ cameAfterMs: [] })), nothing);
@@ -169,7 +169,7 @@ describe("SLOs about events", () => {
     assert.match(judged(all({ cameAfterMs: [] })).lossless.reason, /no event was read back/);
   });
 
-  it("are not held when reading was cut short, and a missing event may have come after that", () => {
+  it("don't hold when reading was cut short and a missing event may have come later", () => {
     assert.match(
       verdicts({}, { ended: false }),
       /^lossless inconclusive, duplicates inconclusive, ordered inconclusive/,
@@ -177,7 +177,7 @@ describe("SLOs about events", () => {
     assert.match(verdicts({ 50: { cameAfterMs: [] } }, { ended: false }), /^lossless inconclusive/);
   });
 
-  it("count what was on its way when the fault struck, and what came again after it", () => {
+  it("count events in flight at the fault, and redeliveries after it", () => {
     const fromMs = -1_000;
     assert.equal(judged({}, { fromMs }).lossless.measured, "none of 90 events was lost");
     assert.match(verdicts({ 9: { cameAfterMs: [] } }, { fromMs }), /^lossless broken, duplicates held/);
@@ -185,12 +185,12 @@ describe("SLOs about events", () => {
     assert.equal(verdicts({ 0: { cameAfterMs: [5, 10] } }, { fromMs }), allHeld);
   });
 
-  it("do not hold it against the log that firedrill itself stalled", () => {
+  it("don't blame the log for firedrill's own stall", () => {
     assert.equal(judged({ 50: { cameAfterMs: [500] } }).latency.verdict, "broken");
     assert.equal(judged({ 50: { cameAfterMs: [500] } }, { blind: true }).latency.verdict, "inconclusive");
   });
 
-  it("are never held when an event was lost or came twice, whichever it was", () => {
+  it("never hold when any event was lost or duplicated", () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(99), { minLength: 1 }), fc.boolean(), (which, isLost) => {
         const found = judged(Object.fromEntries(which.map((n) => [n, { cameAfterMs: isLost ? [] : [5, 50] }])));
@@ -204,7 +204,7 @@ describe("SLOs about events", () => {
 describe("the longest outage of events", () => {
   const [everyMs, endMs, limitMs] = [50, 40_000, 14_000];
 
-  /** All consumers stop `atMs` after the fault, for so long; the probe calls an event overdue after `overdueMs`. */
+  /** All consumers stop for `forMs`, `atMs` after the fault; an event is overdue after `overdueMs`. */
   function judged({ atMs, forMs, overdueMs }: { atMs: number; forMs: number; overdueMs: number }): JudgedSlo {
     const events = Array.from({ length: (endMs + 5_000) / everyMs - 2 }, (_, n) => {
       const sentMs = n * everyMs - 5_000;
@@ -239,13 +239,13 @@ describe("the longest outage of events", () => {
     return judge(journal.end(1_000, endMs).entries).slos[0]!;
   }
 
-  it("counts from when they should have arrived, and not from when they were overdue", () => {
+  it("counts from when they should have arrived, not from when they were overdue", () => {
     const { verdict, measured } = judged({ atMs: 1_000, forMs: 18_300, overdueMs: 8_000 });
     assert.equal(verdict, "broken");
     assert.match(measured, /^18\.3\d* s /);
   });
 
-  it("holds the time for which none arrived, whatever may be late", () => {
+  it("covers the time without deliveries, whatever delay is allowed", () => {
     const times = {
       atMs: fc.integer({ min: 500, max: 5_000 }),
       forMs: fc.integer({ min: 1_000, max: 25_000 }),
@@ -254,7 +254,7 @@ describe("the longest outage of events", () => {
     fc.assert(
       fc.property(fc.record(times), (one) => {
         const { verdict, times: [longest] = [], measured } = judged(one);
-        // The last of what waited comes a little after the first.
+        // The last waiting event arrives slightly after the first.
         assert.ok(
           longest!.length.min <= 1.001 * one.forMs && longest!.length.max >= one.forMs - everyMs,
           `${measured}, and it was ${one.forMs} ms`,

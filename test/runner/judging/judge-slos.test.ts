@@ -8,7 +8,7 @@ const endMs = 20_000;
 
 type Change = (journal: JournalBuilder) => void;
 
-/** Judges one SLO on what `writes` (every 20 ms) said; fault at 0, recovery phase up to 20 s. */
+/** Judges one SLO on the answers of `writes` (every 20 ms); fault at 0, recovery phase until 20 s. */
 function judged(slo: Record<string, unknown>, rows: readonly RawObservation[], change: Change = () => {}): JudgedSlo {
   const journal = new JournalBuilder(drill({ slos: [{ name: "the SLO", probe: "writes", ...slo }] }));
   journal.fault(0, "zone").observe("writes", [...answers(-5_800, 0), ...rows]);
@@ -16,7 +16,7 @@ function judged(slo: Record<string, unknown>, rows: readonly RawObservation[], c
   return judge(journal.end(1_000, endMs).entries).slos[0]!;
 }
 
-/** Good, but refused from 100 ms on, for as long as given. */
+/** Good, except for refusals from 100 ms on. */
 const outOf = (lengthMs: number): RawObservation[] => [
   ...answers(0, 100),
   ...answers(100, 100 + lengthMs, "b"),
@@ -48,7 +48,7 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("is too close to call when the error bar reaches over it", () => {
+  it("is too close to call when the error bar straddles it", () => {
     says(judged({ longestOutage: "1250ms" }, outOf(1_240)), {
       verdict: "inconclusive",
       margin: "",
@@ -56,7 +56,7 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("can't be told where nothing is known between two refusals: it may have been back", () => {
+  it("is inconclusive with a gap between two refusals, as the service may have been back", () => {
     const refused = [
       ...answers(0, 100),
       ...answers(100, 600, "b"),
@@ -75,7 +75,7 @@ describe("an SLO on the longest outage", () => {
     assert.equal(judged({ longestOutage: "400ms" }, refused).verdict, "broken");
   });
 
-  it("may have been two short ones where the answer between them is missing; in a long one that hides nothing", () => {
+  it("may be two short outages if the answer between them is missing, which doesn't hide a long one", () => {
     const withOneMissing = (lengthMs: number): RawObservation[] =>
       outOf(lengthMs).map((row) =>
         row[0] === 100 + lengthMs / 2 ? [row[0], row[1], "u", "a fault is being injected"] : row,
@@ -86,7 +86,7 @@ describe("an SLO on the longest outage", () => {
     assert.equal(judged({ longestOutage: "1s" }, withOneMissing(1_240)).verdict, "broken");
   });
 
-  it("lies between the longest for certain and the longest that there may have been, which may be two", () => {
+  it("ranges from the longest certain outage to the longest possible, which may join two", () => {
     const refused = [
       ...answers(0, 100),
       ...answers(100, 600, "b"),
@@ -102,15 +102,15 @@ describe("an SLO on the longest outage", () => {
     assert.ok(min > 1_900 && min < 2_000 && max > 4_000, `${min} to ${max}`);
   });
 
-  it("takes what was silent as the run ended for an outage that may have begun", () => {
+  it("counts silence at the end of the run as a possible outage", () => {
     const early = answers(0, endMs - 40, "g", { latencyMs: 12 });
     assert.equal(
       judged({ longestOutage: "5s" }, early).measured,
       "at most 48 ms",
       "a little longer than two questions apart",
     );
-    // Of nine members four may be silent: only the fifth question without an answer tells, and that was asked after the
-    // run's end.
+    // Four of nine members may be silent, so only the fifth unanswered check is proof, and that came after the run's
+    // end.
     const answered = (from: number, toMs: number): RawObservation[] =>
       answers(from, toMs).map(([start, end], index) => [start, end, "g", "", { by: `peer-${index % 9}` }]);
     const silent = answers(endMs - 80, endMs + 500, "b", { latencyMs: 200, why: "no answer" });
@@ -120,13 +120,13 @@ describe("an SLO on the longest outage", () => {
     );
   });
 
-  it("tells how far it was used up", () => {
+  it("reports how much of the limit was used", () => {
     assert.equal(judged({ longestOutage: "5s" }, outOf(1_000)).used, 0.2);
     assert.equal(judged({ longestOutage: "500ms" }, outOf(1_000)).used, 2);
     assert.equal(judged({ longestOutage: "5s" }, allGood).used, 0);
   });
 
-  it("is held when there was no outage, with what could not be seen", () => {
+  it("is held without an outage, noting what could have been missed", () => {
     says(judged({ longestOutage: "5s" }, allGood), {
       verdict: "held",
       measured: "none longer than 40 ms",
@@ -134,14 +134,14 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("can't be told where it is shorter than what can be seen", () => {
+  it("is inconclusive below the probe's resolution", () => {
     says(judged({ longestOutage: "10ms" }, allGood), {
       verdict: "inconclusive",
       reason: "outages shorter than 40 ms can't be seen with a check every 20 ms; probe more often",
     });
   });
 
-  it("is broken by an outage that had not ended when the run did", () => {
+  it("is broken by an outage that outlasted the run", () => {
     says(judged({ longestOutage: "5s" }, [...answers(0, 100), ...answers(100, endMs, "b")]), {
       verdict: "broken",
       measured: "at least 19.87 s",
@@ -149,7 +149,7 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("can't be told when an outage had not ended, and the run ended before the objective was over", () => {
+  it("is inconclusive if the run ended during an outage that was still within the limit", () => {
     const slo = judged({ longestOutage: "1m" }, [...answers(0, 100), ...answers(100, endMs, "b")]);
     says(slo, {
       verdict: "inconclusive",
@@ -157,7 +157,7 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("is not held when nothing is known for longer than it", () => {
+  it("is not held with a gap longer than the limit", () => {
     const blind = [...answers(0, 4_000), ...answers(12_000, endMs)];
     says(
       judged({ longestOutage: "5s" }, blind, (journal) => journal.blind(4_000, 12_000)),
@@ -186,12 +186,12 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("is not held when there were no answers at all", () => {
+  it("is not held without any answers", () => {
     const slo = judge(new JournalBuilder(drill()).fault(0, "zone").end(1_000, endMs).entries).slos[0]!;
     says(slo, { verdict: "inconclusive", measured: "nothing", reason: "no data from probe writes" });
   });
 
-  it("holds for every stream of a probe, and names the worst", () => {
+  it("applies to every stream of a probe, and names the worst", () => {
     const journal = new JournalBuilder(drill()).fault(0, "zone");
     journal.observe("writes", [...answers(-5_800, 0), ...allGood], "writes/peer-1");
     journal.observe("writes", [...answers(-5_800, 0), ...outOf(6_000)], "writes/peer-2");
@@ -202,7 +202,7 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
-  it("counts a question that waited out an election as no answer", () => {
+  it("counts a check that waited out an election as unanswered", () => {
     const waited = answers(100, 900).map(([start]): RawObservation => [start, 910, "g"]);
     const slo = judged({ longestOutage: "500ms" }, [...answers(0, 100), ...waited, ...answers(920, endMs)]);
     assert.equal(slo.verdict, "broken");
@@ -223,7 +223,7 @@ describe("an SLO that says always", () => {
     });
   });
 
-  it("tells how long it was bad", () => {
+  it("reports how long it was bad", () => {
     const { reason } = judged({ always: true }, outOf(1_240));
     assert.equal(
       reason,
@@ -231,14 +231,14 @@ describe("an SLO that says always", () => {
     );
   });
 
-  it("is not broken by what was bad before the fault", () => {
+  it("ignores bad answers before the fault", () => {
     says(
       judged({ always: true }, allGood, (journal) => journal.observe("writes", [[-3_000, -2_999, "b"]])),
       { verdict: "held" },
     );
   });
 
-  it("is not held when nothing is known for longer than a question may take", () => {
+  it("is not held with a gap longer than a check's timeout", () => {
     says(judged({ always: true }, [...answers(0, 2_000), ...answers(3_500, endMs)]), {
       verdict: "inconclusive",
       reason: "no data from probe writes for 1.52 s, starting at 1.98 s",
@@ -250,13 +250,13 @@ describe("an SLO that says always", () => {
     says(judged({ always: true }, []), { verdict: "inconclusive" });
   });
 
-  it("is held although a question was under way when the run ended", () => {
+  it("is held despite a check in flight when the run ended", () => {
     says(judged({ always: true }, [...allGood, [19_999, 20_003, "u", "cut off by the end of the run"]]), {
       verdict: "held",
     });
   });
 
-  it("is not held over half of the time that an answer may take, if firedrill itself stalled for so long", () => {
+  it("is not held if firedrill itself stalled for over half the timeout", () => {
     const stalled = (lengthMs: number, isOurs = true): JudgedSlo =>
       judged({ always: true }, [...answers(0, 2_000), ...answers(2_000 + lengthMs, endMs)], (journal) =>
         isOurs ? journal.blind(2_000, 2_000 + lengthMs) : journal,
@@ -306,7 +306,7 @@ describe("an SLO that says never", () => {
     });
   });
 
-  it("is not held when nothing was asked", () => {
+  it("is not held without any checks", () => {
     says(judged({ never: true }, []), { verdict: "inconclusive", reason: "no data from probe writes" });
   });
 });
@@ -323,7 +323,7 @@ describe("an SLO on availability", () => {
     says(judged({ availability: "99%" }, outOf(1_000)), { verdict: "broken", margin: "short by 4%" });
   });
 
-  it("takes what is unknown for good and for bad", () => {
+  it("counts unknown answers as both good and bad", () => {
     const rows = [...answers(0, 1_000), ...answers(1_000, 2_000, "u"), ...answers(2_000, endMs)];
     says(judged({ availability: "99%" }, rows), {
       verdict: "inconclusive",
@@ -333,7 +333,7 @@ describe("an SLO on availability", () => {
     says(judged({ availability: "90%" }, rows), { verdict: "held" });
   });
 
-  it("takes questions that were never asked for unknown", () => {
+  it("counts checks that were never sent as unknown", () => {
     says(judged({ availability: "99%" }, [...answers(0, 1_000), ...answers(2_000, endMs)]), {
       verdict: "inconclusive",
     });
@@ -341,7 +341,7 @@ describe("an SLO on availability", () => {
     says(judged({ availability: "99%" }, []), { verdict: "inconclusive", measured: "nothing" });
   });
 
-  it("does not round up to the whole", () => {
+  it("doesn't round up to 100%", () => {
     const rows = [[0, 1, "b"] as RawObservation, ...answers(20, endMs)];
     says(judged({ availability: "99.9%" }, rows), { verdict: "held", measured: "99.9% of 1000" });
     says(judged({ availability: "100%" }, rows), { verdict: "broken" });
@@ -349,7 +349,7 @@ describe("an SLO on availability", () => {
 });
 
 describe("an SLO on recovery", () => {
-  it("counts from the fault to the first good answer of a streak that lasts", () => {
+  it("counts from the fault to the start of a lasting good streak", () => {
     says(judged({ recoversWithin: "5s" }, outOf(1_240)), {
       verdict: "held",
       objective: "recovers within 5 s",
@@ -361,7 +361,7 @@ describe("an SLO on recovery", () => {
     says(judged({ recoversWithin: "1330ms" }, outOf(1_240)), { verdict: "inconclusive" });
   });
 
-  it("is not there while good answers are only in between", () => {
+  it("is not met by intermittent good answers", () => {
     const flapping = [
       ...outOf(1_000).filter(([start]) => start < 2_000),
       ...answers(2_000, 3_000, "b"),
@@ -379,7 +379,7 @@ describe("an SLO on recovery", () => {
     });
   });
 
-  it("may have taken as long as firedrill itself stalled, where the probe was never seen bad", () => {
+  it("may be as long as firedrill's own stall, if the probe was never seen bad", () => {
     const stalled = (recoversWithin: string, atMs = 20): JudgedSlo =>
       judged({ recoversWithin }, [...answers(0, atMs), ...answers(atMs + 900, endMs)], (journal) =>
         journal.blind(atMs, atMs + 900),
@@ -397,12 +397,12 @@ describe("an SLO on recovery", () => {
     says(stalled("5s", 10_000), { verdict: "held", measured: "never went bad" });
   });
 
-  it("is not held by a probe that was good at first, and noticed the fault only later", () => {
+  it("is not held by a probe that noticed the fault only later", () => {
     const late = [...answers(0, 6_000), ...answers(6_000, endMs, "b")];
     says(judged({ recoversWithin: "5s" }, late), { verdict: "broken", measured: "not recovered after 20 s" });
   });
 
-  it("is broken when the run lasted longer than the objective without it", () => {
+  it("is broken when the limit passed without a recovery", () => {
     says(judged({ recoversWithin: "5s" }, [...answers(0, 100), ...answers(100, endMs, "b")]), {
       verdict: "broken",
       measured: "not recovered after 20 s",
@@ -410,7 +410,7 @@ describe("an SLO on recovery", () => {
     });
   });
 
-  it("can't be told when the run ended before the objective was over", () => {
+  it("is inconclusive when the run ended before the limit", () => {
     says(judged({ recoversWithin: "1m" }, [...answers(0, 100), ...answers(100, endMs, "b")]), {
       verdict: "inconclusive",
     });
@@ -421,7 +421,7 @@ describe("an SLO on recovery", () => {
     });
   });
 
-  it("takes what is unknown for good and for bad", () => {
+  it("counts unknown answers as both good and bad", () => {
     const rows = [
       ...answers(0, 100),
       ...answers(100, 1_000, "b"),
@@ -433,7 +433,7 @@ describe("an SLO on recovery", () => {
     assert.equal(judged({ recoversWithin: "5s" }, rows).verdict, "held");
   });
 
-  it("counts from another fault where it says so", () => {
+  it("counts from the fault that it names", () => {
     const slo = judged({ recoversWithin: "1s", from: "extra" }, outOf(1_240), (journal) =>
       journal.fault(1_000, "extra"),
     );
@@ -444,7 +444,7 @@ describe("an SLO on recovery", () => {
     });
   });
 
-  it("gives each part of a rolling fault as much time, and tells of the worst", () => {
+  it("gives each step of a rolling fault the same time, and reports the worst", () => {
     const rolling = (limit: string): JudgedSlo => {
       const slos = [{ name: "writes", probe: "writes", recoversWithin: limit, from: "each" }];
       const journal = new JournalBuilder(
@@ -484,13 +484,13 @@ describe("an SLO on recovery", () => {
     });
   });
 
-  it("is measured by acknowledgements: waiting out an election is not being good", () => {
+  it("is measured by acknowledgements, so waiting out an election isn't good", () => {
     const waited = answers(100, 900).map(([start]): RawObservation => [start, 910, "g"]);
     const slo = judged({ recoversWithin: "500ms" }, [...answers(0, 100), ...waited, ...answers(920, endMs)]);
     assert.equal(slo.verdict, "broken");
   });
 
-  it("is not undone by an answer that is just late, as the run does not wait for another streak", () => {
+  it("is not reset by a slightly late answer, as the run doesn't wait for another streak", () => {
     const late = (from: number, to: number): RawObservation[] =>
       answers(from, to).map(([start]) => [start, to + 10, "g"]);
     const rows = [
@@ -507,7 +507,7 @@ describe("an SLO on recovery", () => {
 describe("an SLO on latency", () => {
   const slow = allGood.map(([start], index): RawObservation => [start, start + (index % 50 === 0 ? 300 : 4), "g"]);
 
-  it("is about good answers", () => {
+  it("counts only good answers", () => {
     says(judged({ latency: { p50: "50ms", p99: "500ms" } }, slow), {
       verdict: "held",
       objective: "p50 at most 50 ms, p99 at most 500 ms",
@@ -522,14 +522,14 @@ describe("an SLO on latency", () => {
     });
   });
 
-  it("is not known when no answer was good", () => {
+  it("is unknown when no answer was good", () => {
     says(judged({ latency: { p99: "1s" } }, answers(0, endMs, "b")), {
       verdict: "inconclusive",
       reason: "no good answer from probe writes",
     });
   });
 
-  it("may have been anything for unknown answers, and lower where the harness stood still", () => {
+  it("may be anything for unknown answers, and lower where the harness stalled", () => {
     says(
       judged({ latency: { max: "100ms" } }, [
         ...answers(0, 1_000),
@@ -567,7 +567,7 @@ describe("an SLO on the error budget", () => {
     says(judged({ errorBudget }, outOf(15_000)), { verdict: "broken" });
   });
 
-  it("may have been spent while nothing was known", () => {
+  it("may have been spent during gaps", () => {
     says(judged({ errorBudget }, [...answers(0, 1_000), ...answers(16_000, endMs)]), { verdict: "inconclusive" });
     says(judged({ errorBudget }, answers(0, 1_000)), { verdict: "inconclusive" });
   });

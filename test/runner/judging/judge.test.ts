@@ -14,7 +14,7 @@ function started(changes: Record<string, unknown> = {}, undo: Record<string, unk
 
 const strict = { slos: [{ name: "writes are back within 1 s", probe: "writes", longestOutage: "1s" }] };
 
-describe("a clock on the wall that is set back during the run", () => {
+describe("a wall clock that is set back during the run", () => {
   it("puts neither the first fault nor the end before the start", () => {
     const { entries } = new JournalBuilder()
       .fault(0, "zone")
@@ -51,7 +51,7 @@ describe("the verdict on a run", () => {
     assert.equal(run.outcome, "finished");
   });
 
-  it("is held with what the fault was about, and not what went with it", () => {
+  it("names the fault's targets when held, not what went down with them", () => {
     const pod = { ...instance(1), kind: "pod" as const, group: undefined, etcdMember: undefined };
     const headlineOf = (kind: string, targets: readonly Target[]): string =>
       judge(
@@ -128,7 +128,7 @@ describe("the verdict on a run", () => {
     });
   }
 
-  it("is that the run was aborted when a fault broke off halfway, and that a human is needed when that could not be undone", () => {
+  it("is aborted when a fault failed halfway, and needs a human if that couldn't be undone", () => {
     const brokenOff = (verified: boolean) => {
       const journal = new JournalBuilder();
       journal.add(0, "fault.intent", {
@@ -157,13 +157,13 @@ describe("the verdict on a run", () => {
     assert.equal(brokenOff(false).exitCode, 6);
   });
 
-  it("tells what was broken before a run was interrupted", () => {
+  it("reports what was broken before an interruption", () => {
     const { verdict } = judge(started(strict).end(1_000, endMs, "interrupted", "SIGINT").entries);
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 130]);
     assert.match(verdict.headline, /Broken until then: “writes are back within 1 s”\.$/);
   });
 
-  it("is inconclusive when there was no baseline, as nothing was broken", () => {
+  it("is inconclusive without a baseline, as nothing was injected", () => {
     const journal = new JournalBuilder().observe("writes", answers(-5_800, -100, "b"));
     journal.add(-50, "run.ended", { outcome: "no-baseline", reason: "writes was bad for 60 s" });
     const { verdict, slos, run, faults } = judge(journal.entries);
@@ -181,7 +181,7 @@ describe("the verdict on a run", () => {
     assert.deepEqual(faults, []);
   });
 
-  it("is that a human is needed while an undo record is open", () => {
+  it("needs a human while an undo is pending", () => {
     const open = judge(started({}, { acl: "acl-1" }).end(1_000, endMs).entries);
     assert.equal(open.faults[0]?.open, true);
     assert.deepEqual([open.verdict.value, open.verdict.exitCode], ["inconclusive", 6]);
@@ -218,7 +218,7 @@ describe("the verdict on a run", () => {
   });
 });
 
-describe("a journal that was cut off", () => {
+describe("a truncated journal", () => {
   it("says that the run did not end", () => {
     const { entries } = started().end(1_000, endMs);
     const { verdict, run, notes } = judge(entries.slice(0, -1));
@@ -248,7 +248,7 @@ describe("a journal that was cut off", () => {
     assert.equal(judge(entries).verdict.value, "held");
   });
 
-  it("is refused in words when there is nothing in it", () => {
+  it("is rejected with a message when empty", () => {
     assert.throws(
       () => judge([]),
       (error) => error instanceof ExpectedError && /nothing to judge/.test(error.message),
@@ -257,7 +257,7 @@ describe("a journal that was cut off", () => {
 });
 
 describe("a journal of a newer version", () => {
-  it("is judged by what is known of it, with a note", () => {
+  it("is judged as far as it is understood, with a note", () => {
     const { entries } = started().end(1_000, endMs);
     const newer = entries.map((entry) => (entry.type === "run.started" ? { ...entry, version: 2 } : entry));
     newer.push({
@@ -298,7 +298,7 @@ describe("a judged run", () => {
     );
   });
 
-  it("has each stream as lanes, its neighbours of one value joined, with its outages and reasons", () => {
+  it("has a lane per stream, with equal neighbours merged, and its outages and reasons", () => {
     const { probes } = judge(started().end(1_000, endMs).entries);
     const [stream] = probes.find(({ name }) => name === "writes")!.streams;
     assert.deepEqual(
@@ -318,7 +318,7 @@ describe("a judged run", () => {
     );
   });
 
-  it("leaves a gap in a lane where nothing was asked", () => {
+  it("leaves a gap in a lane where no checks were sent", () => {
     const journal = new JournalBuilder()
       .fault(0, "zone")
       .observe("writes", [...answers(-1_000, 1_000), ...answers(3_000, 4_000)]);
@@ -342,7 +342,7 @@ describe("a judged run", () => {
     assert.ok(stream!.segments.some(({ value }) => value === "bad"));
   });
 
-  it("tells who led, and the lives of the instances", () => {
+  it("shows the leaders and the instances' lifetimes", () => {
     const journal = started()
       .milestone({
         facet: "leader",
@@ -397,7 +397,7 @@ describe("a judged run", () => {
     );
   });
 
-  it("gives a lane to each of two instances that ran at once under one name, and none to one that had ended before", () => {
+  it("gives a lane to each of two overlapping instances of one name, and none to one that ended earlier", () => {
     const journal = started();
     for (const [state, id, zone, seen] of [
       ["running", "i-1", "eu-west-1a", -5_500],
@@ -432,7 +432,7 @@ describe("a judged run", () => {
     );
   });
 
-  it("has notes of stop conditions, of what the harness could not see, and of what was written down", () => {
+  it("has notes on stop conditions, blind spots and the journal's own notes", () => {
     const journal = started().blind(2_000, 2_300).blind(2_010, 2_310).add(4_000, "note", { text: "ec2: throttled" });
     journal.add(5_000, "abort", { reason: "writes was bad for 60s" });
     const { notes } = judge(journal.end(1_000, endMs, "aborted", "writes was bad for 60s").entries);
@@ -446,7 +446,7 @@ describe("a judged run", () => {
     );
   });
 
-  it("takes the interval from what was asked when the drill leaves it to the kind", () => {
+  it("derives the interval from the checks if the drill leaves it to the kind", () => {
     const probes = { writes: { kind: "etcd-write" } };
     const { probes: judged } = judge(started({ probes }).end(1_000, endMs).entries);
     assert.equal(judged[0]?.everyMs, 20);

@@ -31,7 +31,7 @@ describe("latencies", () => {
     );
   });
 
-  it("of nothing are nothing", () => {
+  it("are empty without data", () => {
     assert.equal(latencyEncoder().encode([]), undefined);
     assert.equal(new Latencies().count, 0);
   });
@@ -39,7 +39,7 @@ describe("latencies", () => {
 
 const encoder = latencyEncoder();
 
-/** Windows of 100 ms with requests at constant distances. */
+/** Windows of 100 ms with evenly spaced requests. */
 function windowsOf(
   perSecond: number,
   toMs: number,
@@ -58,7 +58,7 @@ function windowsOf(
 }
 
 describe("requests over time", () => {
-  it("are slices of whole windows, with ten requests each where they are that many", () => {
+  it("are slices of whole windows, with ten requests each if there are enough", () => {
     const ofRate = (perSecond: number) =>
       requestsOverTime({ windows: windowsOf(perSecond, 5_000), spacingMs: 1_000 / perSecond }).slices;
     assert.deepEqual(
@@ -94,7 +94,7 @@ describe("requests over time", () => {
     );
   });
 
-  it("tell how many took how long, in ten buckets to a decade", () => {
+  it("have a latency histogram with ten buckets per decade", () => {
     const took = [0.01, 1, 1.1, 1.25, 9, 1_500];
     let next = 0;
     const { slices, latency } = requestsOverTime({
@@ -105,7 +105,7 @@ describe("requests over time", () => {
     assert.equal(Math.round(latency!.max), 1_500);
   });
 
-  it("tell failures by kind, and no latency of what failed", () => {
+  it("count failures by kind, and leave them out of the latency", () => {
     const { slices, latencies, latency } = requestsOverTime({
       windows: windowsOf(100, 2_000, (at) => (at < 1_000 ? ["refused", 1] : at < 1_100 ? ["unknown", 0] : ["ok", 2])),
       spacingMs: 10,
@@ -116,7 +116,7 @@ describe("requests over time", () => {
     assert.deepEqual(latency, { p50: 2, p99: 2, "p99.9": 2, max: 2 });
   });
 
-  it("are nothing without a window", () => {
+  it("are absent without a window", () => {
     assert.deepEqual(requestsOverTime({ windows: [], spacingMs: 10 }), { slices: [], latencies: [], latency: null });
   });
 });

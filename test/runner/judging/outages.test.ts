@@ -41,7 +41,7 @@ const runs: fc.Arbitrary<SimulatedRun> = fc
     const stalledSpans = stalls
       .map(({ at, length }) => ({ from: at * endMs, to: at * endMs + length }))
       .sort((a, b) => a.from - b.from)
-      // What is usual must be known before, and that a question was late shows in the next one.
+      // The usual latency has to be known first, and a late check only shows in the next one.
       .filter((one) => one.from > 30 * everyMs && one.to < endMs - 300)
       .filter((one, index, all) => index === 0 || one.from > all[index - 1]!.to + 200);
     return { everyMs, legMs, outages, stalledSpans, endMs, seed, timeoutMs: 1_000 };
@@ -54,12 +54,12 @@ function find(run: SimulatedRun) {
 const holds = (property: fc.IProperty<[SimulatedRun]>) => fc.assert(property, { numRuns: 60 });
 
 describe("outages of a service whose true outages are known", () => {
-  it("lie within their error bars, every time, and none is invented", () => {
+  it("always lie within their error bars, and none is invented", () => {
     holds(
       fc.property(runs, (run) => {
         for (const found of find(run).outages) {
           const truth = run.outages.find(({ from, to }) => from < found.end!.max && to > found.start.min);
-          // A stall that hardly delayed a question can't be told from a service that kept one waiting as long.
+          // A stall that barely delayed a check looks the same as a slow answer.
           const unnoticed = run.stalledSpans.some(
             ({ from, to }) => to - from < run.everyMs + 3 && from < found.end!.max && to > found.start.min,
           );
@@ -81,13 +81,13 @@ describe("outages of a service whose true outages are known", () => {
       fc.property(runs, (run) => {
         const { outages, silences } = find(run);
         for (const truth of run.outages) {
-          // Late answers alone are no outage unless they are late by ten milliseconds.
+          // Late answers alone are an outage only if they are ten milliseconds late.
           const least = truth.kind === "hold" ? Math.max(2 * run.everyMs, run.everyMs + 10) : 2 * run.everyMs;
-          // Two questions may be further apart by what one was asked, sent and answered later than the other.
+          // Jitter in sending and answering can put two checks further apart.
           if (truth.to - truth.from <= Math.max(least * 1.05, least + Math.min(1, run.everyMs / 10) + 2 * run.legMs))
             continue;
           const seen = outages.filter(({ start, end }) => start.min <= truth.from && truth.to <= end!.max);
-          // Where the harness stood still it may not have asked, but it knows that it has no answers.
+          // During a stall the harness may not have checked, but it knows about the gap.
           const blind = run.stalledSpans.some(({ from, to }) => from < truth.to + 100 && to > truth.from - 100);
           const silent = silences.some(({ from, to }) => from <= truth.from && truth.to <= to);
           assert.ok(seen.length === 1 || (blind && silent), JSON.stringify({ truth, outages }));
@@ -115,8 +115,8 @@ const clientsWithFailover: fc.Arbitrary<SimulatedRun> = fc
     legMs: fc.double({ min: 0.05, max: 2, noNaN: true }),
     members: fc.constantFrom(3, 5, 9),
     share: fc.double({ min: 0, max: 1, noNaN: true }),
-    // The machines are cut off first: what is left loses its leader a little later, and may find another before they
-    // are back.
+    // The machines are cut off first. The rest lose their leader a little later, and may elect another before those are
+    // back.
     laterMs: fc.double({ min: 0, max: 300, noNaN: true }),
     lengthMs: fc.double({ min: 5, max: 900, noNaN: true }),
     afterMs: fc.double({ min: 0, max: 2_000, noNaN: true }),
@@ -144,11 +144,11 @@ const clientsWithFailover: fc.Arbitrary<SimulatedRun> = fc
     };
   });
 
-describe("an outage as a client with failover sees it, some of whose members are cut off", () => {
+describe("an outage seen by a client with failover, with some members cut off", () => {
   const findWith = (run: SimulatedRun) =>
     findOutages(probeSimulated(run), run.everyMs, { mostSilent: Math.floor((run.failover!.members - 1) / 2) }).outages;
 
-  it("begins and ends within its error bars, though questions waited for silent members before and after it", () => {
+  it("begins and ends within its error bars, though checks waited for silent members around it", () => {
     fc.assert(
       fc.property(clientsWithFailover, (run) => {
         const [truth] = run.outages;
@@ -167,7 +167,7 @@ describe("an outage as a client with failover sees it, some of whose members are
     );
   });
 
-  it("is found when it is longer than all members take in turn, and nothing is where there was none", () => {
+  it("is found if it is longer than a round of all members, and never invented", () => {
     fc.assert(
       fc.property(clientsWithFailover, (sample) => {
         const run = { ...sample, stalledSpans: [] };
@@ -232,7 +232,7 @@ describe("an outage", () => {
     assert.equal(outage?.lengthMs, 40);
   });
 
-  it("is not made shorter by a question that waited it out", () => {
+  it("is not shortened by a check that waited it out", () => {
     const waited: Row[] = steady(500, 900).map(([start]) => [start, 905, "g"]);
     const [outage, ...others] = find20(table(...steady(0, 500), ...waited, ...steady(920, 1_500)));
     assert.deepEqual(others, []);
@@ -242,7 +242,7 @@ describe("an outage", () => {
     assert.equal(outage.why, "answered late");
   });
 
-  it("is ended by each good answer, also a lone one", () => {
+  it("is ended by any good answer, even a lone one", () => {
     const observations = table(
       ...steady(0, 500),
       ...refused(500, 700),
@@ -256,7 +256,7 @@ describe("an outage", () => {
     );
   });
 
-  it("is not where the harness asked nothing", () => {
+  it("is not a period without checks", () => {
     const observations = table(...steady(0, 500), ...steady(2_000, 2_500));
     assert.deepEqual(find20(observations), []);
     const { silences } = findOutages(observations, 20);
@@ -264,40 +264,40 @@ describe("an outage", () => {
     assert.equal(silences[0]?.to, 2_001);
   });
 
-  it("is not where nothing could be told", () => {
+  it("is not a period of unknown answers", () => {
     const unknown: Row[] = steady(500, 900).map(([start, end]) => [start, end, "u", "no answer from the API"]);
     assert.deepEqual(find20(table(...steady(0, 500), ...unknown, ...steady(900, 1_000))), []);
   });
 
-  it("is not a question whose answer lay unread while the process stood still", () => {
+  it("is not an answer that lay unread during a stall", () => {
     const observations = table(...steady(0, 500), [500, 900, "g"], ...steady(900, 1_500));
     assert.deepEqual(find20(observations), []);
   });
 
-  it("has no end when there was none by the end of the run", () => {
+  it("has no end if it outlasted the run", () => {
     const [outage] = find20(table(...steady(0, 500), ...refused(500, 900)));
     assert.ok(outage);
     assert.equal(outage.end, null);
     assert.deepEqual(outage.length, { min: 379, max: Number.POSITIVE_INFINITY });
   });
 
-  it("may have begun before the first question", () => {
+  it("may have begun before the first check", () => {
     const [outage] = find20(table(...refused(0, 400), ...steady(400, 900)));
     assert.deepEqual(outage?.start, { min: 0, max: 1 });
     assert.deepEqual(outage?.end, { min: 380, max: 401 });
   });
 
-  it("is none when there are no observations, or only good ones", () => {
+  it("is not found in no observations, or only good ones", () => {
     assert.deepEqual(find20([]), []);
     assert.deepEqual(find20(table(...steady(0, 3_000))), []);
   });
 
-  it("is not made by answers that usually take longer than the interval", () => {
+  it("is not caused by answers that usually take longer than the interval", () => {
     const slow: Row[] = steady(0, 3_000).map(([start], index) => [start, start + 50 + (index % 7), "g"]);
     assert.deepEqual(find20(table(...slow)), []);
   });
 
-  it("tells its most frequent reason", () => {
+  it("reports its most frequent reason", () => {
     const rows = refused(500, 900).map(([start, end], index): Row => [
       start,
       end,
@@ -309,7 +309,7 @@ describe("an outage", () => {
 });
 
 describe("an outage that was noticed late", () => {
-  it("began when what has failed was asked, whatever was answered between that and its being noticed", () => {
+  it("began when the failed check was sent, whatever was answered before the failure was noticed", () => {
     const answer = (start: number, value: "good" | "bad"): Observation => ({
       start,
       end: start,
@@ -348,7 +348,7 @@ describe("an outage that begins while earlier checks are still waiting", () => {
       ],
       20,
     );
-    // Whoever asked at 2,100 got no answer until 3,900.
+    // A check sent at 2,100 got no answer until 3,900.
     assert.equal(outages.at(-1)!.length.max, 1_800);
   });
 });

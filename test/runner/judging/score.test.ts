@@ -28,7 +28,7 @@ describe("the score of a run", () => {
     });
   });
 
-  it("is below nought when one is broken, which nothing outweighs", () => {
+  it("is negative when any SLO is broken", () => {
     assert.deepEqual(scoreOf([slo("a", "held", 0), slo("b", "broken", 1.25)], "broken"), {
       value: -0.25,
       slo: "b",
@@ -39,7 +39,7 @@ describe("the score of a run", () => {
     assert.equal(scoreOf([slo("b", "broken", null)], "broken").value, 0);
   });
 
-  it("is not known when an SLO is not, unless another is broken", () => {
+  it("is unknown when an SLO is, unless another is broken", () => {
     assert.equal(scoreOf([slo("a", "held", 0), slo("b", "inconclusive", null)], "inconclusive").value, null);
     assert.equal(scoreOf([slo("a", "held", 0), slo("b", "inconclusive", 0.9)], "inconclusive").value, null);
     const both = scoreOf([slo("a", "broken", 1.5), slo("b", "inconclusive", null)], "broken");
@@ -47,19 +47,19 @@ describe("the score of a run", () => {
     assert.equal(scoreInWords(both), "−50% at most, as others are not known, by “a”");
   });
 
-  it("is not known of a run without an SLO, or that did not come to its own end", () => {
+  it("is unknown for a run without SLOs, or one that didn't finish", () => {
     assert.equal(scoreOf([], "inconclusive").value, null);
     assert.equal(scoreOf([slo("a", "held", 0)], "inconclusive").value, null);
   });
 
-  it("is never better for one more SLO", () => {
+  it("never improves with another SLO", () => {
     const any = fc
       .record({
         verdict: fc.constantFrom("held", "broken", "inconclusive"),
         used: fc.option(fc.double({ min: 0, max: 3, noNaN: true })),
       })
       .map(({ verdict, used }) => slo("x", verdict, used));
-    // What is not known may be anything: better than a broken one, and worse than a held one.
+    // Unknown ranks above broken and below held.
     const rank = (slos: readonly JudgedSlo[]): number => {
       const { value } = scoreOf(slos, slos.every(({ verdict }) => verdict === "held") ? "held" : "broken");
       return value ?? 1e-9;
@@ -82,7 +82,7 @@ describe("the score of an area", () => {
     score: { value },
   });
 
-  it("is that of the worst of its drills, each by its newest run", () => {
+  it("is that of its worst drill, each by its newest run", () => {
     const areas = areaScores([
       run("a", ["etcd", "zone"], "2026-11-01", -1),
       run("a", ["etcd", "zone"], "2026-11-02", 0.7),
@@ -94,7 +94,7 @@ describe("the score of an area", () => {
     ]);
   });
 
-  it("is not known when that of a drill is not, unless another is broken", () => {
+  it("is unknown when a drill's is, unless another is broken", () => {
     const known = run("a", ["etcd"], "2026-11-01", 0.4);
     const unknown = run("b", ["etcd"], "2026-11-01", null);
     assert.deepEqual(

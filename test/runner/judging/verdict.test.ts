@@ -32,9 +32,9 @@ function verdictOn({
 }
 
 describe("a run whose objectives were met", () => {
-  it("is held where all that was hit is back", () => assert.equal(verdictOn({}).value, "held"));
+  it("is held if all targets are back", () => assert.equal(verdictOn({}).value, "held"));
 
-  it("is inconclusive where something is missing, and names that first", () => {
+  it("is inconclusive if something is missing, and names that first", () => {
     const { value, exitCode, headline } = verdictOn({ missing: ["etcd member peer-1 does not answer"] });
     assert.deepEqual(
       [value, exitCode, headline],
@@ -46,7 +46,7 @@ describe("a run whose objectives were met", () => {
     );
   });
 
-  it("is inconclusive where a probe stayed bad that no objective is about, unless one wants it so", () => {
+  it("is inconclusive if a probe without an SLO stayed bad, unless an SLO wants it bad", () => {
     assert.equal(
       verdictOn({ quorum: "b" }).headline,
       "Inconclusive: Not everything was back 10 s after the fault: checks were still failing (probe quorum: connection refused).",
@@ -65,7 +65,7 @@ describe("a run whose objectives were met", () => {
     );
   });
 
-  it("is inconclusive where a service came and went until the recovery timeout, though its last answer was good", () => {
+  it("is inconclusive if a service flapped until the recovery timeout, though its last answer was good", () => {
     const flapping = Array.from({ length: 10 }, (_, second) => [
       ...answers(second * 1_000, second * 1_000 + 300, "b"),
       ...answers(second * 1_000 + 300, (second + 1) * 1_000),
@@ -87,7 +87,7 @@ describe("a run whose objectives were met", () => {
     );
   });
 
-  it("has shown nothing of what nobody watched to the end, as it was killed", () => {
+  it("proves nothing about what wasn't watched to the end because the run was killed", () => {
     const { entries } = new JournalBuilder().fault(0, "zone", [instance(1)]).observe("writes", answers(-5_800, 300));
     const [slo] = judge(entries).slos;
     assert.deepEqual(
@@ -96,7 +96,7 @@ describe("a run whose objectives were met", () => {
     );
   });
 
-  it("keeps the verdict that it had, where it is from before that was looked for", () => {
+  it("keeps its old verdict if it predates that check", () => {
     assert.equal(verdictOn({ quorum: "b", missing: ["etcd member peer-1 does not answer"], rules: 1 }).value, "held");
   });
 });
@@ -120,7 +120,7 @@ describe("a breach", () => {
     ).verdict;
   }
 
-  it("is what the verdict begins with: who reached whom, on which port, and when", () => {
+  it("leads the verdict: who reached whom, on which port, and when", () => {
     const { value, exitCode, headline } = judged([
       ...good(-5_000, 4_000),
       ...through(4_000, 6_000),
@@ -141,7 +141,7 @@ describe("a breach", () => {
     assert.match(headline, /^Breach: .* after the first fault\.$/);
   });
 
-  it("lets nobody say that the wall held, also when nothing was broken yet", () => {
+  it("keeps the wall from counting as held, even before any injection", () => {
     const { value, headline } = judged([...through(-5_000, -4_000), ...good(-4_000, 10_000)]);
     assert.equal(value, "inconclusive");
     assert.match(headline, /^Breach: .* before anything was broken\.$/);
@@ -173,11 +173,11 @@ describe("a drill with a response", () => {
   };
   const good = answers(0, 8_000);
 
-  it("is held when what was bad is well again", () => {
+  it("is held when the response fixed what was bad", () => {
     assert.equal(verdict([...answers(0, 1_500, "b"), ...answers(1_500, 8_000)]).value, "held");
   });
 
-  it("is not when nothing was bad: nobody knows then what the response is worth", () => {
+  it("is not held when nothing was bad, as the response is then untested", () => {
     const { value, exitCode, headline } = verdict(good);
     assert.deepEqual([value, exitCode], ["inconclusive", 4]);
     assert.equal(
@@ -186,7 +186,7 @@ describe("a drill with a response", () => {
     );
   });
 
-  it("is when a run without the response tells that something would have been", () => {
+  it("is held when a run without the response shows that something would have been bad", () => {
     assert.equal(
       verdict(good, [{ run: "run-1", well: [{ probe: "writes", minMs: 40_000, maxMs: 41_000 }] }]).value,
       "held",

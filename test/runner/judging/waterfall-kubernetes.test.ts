@@ -34,7 +34,7 @@ function pod(name: string, more: Partial<Target> = {}): Target {
   };
 }
 
-/** A pod's coming up from `fromMs` on, ready `readyMs` later. */
+/** A pod that starts at `fromMs`, and is ready `readyMs` later. */
 function comesUp(name: string, fromMs: number, readyMs: number, more: Milestone["detail"] = {}): Seen[] {
   const detail = { uid: `uid-${name}`, ...web, ...more };
   return [
@@ -79,7 +79,7 @@ const replacement = ({ steps }: Recovery): string | undefined =>
   steps.find(({ step }) => step === "replacement created")?.note;
 
 describe("the waterfall of a pod", () => {
-  it("begins with the call that hit the pod itself, not with the first of the injection", () => {
+  it("begins with the call that hit that pod, not with the injection's first", () => {
     const struck = [
       [pod("web-1"), 0],
       [pod("web-2"), 2_000],
@@ -113,7 +113,7 @@ describe("the waterfall of a pod", () => {
     );
   });
 
-  it("goes from its killing to an address of its Service, step by step", () => {
+  it("goes step by step from the kill to an address in its Service", () => {
     const [found] = recoveries(
       [...goes("web-1", 1_183), ...comesUp("web-9", 28, 400)],
       [{ atMs: 0, targets: [pod("web-1")] }],
@@ -134,7 +134,7 @@ describe("the waterfall of a pod", () => {
     );
   });
 
-  it("counts a step from the one before of its own, wherever the objectives were met", () => {
+  it("counts each step from its own previous one, wherever the SLOs were met", () => {
     const journal = new JournalBuilder(
       drill({
         probes: { web: { kind: "http", every: "100ms", timeout: "1s" } },
@@ -154,14 +154,14 @@ describe("the waterfall of a pod", () => {
     assert.ok(found!.steps.find(({ step }) => step === "started")!.tookMs! > 2_000);
   });
 
-  it("ends with ready where no Service sent requests to it", () => {
+  it("ends at ready if no Service routed to it", () => {
     const quiet = [...goes("web-1", 100), ...comesUp("web-9", 28, 400)].filter(([facet]) => facet === "pod");
     const [found] = recoveries(quiet, [{ atMs: 0, targets: [pod("web-1")] }]);
     assert.ok(!found!.steps.some(({ step }) => step === "address of its Service"));
     assert.deepEqual(found!.whole, { min: 410, max: 428 });
   });
 
-  it("does not take a pod that was there before for the replacement", () => {
+  it("doesn't mistake an existing pod for the replacement", () => {
     const [found] = recoveries(
       [...goes("web-1", 100), ...comesUp("web-2", -900, 300)],
       [{ atMs: 0, targets: [pod("web-1")] }],
@@ -170,7 +170,7 @@ describe("the waterfall of a pod", () => {
     assert.equal(found!.whole, null);
   });
 
-  it("takes no pod of another workload, or another namespace", () => {
+  it("ignores pods of other workloads and namespaces", () => {
     const others = [
       ...comesUp("db-9", 30, 300, { workload: "deployment/db" }),
       ...comesUp("web-8", 40, 300, { namespace: "other" }),
@@ -179,7 +179,7 @@ describe("the waterfall of a pod", () => {
     assert.equal(found!.whole, null);
   });
 
-  it("matches many killed in the order of their killing, and each newcomer once", () => {
+  it("matches killed pods to new ones in order, using each once", () => {
     const milestones = [
       ...goes("web-1", 90),
       ...goes("web-2", 95),
@@ -222,7 +222,7 @@ describe("the waterfall of a pod", () => {
     );
   });
 
-  it("passes over a newcomer that never became ready and went away again", () => {
+  it("skips a new pod that disappeared without becoming ready", () => {
     const failed: Seen[] = [
       ["pod", "web-8", "created", 20, 30, { uid: "uid-web-8", ...web }],
       ["pod", "web-8", "gone", 50, 60, { uid: "uid-web-8", ...web }],
@@ -234,7 +234,7 @@ describe("the waterfall of a pod", () => {
     assert.equal(replacement(found!), "web-9");
   });
 
-  it("takes a DaemonSet's on the same node, and a StatefulSet's of the same name", () => {
+  it("matches DaemonSet pods by node, and StatefulSet pods by name", () => {
     const daemon = { workload: "daemonset/agent" };
     const daemons = [
       ...comesUp("agent-8", 30, 300, { ...daemon, node: "node-2" }),
@@ -251,7 +251,7 @@ describe("the waterfall of a pod", () => {
     assert.equal(replacement(second!), "db-0");
   });
 
-  it("has nothing to come for a pod that no workload keeps alive", () => {
+  it("expects nothing for a pod without a controller", () => {
     const { workload: _none, ...alone } = pod("alone");
     const [found] = recoveries(goes("alone", 100), [{ atMs: 0, targets: [alone] }]);
     assert.deepEqual(
@@ -264,7 +264,7 @@ describe("the waterfall of a pod", () => {
     assert.equal(unseenWay(stays!), "not seen to disappear, and it has no replacement: no workload replaces it");
   });
 
-  it("tells of a pod that lived through its fault when it was ready again", () => {
+  it("shows when a pod that survived its fault was ready again", () => {
     const stopped: Seen[] = [
       ["pod", "web-1", "ready", null, 1, { uid: "uid-web-1", ...web }],
       ["pod", "web-1", "not ready", 2_990, 3_000, { uid: "uid-web-1", ...web }],
@@ -280,13 +280,13 @@ describe("the waterfall of a pod", () => {
     assert.deepEqual(untouched!.whole, { min: 0, max: 0 });
   });
 
-  it("tells nothing of a workload, which is not lost", () => {
+  it("has none for a workload, which isn't lost", () => {
     assert.deepEqual(recoveries([], [{ atMs: 0, targets: [pod("web", { kind: "workload" })] }]), []);
   });
 });
 
 describe("the lanes of pods and nodes", () => {
-  it("are those of what was hit and of what came in its place, each by its uid", () => {
+  it("are those of the targets and their replacements, by uid", () => {
     const journal = new JournalBuilder().fault(0, "kill", [pod("web-1")]);
     const seen: Seen[] = [
       ...goes("web-1", 900).slice(0, 1),
@@ -368,7 +368,7 @@ describe("the waterfall of a node", () => {
     assert.deepEqual(found!.whole, { min: 5_982, max: 6_000 });
   });
 
-  it("gives each of several machines of one name its own newcomer", () => {
+  it("gives each of several machines of one name its own replacement", () => {
     const milestones = [...before, ...lost(1, 600), ...lost(2, 600), ...comes(7, 5_000), ...comes(8, 7_000)];
     const found = recoveries(milestones, [{ atMs: 0, targets: [worker(1), worker(2)] }]);
     assert.deepEqual(
@@ -381,7 +381,7 @@ describe("the waterfall of a node", () => {
   const daemonComes = (name: string, fromMs: number, node: string) =>
     comesUp(name, fromMs, 300, { workload: "daemonset/agent", node });
 
-  it("is where the daemon's pod comes up that was on the lost one, under whatever name it comes", () => {
+  it("includes the replacement of its daemon pod, whatever the new node's name", () => {
     const others = daemonComes("agent-7", 2_000, "node-3");
     const milestones = [
       ...before,
@@ -406,13 +406,13 @@ describe("the waterfall of a node", () => {
     assert.ok(found.every(({ whole }) => whole !== null));
   });
 
-  it("leaves its daemon's pod not seen to come back when nothing was seen in its place", () => {
+  it("leaves its daemon pod as not seen to come back if nothing replaced it", () => {
     const milestones = [...before, ...lost(1, 600), ...daemonComes("agent-7", 2_000, "node-3")];
     const [, found] = recoveries(milestones, [{ atMs: 0, targets: [worker(1), daemon("agent-1", "node-1")] }]);
     assert.deepEqual([recoveryTime(found!), unseenWay(found!)], [null, "not seen to come back"]);
   });
 
-  it("is gone for good with its daemons when no group replaces its machine, and its other pods are not", () => {
+  it("is permanently gone with its daemons, but not its other pods, if no group replaces it", () => {
     const alone = { ...worker(1), group: undefined };
     const milestones = [
       ...before,
@@ -431,7 +431,7 @@ describe("the waterfall of a node", () => {
     ]);
   });
 
-  it("does not take the daemon's pod for gone for good that was killed before its node was lost", () => {
+  it("doesn't count a daemon pod as permanently gone if it was killed before its node", () => {
     const milestones = [...before, ...daemonComes("agent-2", 300, "node-1"), ...lost(1, 5_600)];
     const found = recoveries(milestones, [
       { atMs: 0, targets: [daemon("agent-1", "node-1")] },
@@ -477,7 +477,7 @@ describe("the first request through a daemon that was killed", () => {
     return servedSteps(target, fault, input as unknown as WaterfallInput);
   };
 
-  it("is when the last outage of what goes through its node ended, and of no other", () => {
+  it("is the end of the last outage through its node, and no other", () => {
     const found = steps(daemon, {
       "requests/ip-1": [outage(20, 1_500), outage(1_700, 2_000)],
       "requests/ip-2": [outage(20, 9_000)],
@@ -491,13 +491,13 @@ describe("the first request through a daemon that was killed", () => {
     });
   });
 
-  it("is not seen while the outage goes on", () => {
+  it("is not seen while the outage lasts", () => {
     assert.deepEqual(steps(daemon, { "requests/ip-1": [outage(20, null)] }), [
       { step: "first request served", at: null, source: "probe requests", remark: { code: "not-seen" } },
     ]);
   });
 
-  it("is not told where nothing failed, nobody asks through the node, or no daemon was hit", () => {
+  it("is omitted if nothing failed, no probe uses the node, or no daemon was hit", () => {
     assert.deepEqual(steps(daemon, { "requests/ip-1": [] }), []);
     assert.deepEqual(steps(daemon, { "requests/ip-2": [outage(20, 900)] }), []);
     assert.deepEqual(steps(daemon, { "requests/ip-1": [outage(20, 900)] }, "etcd-write"), []);

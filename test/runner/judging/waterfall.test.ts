@@ -56,7 +56,7 @@ const replaced: Seen[] = [
   ["member", "up", 4_250, 4_500, { lag: 0 }],
 ];
 
-/** `peer-1` is lost at 0; its milestones are those given. Writes are down for 1.24 s, groups for as long as is said. */
+/** `peer-1` is lost at 0, with the given milestones. Writes are down for 1.24 s, groups for the given time. */
 function recovery(
   milestones: readonly Seen[],
   target = instance(1),
@@ -82,7 +82,7 @@ function step(of: Recovery, name: string) {
 }
 
 describe("the recovery waterfall", () => {
-  it("tells each step with its error bar, in the order in which they happened", () => {
+  it("lists the steps in order, with their error bars", () => {
     const { steps, slowest, whole, target, zone, fault } = recovery([...before, ...leaderless, ...replaced]);
     assert.deepEqual([target, zone, fault], ["peer-1", "eu-west-1b", "zone"]);
     assert.deepEqual(
@@ -106,7 +106,7 @@ describe("the recovery waterfall", () => {
     assert.deepEqual(whole, { min: 4_242, max: 4_500 });
   });
 
-  it("counts for each machine from the call that hit it, not from the first of the injection", () => {
+  it("counts from the call that hit each machine, not from the injection's first", () => {
     const journal = new JournalBuilder();
     const struck = [
       [instance(1), 0],
@@ -155,7 +155,7 @@ describe("the recovery waterfall", () => {
     );
   });
 
-  it("tells how long each step took from the one before", () => {
+  it("shows how long each step took after the previous one", () => {
     const { steps } = recovery([...before, ...leaderless, ...replaced]);
     assert.equal(steps[0]?.tookMs, null);
     assert.equal(steps[1]?.tookMs, 26);
@@ -171,7 +171,7 @@ describe("the recovery waterfall", () => {
     assert.equal(step(found, "leader elected")?.note, "peer-2, term 4");
   });
 
-  it("lets no write come before the leader that it needs", () => {
+  it("never puts a write before the election that it needs", () => {
     const lateSight = recovery([...before, ["leader", "none", 0, 60], ["leader", "peer-2", 1_230, 1_400]]);
     assert.deepEqual(
       ["leader elected", "first write"].map((name) => step(lateSight, name)?.at),
@@ -184,13 +184,13 @@ describe("the recovery waterfall", () => {
     assert.ok(names.indexOf("leader elected") < names.indexOf("first write"), names.join(", "));
   });
 
-  it("has no election when another target of no concern led all the time", () => {
+  it("has no election if an unaffected member led throughout", () => {
     const found = recovery([["leader", "peer-9", null, -5_000], ...replaced]);
     assert.equal(step(found, "leader lost"), undefined);
     assert.equal(step(found, "leader elected"), undefined);
   });
 
-  it("does not take the old instance, its volume or its name for the new ones", () => {
+  it("doesn't mistake the old instance, volume or name for the new ones", () => {
     const found = recovery([
       ...before,
       ["dns", "10.200.1.5", null, 200],
@@ -213,13 +213,13 @@ describe("the recovery waterfall", () => {
     assert.equal(found.whole, null);
   });
 
-  it("counts a member that answers only after it was seen to be down", () => {
+  it("counts a member's answers only after it was seen down", () => {
     const found = recovery([...before, ...replaced.filter(([facet, state]) => facet !== "member" || state !== "down")]);
     assert.equal(step(found, "member caught up")?.at, null);
     assert.equal(step(found, "member caught up")?.note, "the member was not seen to be down");
   });
 
-  it("blames the wait for a majority on nobody whose process had long started", () => {
+  it("doesn't blame the wait for a majority on a member that started long before", () => {
     const found = recovery([
       ...before,
       ["leader", "none", -50, 60, { term: 3 }],
@@ -233,7 +233,7 @@ describe("the recovery waterfall", () => {
     assert.deepEqual(found.whole, { min: 11_942, max: 12_050 });
   });
 
-  it("counts the start that a member stayed from", () => {
+  it("counts the start after which a member stayed up", () => {
     const found = recovery([
       ...before,
       ...replaced.slice(0, -2),
@@ -245,7 +245,7 @@ describe("the recovery waterfall", () => {
     assert.deepEqual(step(found, "member started")?.at, { min: 4_500, max: 4_600 });
   });
 
-  it("puts steps that were not seen where they belong", () => {
+  it("puts unobserved steps where they belong", () => {
     const { steps, slowest } = recovery([...before, ...leaderless, ...replaced.slice(0, 5)]);
     assert.deepEqual(
       steps.map(({ step, at }) => `${step}${at ? "" : " ?"}`),
@@ -267,7 +267,7 @@ describe("the recovery waterfall", () => {
     assert.equal(slowest, "old instance gone");
   });
 
-  it("has only what can come for an instance without a group and without a member", () => {
+  it("has only the applicable steps for an instance without a group or member", () => {
     const found = recovery([...before, ...replaced], { ...instance(1), group: undefined, etcdMember: undefined });
     assert.deepEqual(
       found.steps.map(({ step }) => step).filter((name) => !/leader|write|SLO/.test(name)),
@@ -276,7 +276,7 @@ describe("the recovery waterfall", () => {
     assert.equal(found.forGood, "its machine is in no Auto Scaling Group");
   });
 
-  it("gives each of several machines of one group its own newcomer, and none of another group whose name begins alike", () => {
+  it("gives each machine of a group its own replacement, and none from a similarly named group", () => {
     const group = "master.k8s";
     const masters = [1, 2].map((index): Target => ({
       kind: "instance",
@@ -331,7 +331,7 @@ describe("the recovery waterfall", () => {
     assert.equal(step(first!, "volume attached")?.at?.max, 3_000);
   });
 
-  it("follows machines by their group where each is called after its id, and by their names where replacements keep them", () => {
+  it("follows machines by group if they are named after their ids, and by name if replacements keep it", () => {
     const lostOf = (name: string, id: string): Target => ({
       kind: "instance",
       name,
@@ -392,7 +392,7 @@ describe("the recovery waterfall", () => {
     );
   });
 
-  it("passes over a newcomer that ended before it ran", () => {
+  it("skips a replacement that was terminated before it ran", () => {
     const failed: Seen[] = [
       ["instance", "pending", 900, 1_000, { id: "i-0" }],
       ["instance", "terminated", 1_000, 1_100, { id: "i-0" }],
@@ -400,7 +400,7 @@ describe("the recovery waterfall", () => {
     assert.equal(step(recovery([...before, ...failed, ...replaced]), "new instance running")?.note, `instance ${next}`);
   });
 
-  it("has nothing of a replacement for an instance that lives through its fault, but its disk", () => {
+  it("has no replacement steps for an instance that survives its fault, only its disk", () => {
     const seen: Seen[] = [
       ...before,
       ["volume", "attached", null, 200, { id: "vol-1", instance: old }],
@@ -424,7 +424,7 @@ describe("the recovery waterfall", () => {
       .filter(({ step: name }) => !/leader|write|SLO/.test(name))
       .map(({ step: name, at, note }) => [name, at?.min, at?.max, note]);
 
-  it("tells of a member that was cut off when it could not be reached, when it could again, and when it had caught up", () => {
+  it("shows when a cut-off member was unreachable, reachable again, and caught up", () => {
     const found = recovery(
       [
         ...before,
@@ -444,7 +444,7 @@ describe("the recovery waterfall", () => {
     assert.equal(found.slowest, "member reachable");
   });
 
-  it("tells of a member that takes no new connections, though those that are open go on", () => {
+  it("shows a member that refuses new connections while open ones still work", () => {
     const found = recovery(
       [...before, ["door", "open", null, -4_000], ["door", "closed", -400, 900], ["door", "open", 9_000, 9_502]],
       lives,
@@ -458,7 +458,7 @@ describe("the recovery waterfall", () => {
     assert.deepEqual(found.whole, { min: 8_992, max: 9_502 });
   });
 
-  it("tells of a member that answers, but has lost its peers", () => {
+  it("shows a member that answers but has lost its peers", () => {
     const found = recovery([...before, ["member", "behind", 1_000, 1_200], ["member", "up", 6_000, 6_200]], lives);
     assert.deepEqual(told(found).slice(1), [
       ["member unreachable", 1_000, 1_200, "it answered, but had lost its peers"],
@@ -467,7 +467,7 @@ describe("the recovery waterfall", () => {
     ]);
   });
 
-  it("does not say of a member that it came back which was never down, or stays down", () => {
+  it("doesn't report the return of a member that was never down, or stays down", () => {
     const stayed = recovery(before, lives);
     assert.deepEqual(told(stayed).at(-1), [
       "member unreachable",
@@ -484,7 +484,7 @@ describe("the recovery waterfall", () => {
     assert.equal(recovery([...before, ["member", "down", -50, 150]], lives).whole, null);
   });
 
-  describe("of a machine that stays, without etcd", () => {
+  describe("of a surviving machine without etcd", () => {
     const worker: Target = { ...instance(1), etcdMember: undefined, node: "ip-10-0-0-1", survives: true };
     const way = (target: Target, milestones: readonly Milestone[]): Recovery => {
       const journal = new JournalBuilder().fault(0, "it", [target], { some: "record" });
@@ -507,7 +507,7 @@ describe("the recovery waterfall", () => {
         .slice(1)
         .map(([name, , max]) => [name, max]);
 
-    it("is back when it runs again, also where its group was told to leave it alone", () => {
+    it("is back when it runs again, even if its group was told to leave it alone", () => {
       const states: Milestone[] = [
         ["stopping", 300],
         ["stopped", 900],
@@ -552,7 +552,7 @@ describe("the recovery waterfall", () => {
       assert.equal(way(worker, [node("ready", 20), node("not ready", 3_000)]).whole, null);
     });
 
-    it("is back with its member of etcd, where that is asked by its address", () => {
+    it("is back with its etcd member, if that is probed by address", () => {
       const platform = samplePlatform({ member: () => ({ endpoint: "10.0.0.1" }) });
       const member = (state: string, seen: number): Milestone => ({
         facet: "member",
@@ -569,7 +569,7 @@ describe("the recovery waterfall", () => {
       assert.equal(found.whole?.max, 13_200);
     });
 
-    it("is told as restored, and not as back, where only its undo has looked", () => {
+    it("is reported as restored, not as back, if only its undo checked", () => {
       const found = way(worker, []);
       assert.match(recoveryTime(found)!, /^restored after /);
       assert.deepEqual(own(found), [["restored", 4_100]]);
@@ -577,7 +577,7 @@ describe("the recovery waterfall", () => {
     });
   });
 
-  it("ends when all is well again that an SLO is about, and names the one that was last", () => {
+  it("ends when everything with an SLO has recovered, and names the last", () => {
     const slos = [
       { name: "writes", probe: "writes", longestOutage: "5s" },
       { name: "every group is whole", probe: "groups", recoversWithin: "5m" },
@@ -604,7 +604,7 @@ describe("the recovery waterfall", () => {
     });
   });
 
-  it("tells of each part of a rolling fault by itself", () => {
+  it("shows each step of a rolling fault separately", () => {
     const scenario = drill({
       slos: [{ name: "writes", probe: "writes", longestOutage: "5s" }],
       recovery: { timeout: "10m", stableFor: "1s" },
@@ -626,7 +626,7 @@ describe("the recovery waterfall", () => {
     );
   });
 
-  it("says that writes went on when they did", () => {
+  it("says when writes were never interrupted", () => {
     const journal = new JournalBuilder().fault(0, "zone", [instance(1)]).observe("writes", answers(-5_800, 10_000));
     const [found] = judge(journal.end(1_000, 10_000).entries).waterfall;
     assert.deepEqual(step(found!, "first write"), {

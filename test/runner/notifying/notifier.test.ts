@@ -34,7 +34,7 @@ interface Sent {
   readonly atMs: number;
 }
 
-/** A run that is told of, and what came of it. */
+/** Sends the notifications of a run, and returns the results. */
 async function told(
   entries: readonly Entry[],
   answer: (sent: Sent, signal: AbortSignal) => Promise<number>,
@@ -70,7 +70,7 @@ const bodies = (sent: readonly Sent[], host: string): Record<string, unknown>[] 
     .map(({ message }) => JSON.parse(message.body) as Record<string, unknown>);
 
 describe("notifications", () => {
-  it("tell each receiver of what it wants to hear, in order, and write down that they did", async () => {
+  it("send each receiver the events it subscribed to, in order, and are recorded", async () => {
     const { sent, recorded, failed } = await told(story(), fine);
     const heard = bodies(sent, "ops.example.com");
     assert.deepEqual(
@@ -105,7 +105,7 @@ describe("notifications", () => {
     ]);
   });
 
-  it("tell once that a run is aborted, and why, without the secrets in it", async () => {
+  it("report an abort once, with its reason and without secrets", async () => {
     const mask = createMask();
     mask.add("hunter2-hunter2", { of: "x" });
     const { sent } = await told(story("aborted"), fine, mask);
@@ -145,7 +145,7 @@ describe("notifications", () => {
     );
   });
 
-  it("tell of Ctrl-C and firedrill stop as well, also when nothing was left to restore", async () => {
+  it("report Ctrl-C and firedrill stop, even if nothing was left to restore", async () => {
     const { sent } = await told(
       new JournalBuilder().fault(0, "zone").end(8_000, 9_000, "interrupted", "SIGINT").entries,
       fine,
@@ -160,7 +160,7 @@ describe("notifications", () => {
     );
   });
 
-  it("tell at the end of a run what it could not undo", async () => {
+  it("report at the end what couldn't be undone", async () => {
     const entries = new JournalBuilder()
       .fault(0, "zone", [], {})
       .end(8_000, 9_000, "not-undone", "could not be undone: fault zone: forbidden").entries;
@@ -175,7 +175,7 @@ describe("notifications", () => {
     );
   });
 
-  it("are signed as docs/reports.md tells receivers to verify it", async () => {
+  it("are signed as docs/reports.md describes", async () => {
     const { sent } = await told(story(), fine);
     const { headers, body } = sent.find(({ url }) => url.includes("ops"))!.message;
     const timestamp = headers["x-firedrill-timestamp"]!;
@@ -185,7 +185,7 @@ describe("notifications", () => {
     assert.equal(headers["x-firedrill-id"], "20261123T102133Z-etcd-zone-plus-one-7f3a/start");
   });
 
-  it("put a name from the platform into Slack so that it mentions nobody and links nowhere", async () => {
+  it("escape names from the platform, so that Slack makes no mentions or links", async () => {
     const { sent } = await told(
       new JournalBuilder()
         .observe("writes", answers(-5_000, 10, "b", { why: "<!channel> <https://x|y> & *b*" }))
@@ -220,7 +220,7 @@ describe("notifications", () => {
     });
   }
 
-  it("are tried again when the receiver is busy, signed anew", async () => {
+  it("are retried with a new signature when the receiver is busy", async () => {
     let asked = 0;
     const { sent, recorded } = await told(story(), async () => ((asked += 1) <= 2 ? 429 : 200));
     const first = sent.filter(({ message }) => message.headers["x-firedrill-id"]?.endsWith("/start"));
@@ -233,7 +233,7 @@ describe("notifications", () => {
     assert.ok(recorded.every(({ outcome }) => outcome === "delivered"));
   });
 
-  it("that failed are notes in the report, and make the run no longer", () => {
+  it("that fail become notes in the report, and don't delay the run", () => {
     const entries = story();
     const before = judge(entries);
     const last = entries.at(-1)!;
@@ -253,7 +253,7 @@ describe("notifications", () => {
       ["webhook ops could not be notified of the verdict: it answers 503"],
     );
     assert.deepEqual(judge([...entries, { ...late, outcome: "delivered" } as Entry]), before);
-    // Who has judged the run already needn't do it again.
+    // A caller that has already judged the run needn't do it again.
     const facts = factsOf([...entries, late]);
     assert.deepEqual(withNotifications(factsOf(entries), [...entries, late]), facts);
     assert.equal(withNotifications(facts, [...entries, late]), facts);

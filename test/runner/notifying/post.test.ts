@@ -13,7 +13,7 @@ describe("posting a message", () => {
       signal,
     );
 
-  it("sends it whole, and tells how it was answered", async () => {
+  it("sends all of it, and returns the response", async () => {
     server = await startServer((_, response) => response.writeHead(202).end("fine"));
     assert.equal(await post("/hook?x=1"), 202);
     const [{ line, headers, body }] = server.requests as [TestServer["requests"][number]];
@@ -23,18 +23,18 @@ describe("posting a message", () => {
     );
   });
 
-  it("does not follow where it is sent to", async () => {
+  it("doesn't follow redirects", async () => {
     server = await startServer((_, response) => response.writeHead(307, { location: "/elsewhere" }).end());
     assert.equal(await post(), 307);
     assert.equal(server.requests.length, 1);
   });
 
-  it("does not wait for the end of an answer that has none", async () => {
+  it("doesn't wait for an endless response", async () => {
     server = await startServer((_, response) => void response.writeHead(200).write("x"));
     assert.equal(await post(), 200);
   });
 
-  it("ends when it is no longer wanted", async () => {
+  it("ends when aborted", async () => {
     server = await startServer(() => undefined);
     await assert.rejects(post("/", AbortSignal.timeout(50)), { name: "AbortError" });
   });

@@ -74,8 +74,8 @@ function broken(statusOf: (url: string) => number = () => 200) {
   return { sent, attempts, undo: () => look([]), to: (part: string) => sent.filter(({ url }) => url.includes(part)) };
 }
 
-describe("what is not undone", () => {
-  it("is told at once, then more and more rarely, and at last that it is undone", async () => {
+describe("a failed undo", () => {
+  it("is reported at once, then less and less often, and again once it succeeds", async () => {
     const { attempts, undo, to } = broken();
     await attempts(600);
     await undo();
@@ -95,14 +95,14 @@ describe("what is not undone", () => {
     assert.equal(to("quiet").length, 0);
   });
 
-  it("is told again soon to whom it could not be delivered, and to nobody else", async () => {
+  it("is soon reported again, only to receivers that couldn't be reached", async () => {
     const { attempts, to } = broken((url) => (url.includes("ops") ? 403 : 200));
     await attempts(4);
     assert.deepEqual([to("ops").length, to("slack").length], [4, 1]);
     assert.equal(new Set(to("ops").map(({ id }) => id)).size, 1);
   });
 
-  it("is told to nobody when it was undone before anybody had heard of it", async () => {
+  it("is not reported if it succeeded before anyone was notified", async () => {
     const { sent, undo } = broken();
     await undo();
     assert.deepEqual(sent, []);

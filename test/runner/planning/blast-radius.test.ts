@@ -14,7 +14,7 @@ const targets = ids.map((id): Target => ({
   etcdMember: undefined,
 }));
 
-/** Every set that may be hit, the slow way. */
+/** Every set that may be hit, by brute force. */
 function outcomes(draws: readonly { readonly of: readonly string[]; readonly most: number }[]): Set<string>[] {
   const [draw, ...rest] = draws;
   if (!draw) return [new Set()];
@@ -24,12 +24,12 @@ function outcomes(draws: readonly { readonly of: readonly string[]; readonly mos
   return outcomes(rest).flatMap((others) => subsets.map((one) => new Set([...others, ...one])));
 }
 
-describe("the worst that others can draw", () => {
-  it("is all where nobody draws", () => {
+describe("the worst case when another tool picks the targets", () => {
+  it("is all of them if nothing is drawn", () => {
     assert.deepEqual(largestDraw({ targets }), targets);
   });
 
-  it("can come about, is the largest that can, and has as many of the first targets as any", () => {
+  it("is a possible draw, the largest, and has the most of the first targets", () => {
     const draw = fc.record({ by: fc.constant("x"), of: fc.subarray(ids), most: fc.integer({ min: 0, max: 5 }) });
     fc.assert(
       fc.property(fc.array(draw, { maxLength: 3 }), fc.integer({ min: 1, max: 5 }), (draws, first) => {

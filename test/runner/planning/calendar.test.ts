@@ -18,7 +18,7 @@ const asked = (overrides: object, at: string, takesMinutes = 10): string[] =>
   outsideHours(calendar(overrides), { wallMs: Date.parse(at), takesMs: takesMinutes * minuteMs });
 
 describe("the hours in which drills may run", () => {
-  // Berlin is one hour before UTC in winter and two in summer; 2026-11-27 is a Friday.
+  // Berlin is UTC+1 in winter and UTC+2 in summer; 2026-11-27 is a Friday.
   const open: [what: string, overrides: object, at: string, takesMinutes?: number][] = [
     ["always, where nothing is said", {}, "2026-11-27T03:00Z", 1_000_000],
     ["in the middle of the day", { windows: [office] }, "2026-11-27T11:00Z"],
@@ -153,7 +153,7 @@ describe("the hours in which drills may run", () => {
     });
   }
 
-  it("are closed when nobody says what time it is", () => {
+  it("are closed if the time is unknown", () => {
     assert.match(outsideHours(calendar({ windows: [wholeDay] }), undefined).join(), /could not be worked out/);
     assert.match(
       outsideHours({ ...calendar({ windows: [wholeDay] }), timeZone: undefined }, { wallMs: 0, takesMs: 0 }).join(),
@@ -161,12 +161,12 @@ describe("the hours in which drills may run", () => {
     );
   });
 
-  it("and every blackout that is in the way are told", () => {
+  it("are reported with every blackout that applies", () => {
     const blackouts = ["sale", "audit"].map((why) => ({ from: "2026-11-27", to: "2026-11-27", why }));
     assert.equal(asked({ windows: [{ days: ["mon"], ...wholeDay }], blackouts }, "2026-11-27T11:00Z").length, 3);
   });
 
-  it("are told in zones of the IANA database, or by an offset", () => {
+  it("use IANA time zones or an offset", () => {
     for (const name of [
       "UTC",
       "GMT",
@@ -282,7 +282,7 @@ describe("the longest that a drill may take", () => {
     });
   }
 
-  it("from one injection on is what that fault lasts and its recovery", () => {
+  it("from an injection on is that fault's duration plus the recovery", () => {
     const { recovery } = sampleScenario();
     assert.equal(longestFaultMs({}, faultOn(targets), recovery), 60_000);
     assert.equal(longestFaultMs({ for: 20_000 }, faultOn(targets, { waitsMs: 5_000 }), recovery), 85_000);

@@ -12,11 +12,11 @@ import { sampleEnvironment } from "../sample-platform.ts";
 
 const minuteMs = 60_000;
 
-describe("a drill with credentials that end before it could be over", () => {
+describe("a drill whose credentials may expire before it ends", () => {
   let folder: string;
   let files: { readonly cert: string; readonly key: string };
   let data: object;
-  /** When the certificate does. */
+  /** When the certificate expires. */
   let endsMs: number;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), "firedrill-ending-"));
@@ -32,7 +32,7 @@ describe("a drill with credentials that end before it could be over", () => {
   });
   after(() => rm(folder, { recursive: true }));
 
-  /** What is said of a drill that begins some minutes before the end, and may take half an hour. */
+  /** The messages for a 30-minute drill that starts some minutes before the expiry. */
   async function said(
     part: { readonly user?: object; readonly tls?: object },
     minutesBefore = 10,
@@ -60,7 +60,7 @@ describe("a drill with credentials that end before it could be over", () => {
     ['{"alg":"none"}', JSON.stringify({ exp }), "x"].map((part) => Buffer.from(part).toString("base64url")).join(".");
   const none = { refused: "", warned: "" };
 
-  it("is refused for a token and a certificate that are written out in the kubeconfig", async () => {
+  it("is refused for a token or a certificate embedded in the kubeconfig", async () => {
     assert.match(
       (await said({ user: { token: tokenUntil(endsMs / 1_000) } })).refused,
       /^the token of context c in \S+ expires at .* UTC, and this may take until .* UTC: renew it, or shorten recovery.timeout$/,
@@ -69,13 +69,13 @@ describe("a drill with credentials that end before it could be over", () => {
     assert.deepEqual(await said({ user: data }, 31), none);
   });
 
-  it("is refused for a certificate in a file that nobody has renewed in time, that of etcd as well", async () => {
+  it("is refused for a certificate file that wasn't renewed in time, including etcd's", async () => {
     const user = { "client-certificate": files.cert, "client-key": files.key };
     assert.match((await said({ user })).refused, /^the client certificate of context c in /);
     assert.match((await said({ tls: files })).refused, /^the client certificate for etcd in \S+cert\.pem expires at /);
   });
 
-  it("may begin where others renew them, or nobody says when they end", async () => {
+  it("may start if they are renewed externally, or have no known expiry", async () => {
     const token = tokenUntil(endsMs / 1_000);
     const exec = { apiVersion: "client.authentication.k8s.io/v1", command: "true", interactiveMode: "Never" };
     for (const user of [

@@ -2,7 +2,7 @@ import type { Scenario } from "../../../scenarios/schema.ts";
 import type { Kinds } from "../../../runner/kinds/index.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
-/** Drills that together have every fault and every probe there is, each as its example says. */
+/** Drills that together use the example of every fault and probe. */
 export function everyKind({ faults, probes }: Kinds): Scenario[] {
   const withExample = (kinds: Kinds["faults"] | Kinds["probes"]): object[] =>
     Object.entries(kinds).map(([kind, { example }]) => ({ id: kind, kind, ...example }));

@@ -36,7 +36,7 @@ const withFault = (change: Partial<PlannedFault>): Fingerprinted => ({
 });
 
 describe("the hash of a plan", () => {
-  it("is its seed and a whole SHA-256", () => {
+  it("is its seed and a full SHA-256", () => {
     assert.match(fingerprint(base), /^7-[0-9a-f]{64}$/);
     assert.equal(seedOf(fingerprint(base)), 7);
     const sha256 = "0123456789abcdef".repeat(4);
@@ -91,7 +91,7 @@ describe("the hash of a plan", () => {
   for (const [name, other] of different)
     it(`changes when ${name}`, () => assert.notEqual(fingerprint(other), fingerprint(base)));
 
-  it("changes with a command and with its script, and is the same in everybody's checkout", async () => {
+  it("changes with a command and its script, and is the same in every checkout", async () => {
     const top = mkdtempSync(join(tmpdir(), "firedrill-fingerprint-"));
     const hashes = async (change: object = {}, script = "true"): Promise<string[]> => {
       const file = join(mkdtempSync(join(top, "checkout-")), "staging.yaml");
@@ -124,7 +124,7 @@ describe("the hash of a plan", () => {
     }
   });
 
-  it("of one fault tells whether it is still what it was", () => {
+  it("of one fault shows whether that has changed", () => {
     assert.ok(isSameFault(fault, { ...fault, says: "in other words" }));
     assert.ok(!isSameFault(fault, { ...fault, targets: [] }));
   });

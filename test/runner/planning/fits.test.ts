@@ -22,7 +22,7 @@ const scenarios = await Promise.all(
 interface Layout {
   readonly environment: Environment;
   readonly inventory: Inventory;
-  /** In which order they come, as far as they are named. */
+  /** The expected order of those that are named. */
   readonly fitting: readonly string[];
   readonly reasons: Readonly<Record<string, string>>;
 }
@@ -71,7 +71,7 @@ function everyThird({ instances, groups, etcd, ...inventory }: Inventory): Inven
   };
 }
 
-/** Each with what is there, and nothing besides. */
+/** Each layout has only what it names. */
 const layouts: Readonly<Record<string, Layout>> = {
   "nine members on AWS in three zones": {
     environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),

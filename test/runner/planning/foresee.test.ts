@@ -64,7 +64,7 @@ describe("what follows from a plan", () => {
 
   const drillOf = (fault: object) => sampleScenario({ faults: [{ id: "f", at: 0, ...fault }] as never, probes, slos });
 
-  /** For each SLO, the verdict that is expected (or "open") and why. */
+  /** For each SLO, the expected verdict (or "open") and why. */
   const told = (expected: readonly Expectation[]) =>
     Object.fromEntries(expected.map(({ slo, verdict = "open", says }) => [slo, `${verdict}: ${says}`]));
 
@@ -124,14 +124,14 @@ describe("what follows from a plan", () => {
     });
   }
 
-  it("what is only cut off is down for as long as the drill says", () => {
+  it("a target that is only cut off is down for the fault's duration", () => {
     const inventory = samplePlatform();
     const plan = planOf(faultOn(machinesOf(inventory, 5), { kind: "network-cut", undo: {} }));
     const expected = foresee(drillOf({ kind: "network-cut", for: 30_000 }), kinds, { plan, inventory });
     assert.equal(told(expected)["members"], "open: hit: peer-5, for 30s");
   });
 
-  it("pods of Jobs and static ones stand in for none", async () => {
+  it("Job pods and static pods don't count as replicas", async () => {
     const job = (n: number) => ({
       ...pod(n),
       name: `backup-${n}`,

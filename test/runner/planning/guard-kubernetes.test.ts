@@ -10,7 +10,7 @@ import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, guardInput, identity, kubernetes, nodesOf, podsOf } from "./sample-plan.ts";
 
-describe("guard, of Kubernetes", () => {
+describe("the guard, on Kubernetes", () => {
   let aws: FakeAws;
   beforeEach(() => {
     aws = new FakeAws();
@@ -32,12 +32,12 @@ describe("guard, of Kubernetes", () => {
     );
   }
 
-  it("lets some of the replicas go", () => {
+  it("allows hitting some replicas", () => {
     assert.deepEqual(refusals(web(1, 2, 3)), []);
     assert.deepEqual(refusals(web(1, 2, 3, 4, 5)), []);
   });
 
-  it("refuses every replica of a workload, unless the drill says so", () => {
+  it("refuses to hit every replica, unless the drill allows it", () => {
     const [refusal] = refusals(web(1, 2, 3, 4, 5, 6));
     assert.match(
       refusal!,
@@ -46,7 +46,7 @@ describe("guard, of Kubernetes", () => {
     assert.deepEqual(refusals(web(1, 2, 3, 4, 5, 6), { limits: { podsOfWorkload: "all" } }), []);
   });
 
-  it("counts those that are not ready as down, and none of them twice", () => {
+  it("counts unready replicas as down, once each", () => {
     aws.kubernetes.get("pods", "web-6").status.conditions = [];
     assert.match(refusals(web(1, 2, 3, 4, 5))[0]!, /6 of 6 pods .* \(1 not ready now \+ 5 to be taken\)/);
     assert.deepEqual(refusals(web(1, 2, 3, 4, 6)), []);
@@ -56,7 +56,7 @@ describe("guard, of Kubernetes", () => {
     assert.deepEqual(refusals(web(1, 2, 3, 4, 5, 6), { fault: { rolling: true } }), []);
   });
 
-  it("holds a number and a share of one workload", () => {
+  it("enforces a count and a share per workload", () => {
     assert.match(refusals(web(1, 2, 3), { limits: { podsOfWorkload: 2 } })[0]!, /3 of 6 .*limits\.podsOfWorkload is 2/);
     assert.match(
       refusals(web(1, 2, 3, 4), { limits: { podsOfWorkload: "50%" } })[0]!,
@@ -71,7 +71,7 @@ describe("guard, of Kubernetes", () => {
     assert.match(refusals(pods("lonely"))[0]!, /1 of 1 pods of pod\/lonely/);
   });
 
-  it("refuses to scale to nothing", () => {
+  it("refuses to scale to zero", () => {
     const [deployment] = aws.kubernetes.cluster().workloads;
     assert.match(refusals([workloadTarget(deployment!, 6)])[0]!, /6 of 6 pods of deployment\/web/);
     assert.deepEqual(refusals([workloadTarget(deployment!, 4)]), []);
@@ -128,7 +128,7 @@ describe("guard, of Kubernetes", () => {
     assert.match(refusals(web(1))[0]!, /^namespace shop is terminating/);
   });
 
-  it("refuses another cluster, and one whose name could not be told", () => {
+  it("refuses the wrong cluster, and one that can't be identified", () => {
     assert.match(
       refusals(web(1), { clusterUid: "other" })[0]!,
       /^context staging leads to Kubernetes cluster other, the environment file names cluster-1/,
@@ -136,7 +136,7 @@ describe("guard, of Kubernetes", () => {
     assert.match(refusals(web(1), { clusterUid: "" })[0]!, /cluster \(unknown\)/);
   });
 
-  it("refuses what the cluster does not tell of, and all while it was not looked at", () => {
+  it("refuses targets that the cluster doesn't list, and all of them if it wasn't read", () => {
     const cluster = aws.inventory().kubernetes;
     for (const [targets, known, says] of [
       [

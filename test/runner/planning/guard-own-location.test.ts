@@ -20,7 +20,7 @@ const drain = (n: number) => faultOn(nodesOf(platform, n), { kind: "node-drain" 
 const terminate = (...numbers: number[]) => faultOn(machinesOf(platform, ...numbers));
 const byKubeconfig = { environment: sampleEnvironment({ kubernetes }) };
 
-describe("guard, of a harness that is a pod", () => {
+describe("the guard, when firedrill runs in a pod", () => {
   const ownNode =
     /^fault f would hit node node-1, on which firedrill itself runs; select another, or run it elsewhere$/m;
   const ownZone = /^fault f would hit zone eu-west-1a, in which firedrill itself runs; choose another zone/m;
@@ -82,7 +82,7 @@ describe("guard, of a harness that is a pod", () => {
     });
   }
 
-  it("draws another zone than its own, where a drill takes any", async () => {
+  it("picks a zone other than its own if the drill takes any", async () => {
     const kinds = await loadKinds();
     const aws = new FakeAws();
     const scenario = sampleScenario({
@@ -96,8 +96,8 @@ describe("guard, of a harness that is a pod", () => {
   });
 });
 
-describe("where the harness stands", () => {
-  it("is known from what Kubernetes gives a pod", () => {
+describe("firedrill's own location", () => {
+  it("comes from what Kubernetes gives a pod", () => {
     const given = {
       KUBERNETES_SERVICE_HOST: "10.0.0.1",
       POD_NAME: "p",
@@ -108,7 +108,7 @@ describe("where the harness stands", () => {
     assert.deepEqual(ownPlace(given), { pod: "p", namespace: "n", node: "node-1", zone: undefined });
   });
 
-  it("is no concern outside of a cluster, whatever variables there are", () => {
+  it("is ignored outside a cluster, whatever variables are set", () => {
     assert.equal(ownPlace({ POD_NAME: "p", NODE_NAME: "n" }), undefined);
   });
 });

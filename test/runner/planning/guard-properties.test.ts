@@ -24,7 +24,7 @@ const everything: readonly Target[] = [
   ...cluster.workloads.filter(({ kind }) => kind === "deployment").map((workload) => workloadTarget(workload, 3)),
 ];
 
-/** Each a reason to refuse some things; a question has one or two of them, as more would hide each other. */
+/** Each rule refuses something. An input gets one or two, as more would hide each other. */
 const environmentRules: readonly object[] = [
   {},
   { protected: true },
@@ -72,7 +72,7 @@ const limitsOfDrills: readonly object[] = [
   {},
 ];
 
-/** A question to the guard in which all is known. */
+/** An input for the guard in which everything is known. */
 const questions: fc.Arbitrary<GuardInput> = fc
   .record({
     environment: fc.constantFrom(...environments),
@@ -103,7 +103,7 @@ const questions: fc.Arbitrary<GuardInput> = fc
     before: platform,
     faults: [faultOn(targets, { kind: "k", groups })],
     hit: [],
-    // Whose cluster it is counts where Kubernetes is touched: there it is looked at.
+    // The cluster's identity matters, and is read, only if Kubernetes is touched.
     identity: {
       ...identity,
       groupAccounts: [identity.accountId],
@@ -133,7 +133,7 @@ const ofTargets =
     })),
   });
 
-/** Each removes something that was known; what isn't there any more is undefined, not another value. */
+/** Each makes something unknown: undefined, not another value. */
 const blindnesses: Readonly<Record<string, Blindness>> = {
   "no account": (input) => ({ ...input, identity: { ...input.identity, accountId: undefined } }),
   "no region": (input) => ({ ...input, identity: { ...input.identity, regions: undefined } }),
@@ -190,7 +190,7 @@ const blindnesses: Readonly<Record<string, Blindness>> = {
 };
 
 describe("the guard", () => {
-  it("lets nothing through for not knowing what it would refuse if it knew", () => {
+  it("never allows with less information what it would refuse with more", () => {
     const kept = new Set<string>();
     fc.assert(
       fc.property(
@@ -209,14 +209,14 @@ describe("the guard", () => {
     assert.deepEqual([...kept].sort(), Object.keys(blindnesses).sort());
   });
 
-  it("does let things through when all is known, so that there is something to hold", () => {
+  it("does allow some drills when everything is known, so the check above isn't vacuous", () => {
     const through = fc
       .sample(questions, { numRuns: 500, seed: 7 })
       .filter((question) => refusalsFor(question).length === 0);
     assert.ok(through.length > 10, `${through.length} of 500`);
   });
 
-  it("gives no reason that does not say what to do", () => {
+  it("says what to do in every refusal", () => {
     fc.assert(
       fc.property(questions, fc.subarray(Object.keys(blindnesses), { maxLength: 5 }), (question, blind) => {
         const told = refusalsFor(blind.reduce((input, name) => blindnesses[name]!(input), question));

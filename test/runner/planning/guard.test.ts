@@ -312,7 +312,7 @@ describe("guard", () => {
 });
 
 describe("probes that do more than read", () => {
-  it("are those that post, publish or run scripts, and not those with keys of their own", async () => {
+  it("are those that post, publish or run scripts, not those that write their own keys", async () => {
     const kinds = await loadKinds();
     const all = Object.fromEntries(Object.keys(kinds.probes).map((kind) => [kind, { kind, method: "GET" }]));
     assert.deepEqual(
@@ -356,7 +356,7 @@ function lasting(ms: number): GuardInput {
   return kill([1], { scenario, fault: { undo: {} }, rules: { maxFaultMinutes: 1 } });
 }
 
-/** The first three machines in a group of their own; the last of them as told. */
+/** The first three machines in their own group, with changes to the last. */
 function grouped(last: Partial<GroupMember> = {}, desired = 3, weight?: number): Inventory {
   const platform = samplePlatform({ instance: (n) => (n <= 3 ? { group: "workers" } : {}) });
   const workers = group("workers", desired, [1, 2, 3]);

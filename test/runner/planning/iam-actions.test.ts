@@ -18,8 +18,8 @@ const narrowed = {
   aws: { ...environment.aws!, policy: { vpcs: ["vpc-0a1b"], volumeTags: { role: "etcd" }, kmsKeys: [kmsKey] } },
 };
 
-describe("what is known of AWS's actions", () => {
-  it("is what its Service Authorization Reference says: each thing that a call has to be about, and none that it is never about", async () => {
+describe("the table of AWS actions", () => {
+  it("matches the Service Authorization Reference: all required resource types, and no others", async () => {
     for (const [action, about] of Object.entries(actions)) {
       const { resourceTypes } = await details(action);
       const types = resourceTypes.map(({ name }) => name);
@@ -29,7 +29,7 @@ describe("what is known of AWS's actions", () => {
     }
   });
 
-  it("lets commands run by one document of AWS alone, and only on machines that have opted in", () => {
+  it("allows commands only through one AWS document, and only on opted-in machines", () => {
     const reached = { ...environment, reach: { ssm: {} } };
     const drills = [drillOf({ kind: "cpu-pressure", select: { role: "etcd" } })];
     const allowing = statementsFor(rightsOf(drills, kinds, { environment: reached }), drills, kinds, reached).filter(
@@ -45,7 +45,7 @@ describe("what is known of AWS's actions", () => {
     );
   });
 
-  it("changes only the templates, web ACLs and load balancers that the drills name", () => {
+  it("allows changes only to the templates, web ACLs and load balancers that the drills name", () => {
     const faults = [
       { kind: "fis-experiment", template: "EXT1" },
       { kind: "edge-rule", acl: "shop" },
@@ -68,7 +68,7 @@ describe("what is known of AWS's actions", () => {
     );
   });
 
-  it("changes no volume, network or key that aws.policy leaves out, and stops only its own experiments", () => {
+  it("allows no change to volumes, networks or keys outside aws.policy, and stops only its own experiments", () => {
     const rights = rightsOf(scenarios, kinds);
     const statements = statementsFor(rights, scenarios, kinds, narrowed);
     const open = statements.filter(
@@ -108,7 +108,7 @@ describe("what is known of AWS's actions", () => {
     );
   });
 
-  it("covers every right of every fault and probe that AWS can restrict", async () => {
+  it("covers every restrictable permission of every fault and probe", async () => {
     const { iam } = rightsOf(scenarios, kinds, { looks: true });
     for (const action of iam) {
       assert.ok(await iamActionExists(...(action.split(":") as [string, string])), `there is no ${action}`);
@@ -123,7 +123,7 @@ describe("what is known of AWS's actions", () => {
     }
   });
 
-  it("has those that a forecast asks for", async () => {
+  it("includes those of a forecast", async () => {
     for (const action of forecastRights.iam)
       assert.ok(await iamActionExists(...(action.split(":") as [string, string])), `there is no ${action}`);
   });

@@ -11,8 +11,8 @@ import { drillOf } from "./every-kind.ts";
 
 const kinds = await loadKinds();
 
-describe("the rights that drills need", () => {
-  it("are in the namespace of the selection what is enough there, and in the cluster what is not", () => {
+describe("the permissions that drills need", () => {
+  it("are in the selection's namespace where possible, and otherwise cluster-wide", () => {
     const rights = rightsOf([drillOf({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
     const roles = rolesFor(rights);
     assert.deepEqual(
@@ -36,7 +36,7 @@ describe("the rights that drills need", () => {
     assert.equal(policyFor(rights), null, "nothing of AWS is touched");
   });
 
-  it("are in the whole cluster where neither drill nor environment name a namespace, and said once", () => {
+  it("are cluster-wide, and listed once, if neither drill nor environment names a namespace", () => {
     const rights = rightsOf(
       [drillOf({ kind: "pod-kill" }, { kind: "pod-kill", select: { namespace: "shop" } })],
       kinds,
@@ -45,13 +45,13 @@ describe("the rights that drills need", () => {
   });
 
   const staging = sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["shop", "ops"] } });
-  /** What is in the whole cluster, for each fault or probe by itself. */
+  /** The cluster-wide rules of each fault or probe. */
   const clusterWide = (...scenarios: Parameters<typeof rightsOf>[0]) =>
     rightsOf(scenarios, kinds, { looks: true, harness: true, environment: staging })
       .rbac.filter(({ namespace }) => namespace === undefined)
       .map(({ resource }) => resource);
 
-  it("are in the namespaces that the environment allows where a drill names none: only nodes and namespaces are the whole cluster's", () => {
+  it("are in the environment's namespaces if a drill names none, except for nodes and namespaces", () => {
     const ofNodes = ["etcd-member-kill", "node-drain", "node-loss"];
     for (const [kind, { permissions }] of Object.entries(kinds.faults)) {
       if (!permissions.rbac) continue;
@@ -77,7 +77,7 @@ describe("the rights that drills need", () => {
     );
   });
 
-  it("have those for the walls of the environment, whatever the drill is about", () => {
+  it("include those for the environment's walls, in every drill", () => {
     const walled = {
       ...staging,
       reach: { ssm: {} },
@@ -88,7 +88,7 @@ describe("the rights that drills need", () => {
     assert.ok(platforms.has("reach"));
   });
 
-  it("have those for getting onto nodes, from which a fault may be seen to take effect", () => {
+  it("include node access, to observe a fault's effect", () => {
     const reached = { ...staging, reach: { kubernetes: { image: "busybox", namespace: "ways" } } };
     const inWays = (kind: string) =>
       rightsOf([drillOf({ kind })], kinds, { looks: true, environment: reached }).rbac.flatMap(
@@ -97,7 +97,7 @@ describe("the rights that drills need", () => {
     assert.deepEqual(["pod-kill", "network-deny"].map(inWays), [[], ["pods", "pods/exec"]]);
   });
 
-  it("have those of the lock and of the watchdog in their namespaces, and are given to accounts by bindings", () => {
+  it("include those of the lock and the watchdog in their namespaces, with bindings", () => {
     const environment = {
       ...staging,
       lock: { lease: { namespace: "locks", name: "x" } },
@@ -133,7 +133,7 @@ describe("the rights that drills need", () => {
     );
   });
 
-  it("have all pods of the cluster where the environment denies some, and a fault hits machines", () => {
+  it("cover all pods if the environment denies some and a fault hits machines", () => {
     const denying = { ...staging, deny: { namespaces: ["kube-system"] } };
     const pods = (kind: string) =>
       rightsOf([drillOf({ kind })], kinds, { environment: denying }).rbac.filter(
@@ -142,7 +142,7 @@ describe("the rights that drills need", () => {
     assert.deepEqual(["instance-stop", "pod-kill"].map(pods), [1, 0]);
   });
 
-  it("of the harness's own Lease are in one namespace: leader elections and heartbeats are Leases, too", () => {
+  it("limit firedrill's Lease to one namespace, as leader elections and heartbeats use Leases too", () => {
     const scenario = {
       ...drillOf({ kind: "pod-kill", select: { namespace: "shop" } }),
       probes: { api: { kind: "kube-api", every: 500, timeout: 2_000 } },
@@ -161,7 +161,7 @@ describe("the rights that drills need", () => {
     );
   });
 
-  it("are enough to find again without a journal what has to be put back", () => {
+  it("are enough for a sweep", () => {
     const { iam } = rightsOf([drillOf({ kind: "instance-isolate" })], kinds);
     assert.ok(iam.includes("ec2:DescribeTags"));
     const { rbac, iam: none } = rightsOf([drillOf({ kind: "deployment-scale", select: { namespace: "shop" } })], kinds);
@@ -172,7 +172,7 @@ describe("the rights that drills need", () => {
     );
   });
 
-  it("name the platforms that a drill cannot do without", () => {
+  it("name the platforms that a drill requires", () => {
     const platformsOf = (...kinds_: string[]): string[] =>
       [...rightsOf([drillOf(...kinds_.map((kind) => ({ kind })))], kinds).platforms].sort();
     assert.deepEqual(platformsOf("etcd-member-kill"), [], "a member may be a machine or a pod");
@@ -181,11 +181,11 @@ describe("the rights that drills need", () => {
     assert.deepEqual(platformsOf("pod-kill"), ["kubernetes"]);
   });
 
-  it("name the right to a key of the customer, which a machine with an encrypted volume needs to start again", () => {
+  it("include the customer-managed key that a machine with an encrypted volume needs to restart", () => {
     assert.ok(rightsOf([drillOf({ kind: "instance-stop" })], kinds).iam.includes("kms:CreateGrant"));
   });
 
-  it("name the actions of AWS, those of looking included", () => {
+  it("list the AWS actions, including reads", () => {
     const { iam } = rightsOf([drillOf({ kind: "node-loss" })], kinds);
     assert.deepEqual(iam, [
       "autoscaling:DescribeAutoScalingGroups",
@@ -199,8 +199,8 @@ describe("the rights that drills need", () => {
   });
 });
 
-describe("a doctor", () => {
-  it("asks as the API wants it, and tells each permission that is missing", async () => {
+describe("doctor", () => {
+  it("asks in the API's format, and reports each missing permission", async () => {
     const asked: string[] = [];
     const connection = {
       request: async ({ body }: { body: { spec: { resourceAttributes: Record<string, string> } } }) => {
@@ -222,7 +222,7 @@ describe("a doctor", () => {
     assert.ok(checked > 5);
   });
 
-  it("asks before a run for what its lock and its watchdog need, and for the latter only where it has something to undo", async () => {
+  it("checks the lock's permissions before a run, and the watchdog's only if there is an undo", async () => {
     const connection = {
       request: async ({ body }: { body: { spec: { resourceAttributes: { resource: string } } } }) => ({
         status: { allowed: !["leases", "jobs"].includes(body.spec.resourceAttributes.resource) },
@@ -259,7 +259,7 @@ describe("a doctor", () => {
     );
   });
 
-  it("tells what EC2 denies in a dry run, and what nobody can be asked about", async () => {
+  it("reports what an EC2 dry run denies, and what can't be checked", async () => {
     const ec2 = {
       examples: async () => ({ instances: [] }),
       mayWe: async (action: string) =>
@@ -278,7 +278,7 @@ describe("a doctor", () => {
     assert.deepEqual(unknown, ["ec2:RunInstances, autoscaling:SuspendProcesses: there is no dry run for these"]);
   });
 
-  it("asks for what only the undo needs, and for what could not be taken back only when EC2 has carried out nothing before", async () => {
+  it("checks permissions of the undo, and irreversible ones only if EC2 has honoured every dry run so far", async () => {
     const asked: string[] = [];
     const answers: Record<string, () => unknown> = {
       PassRole: () => ({ lacks: "iam:PassRole on arn:aws:iam::1:role/machine" }),

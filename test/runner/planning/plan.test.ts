@@ -34,7 +34,7 @@ describe("plan", () => {
     return makePlan({ scenario: sampleScenario({ faults, probes }), world, kinds, inventory, seed });
   }
 
-  it("draws only among what the environment lets it hit, and takes all where all are meant", async () => {
+  it("picks only among allowed targets, but takes all if the drill says all", async () => {
     const inventory = samplePlatform({ instance: (n) => (n === 5 ? { tags: { drills: "allowed" } } : {}) });
     const environment = sampleEnvironment({ optIn: { tags: { drills: "allowed" } } });
     const hit = async (select: object, seed: number): Promise<string[]> =>
@@ -47,7 +47,7 @@ describe("plan", () => {
     assert.equal((await hit({ zone: "eu-west-1a", pick: 1 }, 1)).length, 1);
   });
 
-  it("says that an earlier fault has all that a selection means, and how both can hit it", async () => {
+  it("says when an earlier fault has all of a selection, and how both can hit it", async () => {
     const both = (select: object, more = {}) =>
       plan([
         { id: "first", kind: "instance-terminate", select: { names: ["peer-1"] } },
@@ -78,7 +78,7 @@ describe("plan", () => {
     assert.deepEqual(quorum, { voters: 9, down: 0, taken: 4, needed: 5, holds: true });
   });
 
-  it("takes no zone for lost of which only one machine without a role is hit", async () => {
+  it("doesn't count a zone as lost when one machine without a role is hit", async () => {
     const platform = samplePlatform();
     const inventory = { ...platform, instances: platform.instances.map((instance) => ({ ...instance, roles: [] })) };
     const lostBy = async (names: readonly string[]): Promise<readonly string[]> =>
@@ -88,7 +88,7 @@ describe("plan", () => {
     assert.deepEqual([await lostBy(there.slice(0, 1)), await lostBy(there)], [[], [zones[0]]]);
   });
 
-  it("counts members of etcd that run in pods, whatever is done to the pods", async () => {
+  it("counts etcd members in pods, whatever the fault does to the pods", async () => {
     const numbers = [1, 2, 3, 4, 5, 6, 7, 8, 9];
     const platform = samplePlatform({
       member: (n) => ({ instanceId: undefined, clientUrls: [`http://etcd-${n}.etcd:2379`] }),
@@ -134,7 +134,7 @@ describe("plan", () => {
     assert.equal(quorumSum([workload], inventory)?.taken, 2);
   });
 
-  it("draws the same targets from the same seed, and others from others", async () => {
+  it("picks the same targets for the same seed, and others for other seeds", async () => {
     const names = async (seed: number) =>
       JSON.stringify((await plan(zonePlusOne, seed)).faults.map((fault) => fault.targets));
     assert.equal(await names(11), await names(11));
@@ -142,7 +142,7 @@ describe("plan", () => {
     assert.ok(drawn.size > 10, `40 seeds gave ${drawn.size} different plans`);
   });
 
-  it("chooses one zone for a parameter, for the probes that use it too", async () => {
+  it("chooses one zone for a parameter, also for the probes that use it", async () => {
     const probes = {
       p: { kind: "asg-capacity", select: { role: "etcd", zone: { any: "zone" } } },
       q: { kind: "asg-capacity", select: { zone: { any: "other" } } },
@@ -161,7 +161,7 @@ describe("plan", () => {
     );
   });
 
-  it("never takes the leader for a follower", async () => {
+  it("never picks the leader as a follower", async () => {
     const { faults } = await plan([{ id: "followers", kind: "etcd-member-kill", select: { follower: true } }]);
     assert.deepEqual(
       faults[0]!.targets.map((target) => target.name),
@@ -169,13 +169,13 @@ describe("plan", () => {
     );
   });
 
-  it("does not choose twice what an earlier fault takes", async () => {
+  it("doesn't pick an earlier fault's targets again", async () => {
     const one = (id: string) => ({ id, kind: "instance-terminate", select: { zone: "eu-west-1a", pick: 1 } });
     const { faults } = await plan([one("a"), one("b"), one("c")]);
     assert.equal(new Set(faults.flatMap((fault) => fault.targets.map((target) => target.id))).size, 3);
   });
 
-  it("says so when a selection matches nothing", async () => {
+  it("says when a selection matches nothing", async () => {
     await assert.rejects(plan([{ id: "none", kind: "instance-terminate", select: { zone: "eu-west-1z" } }]), {
       name: "ExpectedError",
       exitCode: 2,
@@ -183,14 +183,14 @@ describe("plan", () => {
     });
   });
 
-  it("says so when fewer match than were asked for", async () => {
+  it("says when too few targets match", async () => {
     await assert.rejects(
       plan([{ id: "many", kind: "instance-terminate", select: { zone: "eu-west-1a", pick: 4 } }]),
       /asks for 4 but matches only 3/,
     );
   });
 
-  it("objects to a kill that would take the data volume along", async () => {
+  it("objects to a kill that would delete the data volume", async () => {
     const inventory = samplePlatform({
       instance: (n) => ({ volumes: [{ id: `vol-${n}`, device: "/dev/xvdf", deleteOnTermination: true }] }),
     });

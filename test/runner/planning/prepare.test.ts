@@ -61,13 +61,13 @@ function prepared(world: World, more: Partial<Parameters<typeof prepare>[0]> = {
   );
 }
 
-/** The kinds, with a fault `stop` that is changed. */
+/** The kinds, with changes to the fault `stop`. */
 const stopWith = (change: Partial<Fault>) => ({
   faults: { stop: { ...plainFaults["stop"]!, ...change } },
   probes: plainProbes,
 });
 
-/** Prepares a drill on a cluster of three of which, at each look, so many answer; the last number goes on. */
+/** Prepares a drill on three members, of which this many answer each check; the last number repeats. */
 async function prepareWith(...answering: readonly number[]) {
   const ids = ["a", "b", "c"];
   const listed = ids.map((id) => ({
@@ -94,8 +94,8 @@ async function prepareWith(...answering: readonly number[]) {
   return { looks, down: quorumSum([], inventory)!.down, refusals };
 }
 
-describe("a look before a drill", () => {
-  it("is one look when every member is healthy", async () => {
+describe("the health check before a drill", () => {
+  it("runs once when every member is healthy", async () => {
     assert.deepEqual(await prepareWith(3), { looks: 1, down: 0, refusals: [] });
   });
 
@@ -103,7 +103,7 @@ describe("a look before a drill", () => {
     assert.deepEqual(await prepareWith(1, 2, 3), { looks: 3, down: 0, refusals: [] });
   });
 
-  it("believes it in the end", async () => {
+  it("eventually accepts that a member is down", async () => {
     const { looks, down, refusals } = await prepareWith(1);
     assert.equal(looks, 3);
     assert.equal(down, 2);
@@ -111,8 +111,8 @@ describe("a look before a drill", () => {
   });
 });
 
-describe("a drill that compares the data of etcd", () => {
-  it("is refused where its user may not read their hashes", async () => {
+describe("a drill that compares etcd's data", () => {
+  it("is refused if its user may not read the hashes", async () => {
     const member = {
       host: "a",
       port: 2379,
@@ -132,8 +132,8 @@ describe("a drill that compares the data of etcd", () => {
   });
 });
 
-describe("a drill on what an earlier run has marked", () => {
-  /** The marks are told of for so long. */
+describe("a drill on targets that an earlier run tagged", () => {
+  /** AWS reports the tags for this long. */
   const refusalsWhen = async (toldForMs: number): Promise<readonly string[]> => {
     const clock = simulatedClock();
     const untilMs = clock.now() + toldForMs;
@@ -149,7 +149,7 @@ describe("a drill on what an earlier run has marked", () => {
     return refusals;
   };
 
-  it("waits for AWS to tell that they are gone", async () => {
+  it("waits for AWS to report the tags gone", async () => {
     assert.deepEqual(await refusalsWhen(20_000), []);
   });
 
@@ -158,7 +158,7 @@ describe("a drill on what an earlier run has marked", () => {
   });
 });
 
-describe("a drill whose fault looks at the platform while that throttles", () => {
+describe("a drill whose planning is throttled", () => {
   const plannedAfter = async (failures: number): Promise<number> => {
     const throttled = Object.assign(new Error("Rate exceeded"), { name: "Throttling", $metadata: { attempts: 5 } });
     let looks = 0;
@@ -171,11 +171,11 @@ describe("a drill whose fault looks at the platform while that throttles", () =>
     return looks;
   };
 
-  it("is planned once it answers", async () => {
+  it("is planned once the platform answers", async () => {
     assert.equal(await plannedAfter(2), 3);
   });
 
-  it("is given up after a while, and says what throttles it", async () => {
+  it("gives up after a while, and names what throttles it", async () => {
     await assert.rejects(plannedAfter(Infinity), {
       exitCode: 4,
       message:
@@ -189,7 +189,7 @@ describe("a drill and the hours in which it may run", () => {
   const refusalsWithin = async (from: string, to: string) =>
     (await prepared(bareWorld({ timeZone: "Europe/Berlin", windows: [{ from, to }] }))).refusals;
 
-  it("is let through when all of it fits, the whole timeout of its recovery included", async () => {
+  it("is allowed if it fits, including its full recovery timeout", async () => {
     assert.deepEqual(await refusalsWithin("04:04", "04:06"), []);
   });
 
@@ -208,10 +208,10 @@ describe("a drill and the hours in which it may run", () => {
   });
 });
 
-describe("the rights on AWS that a drill needs", () => {
+describe("a drill's AWS permissions", () => {
   const realFaults = { ...kinds, probes: plainProbes };
 
-  /** @param carriesOut the calls that this AWS makes though it is only asked whether one may */
+  /** @param carriesOut the calls that this AWS executes despite DryRun */
   const preparing = async (carriesOut: (action: string) => boolean) => {
     const clock = simulatedClock();
     const beganMs = clock.now();
@@ -247,7 +247,7 @@ describe("the rights on AWS that a drill needs", () => {
     };
   };
 
-  it("are asked for before it may begin", async () => {
+  it("are checked before it starts", async () => {
     const { said, changes } = await preparing(() => false);
     assert.deepEqual(said, []);
     assert.deepEqual(changes.toSorted(), ["CreateTags", "DeleteTags", "StartInstances", "StopInstances"]);
@@ -264,7 +264,7 @@ describe("the rights on AWS that a drill needs", () => {
     return found;
   }
 
-  it("are asked for on what needs them, as a role may be allowed other things on other machines", async () => {
+  it("are checked on the actual targets, as a role's permissions may differ by machine", async () => {
     const instancesFor = await checkedOn([
       { id: "a", kind: "instance-stop", at: 0, for: 1_000, select: { names: ["peer-1"] } },
       { id: "b", kind: "instance-reboot", at: 10_000, for: 1_000, select: { names: ["peer-2"] } },
@@ -276,7 +276,7 @@ describe("the rights on AWS that a drill needs", () => {
     ]);
   });
 
-  it("are asked for on the machines of a group, and on what it launches", async () => {
+  it("are checked on a group's machines, and on what it launches", async () => {
     const aws = new FakeAws();
     aws.instances.get("i-2")!.state = "stopped";
     const fault = { id: "f", kind: "asg-launch-failure", at: 0, for: 1_000, select: { names: ["peer-1", "peer-2"] } };
@@ -286,13 +286,13 @@ describe("the rights on AWS that a drill needs", () => {
     ]);
   });
 
-  it("are not known where AWS looks though it is only asked, as emulators do: then it is asked about no change", async () => {
+  it("are unknown if AWS ignores DryRun on a read, as emulators do, and then no change is tried", async () => {
     const { said, changes } = await preparing((action) => action === "DescribeVolumes");
     assert.deepEqual(said, []);
     assert.deepEqual(changes, []);
   });
 
-  it("are asked for no more once a change was carried out, beginning with those that change nothing", async () => {
+  it("are checked harmless ones first, and no further once a change was executed", async () => {
     const { said, changes, tookMs } = await preparing((action) => !action.startsWith("Describe"));
     assert.ok(said instanceof DryRunIgnored);
     assert.equal(said.exitCode, 3);
@@ -305,7 +305,7 @@ describe("the rights on AWS that a drill needs", () => {
   });
 });
 
-describe("a drill on a session of AWS", () => {
+describe("a drill on an AWS session", () => {
   /** It is 03:04:05 UTC, and the drill may take 65 seconds. */
   const preparedWith = async (endsAtMs: number | "unknown") => {
     const sts = {
@@ -316,7 +316,7 @@ describe("a drill on a session of AWS", () => {
     return { refusals, warnings };
   };
 
-  it("may begin with a warning where that does not say when it ends", async () => {
+  it("starts with a warning if the expiry is unknown", async () => {
     const { refusals, warnings } = await preparedWith("unknown");
     assert.deepEqual(refusals, []);
     assert.match(
@@ -325,7 +325,7 @@ describe("a drill on a session of AWS", () => {
     );
   });
 
-  it("is refused where that ends before the drill could", async () => {
+  it("is refused if the session could expire first", async () => {
     const { refusals } = await preparedWith(Date.UTC(2026, 0, 2, 3, 5));
     assert.deepEqual(refusals, [
       "the AWS credentials expire at 2026-01-02 03:05 UTC, and this may take until 2026-01-02 03:05 UTC: log in again, or shorten recovery.timeout",
@@ -334,10 +334,10 @@ describe("a drill on a session of AWS", () => {
   });
 });
 
-describe("a probe that cannot work as the drill has it", () => {
+describe("a probe that can't work as configured", () => {
   const realProbes = { ...kinds, faults: plainFaults };
 
-  it("is refused before anything is touched, as the run would", async () => {
+  it("is refused before anything is touched, just as in a run", async () => {
     const scenario = drillOf(stopping, {
       p: { kind: "http", url: "http://payments/", via: "direct", rate: 2, badAbove: 0 },
     });
@@ -347,7 +347,7 @@ describe("a probe that cannot work as the drill has it", () => {
     });
   });
 
-  /** On nine machines with etcd and a cluster of three nodes, where Deployment and Service web are. */
+  /** On nine etcd machines and a three-node cluster with Deployment and Service web. */
   const preparing = async (
     probe: Record<string, unknown>,
     more: Record<string, unknown> = {},
@@ -423,7 +423,7 @@ describe("a probe that cannot work as the drill has it", () => {
     });
   }
 
-  it("is refused where the environment does not name what it asks", async () => {
+  it("is refused if the environment doesn't name its target", async () => {
     for (const [section, probe] of Object.entries({
       etcd: { kind: "etcd-write" },
       prometheus: { kind: "prometheus", query: "up", is: "== 1" },
@@ -435,7 +435,7 @@ describe("a probe that cannot work as the drill has it", () => {
       ]);
   });
 
-  it("is refused by the number of nodes that share its rate", () => {
+  it("is refused if too many nodes share its rate", () => {
     const nodes = ["a", "b", "c"].map((name) => ({ uid: name, name, zone: "z", instanceId: undefined, labels: {} }));
     const outlook = { name: "p", inventory: { kubernetes: { nodes } } } as unknown as ProbeOutlook;
     const spec = http.schema.parse({ url: "http://payments/", via: "node-local", rate: "20/s" }) as never;
@@ -450,7 +450,7 @@ describe("a probe that cannot work as the drill has it", () => {
   });
 });
 
-describe("what a plan says was not tried", () => {
+describe("a plan's list of what wasn't tested", () => {
   async function linesOf(kind: string, untried: readonly string[] = []): Promise<string[]> {
     const faults = { ...plainFaults, tried: stopWith({ triesUndo: true }).faults.stop };
     const [scenario, world] = [drillOf([{ id: "f", kind }]), bareWorld()];
@@ -463,12 +463,12 @@ describe("what a plan says was not tried", () => {
     return [...text.matchAll(/^not tried +(.*)$/gm)].map(([, what]) => what!);
   }
 
-  it("is each undo that is not tried, and nothing of faults that have none", async () => {
+  it("has each untested undo, and nothing for faults without one", async () => {
     assert.deepEqual(await linesOf("stop"), ["the undo of f (stop) can't be tried before the fault"]);
     assert.deepEqual([await linesOf("tried"), await linesOf("kill")], [[], []]);
   });
 
-  it("is each permission that no dry run tells of", async () => {
+  it("has each permission that no dry run checks", async () => {
     assert.match(
       (await linesOf("tried", ["kms:CreateGrant"])).join(),
       /^no dry run tells whether AWS allows kms:CreateGrant;/,

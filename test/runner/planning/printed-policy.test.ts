@@ -39,7 +39,7 @@ import {
 import { sampleScenario } from "../sample-scenario.ts";
 
 const kinds = await loadKinds();
-/** Those that need nothing but AWS; what the others do there is what these do. */
+/** The faults that need only AWS; the others make the same AWS calls. */
 const ofAws = Object.entries(kinds.faults).filter(
   ([, { permissions, needs }]) => permissions.iam.length > 0 && !needs && !permissions.either,
 );
@@ -55,14 +55,14 @@ const spec = (kind: string): { id: string; kind: string; select: object } => ({
 });
 const drills = ofAws.map(([kind]) => sampleScenario({ faults: [spec(kind)] as never, probes: {} }));
 
-/** Calls are paced to spare AWS. The lab needs no sparing. */
+/** Calls are paced to spare AWS, which the lab doesn't need. */
 const unpaced: Clock = {
   ...realClock,
   now: () => realClock.now() * 1_000,
   schedule: (atMs, act) => realClock.schedule(atMs / 1_000, act),
 };
 
-describe("the IAM policy that is printed for an environment", () => {
+describe("the printed IAM policy", () => {
   let lab: AwsUnderTest;
   let world: World;
   /** With the printed policy. */
@@ -90,7 +90,7 @@ describe("the IAM policy that is printed for an environment", () => {
       roles: { etcd: { role: "*.etcd3" } },
     });
     world = connect(environment, { run: "run-1", version: "0", clock: unpaced, mask: createMask() });
-    // Who gives this template to a group needs every statement about launches.
+    // Giving this template to a group needs every statement about launches.
     await lab.ec2.send(
       new CreateLaunchTemplateCommand({
         LaunchTemplateName: "peer-1",
@@ -124,7 +124,7 @@ describe("the IAM policy that is printed for an environment", () => {
     await eventually("both instances in service", () =>
       lab.aws.status().groups.every(({ inService }) => inService === 1),
     );
-    // What has not opted in has a volume as well: nothing about it may be taken for missing.
+    // Machines that haven't opted in get a volume too, so that a denial isn't mistaken for a missing resource.
     for (const [name, zone] of [
       ["bank", zones[1]],
       ["peer-1", zones[0]],
@@ -189,7 +189,7 @@ describe("the IAM policy that is printed for an environment", () => {
     });
   }
 
-  it("allows nothing on what has not opted in, nor to opt it in, nor to delete what others made", async () => {
+  it("doesn't allow touching or opting in other resources, or deleting what others created", async () => {
     const [bank, peer] = [await idOf("bank"), await idOf("peer-1")];
     const [group] = await (await world.ec2()).securityGroups({});
     const refused = { name: "UnauthorizedOperation" };
@@ -204,7 +204,7 @@ describe("the IAM policy that is printed for an environment", () => {
     await assert.rejects(ec2.send(new DeleteSecurityGroupCommand({ GroupId: group!.id })), refused);
   });
 
-  it("changes no attribute of a machine but its block devices, and passes only the roles that are named", async () => {
+  it("allows changing only a machine's block devices, and passing only the named roles", async () => {
     const InstanceId = await idOf("peer-1");
     const refused = (action: string) => ({ name: "UnauthorizedOperation", message: new RegExp(action) });
     for (const attribute of ["DisableApiStop", "DisableApiTermination"])
@@ -264,7 +264,7 @@ describe("the IAM policy that is printed for an environment", () => {
     Resource: `arn:aws:iam::${accountId}:user/*`,
   };
 
-  it("allows nothing in another VPC, nor on volumes with other tags", async () => {
+  it("allows nothing in another VPC, or on volumes with other tags", async () => {
     const elsewhere = {
       ...environment,
       aws: { ...environment.aws!, policy: { vpcs: ["vpc-0a1b"], volumeTags: { of: "others" } } },
@@ -280,7 +280,7 @@ describe("the IAM policy that is printed for an environment", () => {
       assert.match(missing, new RegExp(`may not ec2:${action}\\b`));
   });
 
-  it("is all that doctor asks for, and with one statement less doctor names what is missing", async function () {
+  it("satisfies doctor, which names what is missing if a statement is removed", async function () {
     this.timeout(180_000);
     const all = statementsFor(rights, drills, kinds, environment);
     const { missing, unknown, checked } = await diagnose(all);

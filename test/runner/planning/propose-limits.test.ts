@@ -19,13 +19,13 @@ const file = {
   roles: { etcd: { role: "*.etcd3" } },
 };
 
-/** The environment file as it is after somebody has pasted what was proposed. */
+/** The environment after pasting the proposal into its file. */
 const withProposal = (proposal: string): Promise<Environment> =>
   parseEnvironment(`${stringify(file)}${proposal}`, "staging.yaml", { variables: {}, mask: createMask() });
 
 const killing = (inventory: Inventory, ...numbers: number[]) => planOf(faultOn(machinesOf(inventory, ...numbers)));
 
-describe("what an environment without limits is asked for", () => {
+describe("the limits proposed for an environment without any", () => {
   const inventory = samplePlatform();
   const scenario = sampleScenario();
   const refusals = (environment: Environment, ...numbers: number[]) =>
@@ -46,12 +46,12 @@ describe("what an environment without limits is asked for", () => {
     assert.match(refusals(environment, 1, 2, 3, 5, 9).join("\n"), /limits\.instances is 4/);
   });
 
-  it("is enough for whichever targets were drawn", async () => {
+  it("are enough for any draw of targets", async () => {
     const environment = await withProposal(propose([1], [4, 5]));
     assert.deepEqual([refusals(environment, 1), refusals(environment, 4, 5)], [[], []]);
   });
 
-  it("opts in what all machines of the role have in common, and no other", async () => {
+  it("opt in by what the role's machines have in common, and no others", async () => {
     const environment = await withProposal(propose([1]));
     assert.deepEqual(environment.optIn, { tags: { role: "*.etcd3" } });
     const other = samplePlatform({ instance: (n) => (n === 1 ? { tags: { role: "bank" } } : {}) });
@@ -61,7 +61,7 @@ describe("what an environment without limits is asked for", () => {
     );
   });
 
-  it("is a mark to be given where they have nothing in common", async () => {
+  it("ask for a new tag if the machines have nothing in common", async () => {
     const bare = samplePlatform({ instance: (n) => ({ tags: { Name: `peer-${n}` } }) });
     const proposal = boundsFor({
       environment: sampleEnvironment({ roles: {} }),
@@ -73,7 +73,7 @@ describe("what an environment without limits is asked for", () => {
     assert.deepEqual((await withProposal(proposal)).optIn, { tags: { chaos: "allowed" } });
   });
 
-  it("leaves quorum to a drill that means to lose it", async () => {
+  it("leave quorum to a drill that means to lose it", async () => {
     const expected = sampleScenario({ limits: { quorumLoss: "expected" } });
     const proposal = boundsFor({
       environment: sampleEnvironment(),
@@ -84,7 +84,7 @@ describe("what an environment without limits is asked for", () => {
     assert.deepEqual((await withProposal(proposal)).limits, { zones: 1, instances: 5, etcdMembersDown: 5 });
   });
 
-  it("is only what is missing", () => {
+  it("cover only what is missing", () => {
     const drawn = [{ scenario, plan: killing(inventory, 1) }];
     assert.doesNotMatch(
       boundsFor({ environment: sampleEnvironment({ limits: { zones: 1 } }), inventory, identity, drawn }),
@@ -98,7 +98,7 @@ describe("what an environment without limits is asked for", () => {
 });
 
 describe("an environment", () => {
-  it("is told what the next major version demands, by what it lacks", () => {
+  it("is told what it lacks for the next major version", () => {
     assert.match(
       openLimits(sampleEnvironment())!,
       /^environment staging has no limits and no optIn, .*the next major version of firedrill will refuse drills there/,
@@ -110,12 +110,12 @@ describe("an environment", () => {
     assert.equal(openLimits(sampleEnvironment({ limits: { zones: 1 }, optIn: { tags: { a: "b" } } })), undefined);
   });
 
-  it("is not asked when it is a lab", () => {
+  it("gets no proposal if it is a lab", () => {
     assert.equal(openLimits(sampleEnvironment({ enter: { pid: 1, startTime: 1 } })), undefined);
   });
 });
 
-describe("the limits that hold for a drill", () => {
+describe("the limits that apply to a drill", () => {
   const rows: [own: Partial<Limits>, its: Parameters<typeof limitsInForce>[1]["limits"], inForce: object][] = [
     [
       { instances: 3, etcdMembersDown: 3 },

@@ -43,7 +43,7 @@ export function planOf(...faults: PlannedFault[]): Plan {
   return { faults, zones: {}, blastRadius: { instances, zonesLost: [], etcdMembersDown: 0 }, quorum: null };
 }
 
-/** A question to the guard about the sample drill in the sample environment. */
+/** The guard's input for the sample drill in the sample environment. */
 export function guardInput(
   inventory: Inventory,
   faults: readonly PlannedFault[],

@@ -16,7 +16,7 @@ const examples: Examples = {
 const suspend = "autoscaling:SuspendProcesses";
 const failure = (name: string): Error => Object.assign(new Error(`${name}.`), { name });
 
-/** Asks about one action as somebody, of an IAM that answers so. */
+/** Simulates one action as this caller, against an IAM with these answers. */
 async function ask({
   as = "arn:aws:iam::123456789012:user/drills",
   role,
@@ -46,8 +46,8 @@ async function ask({
   return { asked, answer, why };
 }
 
-describe("what AWS's policy simulator says to doctor", () => {
-  it("is about the user, or about the role behind a session, whose path only IAM knows", async () => {
+describe("doctor's query to the AWS policy simulator", () => {
+  it("is about the user, or the role behind a session, whose path only IAM knows", async () => {
     const session = "arn:aws:sts::123456789012:assumed-role/drills/ci";
     const principalOf = async (of: Parameters<typeof ask>[0]) => (await ask(of)).asked[0]?.principal;
     assert.equal(await principalOf({}), "arn:aws:iam::123456789012:user/drills");
@@ -63,7 +63,7 @@ describe("what AWS's policy simulator says to doctor", () => {
     assert.deepEqual([root.asked, root.answer], [[], "unknown"]);
   });
 
-  it("is told the tags of what a call would be about, as conditions may ask for them", async () => {
+  it("includes the resource's tags, which conditions may need", async () => {
     const { asked } = await ask({});
     assert.deepEqual(asked[0]!.resources, [arn]);
     assert.deepEqual(asked[0]!.context, {
@@ -73,7 +73,7 @@ describe("what AWS's policy simulator says to doctor", () => {
     });
   });
 
-  it("is asked whether a command may run: by the document, and on the machine", async () => {
+  it("checks a command against both the document and the machine", async () => {
     const { asked, why } = await ask({ action: "ssm:SendCommand" });
     assert.deepEqual(asked[0]!.resources, [
       "arn:aws:ssm:eu-west-1::document/AWS-RunShellScript",

@@ -10,10 +10,10 @@ import { sampleEnvironment } from "../sample-platform.ts";
 import { faultOn, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";
 
 /**
- * What is on machine n: its group peer-n, node-n, pod agent-n and, up to 6, web-n, all in namespace shop; on 7 also
- * db-0.
+ * Machine n has group peer-n, node-n, pod agent-n and, up to 6, web-n; machine 7 also has db-0. All pods are in
+ * namespace shop.
  */
-describe("what an environment allows to be hit", () => {
+describe("an environment's target policy", () => {
   let aws: FakeAws;
   beforeEach(() => {
     aws = new FakeAws();
@@ -248,17 +248,17 @@ describe("what an environment allows to be hit", () => {
     });
   }
 
-  it("tells the command for all machines of a role, as the next plan may draw another one", () => {
+  it("gives the opt-in command for all machines of a role, as the next plan may pick another", () => {
     assert.match(
       refusals(machines(3), { optIn: { tags: { chaos: "yes" } } }).join(),
       /create-tags --resources i-3 i-1 i-2 i-4 i-5 i-6 i-7 i-8 i-9 --tags/,
     );
   });
 
-  it("tells no command where a pattern leaves the value open", () =>
+  it("gives no command if the value is a pattern", () =>
     assert.match(refusals(pods("web-1"), { optIn: { labels: { app: "x*" } } }).join(), /or opt these in$/));
 
-  it("holds back what stands in the way as well", () => {
+  it("also applies to what is hit indirectly", () => {
     const bystanders = { ...machines(1), bystanders: machines(2).targets };
     assert.match(refusals(bystanders, { deny: { names: ["peer-2"] } }).join(), /would hit peer-2 \(i-2\)/);
   });
@@ -345,7 +345,7 @@ describe("what an environment allows to be hit", () => {
     it(`holds back ${what}`, () => assert.match(refusals(fault, everything, see).join("\n"), says));
   }
 
-  it("has Kubernetes looked at only where pods count", () => {
+  it("reads Kubernetes only if pods matter", () => {
     const asks = (rules: object): boolean => asksForPods(sampleEnvironment({ kubernetes, ...rules }));
     assert.deepEqual(
       [{}, { optIn: { tags: { a: "b" } } }, { optIn: { labels: { a: "b" } } }, { deny: { names: ["x"] } }].map(asks),

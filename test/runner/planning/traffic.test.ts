@@ -16,7 +16,7 @@ function demand(host: string, perSecond = 10): TrafficDemand {
   return { who: "probe pay", hosts: [host], perSecond };
 }
 
-describe("which requests an environment allows", () => {
+describe("the requests that an environment allows", () => {
   for (const host of ["payments:80", "payments:8080", "api.example.com:443", "10.200.1.20:4140"]) {
     it(`lets ${host} be asked`, () => assert.deepEqual(trafficRefusals([demand(host)], environment, 60_000), []));
   }
@@ -31,14 +31,14 @@ describe("which requests an environment allows", () => {
     });
   }
 
-  it("is nothing, where it says nothing", () => {
+  it("are none by default", () => {
     const refusals = trafficRefusals([demand("payments:80")], environmentSchema.parse({ name: "bare" }), 60_000);
     assert.deepEqual(refusals, [
       "probe pay would send requests to payments:80, but environment bare allows no requests; list the allowed hosts in its traffic.hosts, with traffic.maxRate and traffic.maxRequests",
     ]);
   });
 
-  it("is bounded in rate, over all that a drill sends", () => {
+  it("are limited in rate, across the whole drill", () => {
     const [refusal, ...more] = trafficRefusals(
       [demand("payments:80", 60), { ...demand("payments:80", 50), who: "load shop" }],
       environment,
@@ -51,7 +51,7 @@ describe("which requests an environment allows", () => {
     );
   });
 
-  it("is bounded in count, over the longest that the drill may take", () => {
+  it("are limited in count, over the drill's longest duration", () => {
     assert.deepEqual(trafficRefusals([demand("payments:80", 10)], environment, 1_000_000), []);
     const [refusal] = trafficRefusals([demand("payments:80", 10)], environment, 1_000_100);
     assert.match(
@@ -78,7 +78,7 @@ const load = (probe: string, more?: string) =>
   loadScenario(drill(probe, more), { file: "pay.yaml", vocabulary: kinds });
 
 describe("a drill that sends requests", () => {
-  it("says whom it asks and how often: hosts with their ports, proxies, and loads by their endpoints", () => {
+  it("lists its targets and rates: hosts with ports, proxies, and loads by endpoint", () => {
     const scenario = load(
       "{ kind: http, url: https://pay.example.com/x, rate: 30/m, every: 2s }",
       `load:
@@ -107,7 +107,7 @@ describe("a drill that sends requests", () => {
 `;
   const pay = "{ kind: http, url: http://pay/, rate: 1/s, every: 1s }";
 
-  it("counts the copies for a shadow as requests of their own, to a host that has to be listed", () => {
+  it("counts shadow copies as separate requests, to a host that must be listed", () => {
     const [, demand] = demandsOf(load(pay, shadowed("{ to: http://shop-next:8080/v2, of: [read, near] }")), kinds);
     assert.deepEqual(demand, {
       who: "load shop",
@@ -165,7 +165,7 @@ describe("a drill that sends requests", () => {
     });
   }
 
-  it("is warned when a probe stands in what is to be hit", () => {
+  it("gets a warning when a probe runs on a target", () => {
     const faults = [faultOn([{ ...machinesOf(samplePlatform(), 1)[0]!, name: "w-1", node: "node-1" }])];
     const warnings = (from: string): string[] =>
       vantageWarnings(load(`{ kind: http, url: http://x/, ${from} }`), {
@@ -184,7 +184,7 @@ describe("a drill that sends requests", () => {
   });
 });
 
-describe("what may be asked of etcd", () => {
+describe("the load allowed on etcd", () => {
   const refusal = (rates: number[], maxRate?: string): string | undefined => {
     const probes = Object.fromEntries([
       ["writes", { kind: "etcd-write", every: 20 }],
@@ -194,7 +194,7 @@ describe("what may be asked of etcd", () => {
     return etcdRateRefusal(etcdDemandsOf({ probes }, kinds), environmentSchema.parse({ name: "staging", etcd }));
   };
 
-  it("is 200 operations a second over all probes, unless the environment sets another rate", () => {
+  it("is 200 operations a second across all probes, unless the environment sets a rate", () => {
     assert.equal(refusal([200]), undefined);
     assert.equal(
       refusal([201]),

@@ -17,8 +17,8 @@ const linesOf = ({ iam, rbac }: Rights): string[] => [
   ),
 ];
 
-describe("the watchdog's rights", () => {
-  it("let it kill nothing and start no Job", () => {
+describe("the watchdog's permissions", () => {
+  it("allow no kills and no Jobs", () => {
     const drill = drillOf(
       { kind: "pod-kill", select: { namespace: "shop" } },
       { kind: "instance-terminate", select: { role: "etcd" } },
@@ -29,7 +29,7 @@ describe("the watchdog's rights", () => {
     );
   });
 
-  it("have all that a fault with an undo asks for, and nothing that the run lacks", () => {
+  it("cover every fault with an undo, and never exceed the run's", () => {
     for (const scenario of everyKind(kinds)) {
       const own = linesOf(undoRightsOf([scenario], kinds, environment));
       const ofRun = linesOf(rightsOf([scenario], kinds, { looks: true, harness: true, environment }));
@@ -45,11 +45,11 @@ describe("the watchdog's rights", () => {
   });
 });
 
-describe("the right to see whether a Job has given up", () => {
+describe("the permission to see whether a Job has given up", () => {
   const jobs = (fault: object, looks = true): string[] =>
     linesOf(rightsOf([drillOf(fault)], kinds, { looks, environment })).filter((line) => line.includes(" jobs "));
 
-  it("is printed for the namespaces whose pods may be hit, and no run is refused without it", () => {
+  it("is printed for the targets' namespaces, and is optional", () => {
     assert.deepEqual(jobs({ kind: "pod-kill", select: { namespace: "shop" } }), ["get jobs in shop"]);
     assert.deepEqual(jobs({ kind: "node-drain", select: {} }), ["get jobs in *"]);
     assert.deepEqual(jobs({ kind: "node-drain", select: {} }, false), []);

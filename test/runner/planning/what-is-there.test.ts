@@ -7,7 +7,7 @@ import { whatIsThere } from "../../../runner/kinds/select.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 
-/** An etcd of one's own, on hosts that no API tells of. */
+/** A self-managed etcd, on hosts that no API lists. */
 function plainHosts(listed: readonly string[]): Inventory {
   const { instances, etcd } = new FakeAws().inventory();
   const machines = listed.map((name, index) => ({
@@ -41,7 +41,7 @@ describe("a plan that finds nothing", () => {
     return message;
   };
 
-  it("names what there is, and what would match", async () => {
+  it("names what exists, and what would match", async () => {
     const inventory = plainHosts(["db-1", "db-2"]);
     assert.equal(
       await refused(networkCut, { select: { role: "etcd", zone: "hall-2" } }, inventory),
@@ -53,7 +53,7 @@ describe("a plan that finds nothing", () => {
     );
   });
 
-  it("says what to list where an etcd tells of its members, and nothing of their machines", async () => {
+  it("says what to list if etcd's members are known but their machines aren't", async () => {
     const found =
       /^fault f: etcd has \S+ at 10\.0\.0\.1, \S+ at 10\.0\.0\.2, \S+ at 10\.0\.0\.3, but not on any known machine/;
     const without = await refused(processPause, {}, plainHosts([]));
@@ -71,7 +71,7 @@ describe("a plan that finds nothing", () => {
     );
   });
 
-  it("names the pods of the namespace that it asks for", async () => {
+  it("names the pods of the selected namespace", async () => {
     const says = await refused(
       podKill,
       { select: { namespace: "shop", owner: "deployment/wbe" } },
@@ -83,7 +83,7 @@ describe("a plan that finds nothing", () => {
     );
   });
 
-  it("says of a key that nothing has it", () => {
+  it("says when nothing has a key", () => {
     assert.equal(whatIsThere({ role: "etcd" }, [{ name: "a", roles: [] }]), "there is a (none has a role)");
     assert.equal(whatIsThere({}, []), "there are none at all");
   });

@@ -18,12 +18,12 @@ import { writeCertificates } from "../../e2e/certificates.ts";
 const dayMs = 86_400_000;
 const daysLeft = (until: string): number => Math.round((Date.parse(until) - Date.now()) / dayMs);
 
-describe("the certificates that connections show", () => {
+describe("the certificates of connections", () => {
   let folder: string;
   const servers: Server[] = [];
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), "firedrill-seen-"));
-    // Good for a day.
+    // Valid for a day.
     await writeCertificates(folder, ["127.0.0.1"]);
   });
   after(async () => {
@@ -37,7 +37,7 @@ describe("the certificates that connections show", () => {
     return (server.address() as AddressInfo).port;
   }
 
-  it("are those of the API server and of the kubeconfig, also of one that has expired, and no token is sent for them", async () => {
+  it("include the API server's and the kubeconfig's, even if expired, and are read without sending a token", async () => {
     const asked: (string | undefined)[] = [];
     const { ca, cert, key } = await createClusterCertificates(["127.0.0.1"], Date.now() - 3_652 * dayMs);
     const port = await listening(
@@ -82,7 +82,7 @@ describe("the certificates that connections show", () => {
     );
   });
 
-  it("are those of the members of etcd that answer, and the one that they are shown", async () => {
+  it("include those of the etcd members that answer, and the client's", async () => {
     const [cert, key] = await Promise.all(["cert.pem", "key.pem"].map((name) => readFile(join(folder, name))));
     const ports = await Promise.all(
       [1, 2].map(() =>

@@ -22,7 +22,7 @@ const change = (about: Partial<Change>): Change => ({
 });
 
 describe("calls that change something", () => {
-  it("belong to the fault in whose time they were sent, also when their answer comes in the time of another", async () => {
+  it("belong to the fault during which they were sent, even if answered during another", async () => {
     const late = Promise.withResolvers<void>();
     const seen: unknown[] = [];
     const call = async (answered: Promise<void>): Promise<void> => {
@@ -37,7 +37,7 @@ describe("calls that change something", () => {
     assert.deepEqual(seen, [{ fault: "b", during: "undo" }, { fault: "a", during: "inject" }, undefined]);
   });
 
-  it("are in the journal and in the report, those before the journal was there included", async () => {
+  it("are in the journal and the report, even if made before the journal was opened", async () => {
     const clock = simulatedClock();
     const { tell, listen } = changeFeed();
     const environment = sampleEnvironment({});

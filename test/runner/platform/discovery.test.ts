@@ -11,7 +11,7 @@ describe("the machine of an etcd member", () => {
   beforeEach(async () => void (aws = await startAws({ ipv6: true })));
   afterEach(() => aws.close());
 
-  /** The leader is on the second of two machines; what it gives to clients, and where the harness reaches it. */
+  /** The leader is on the second of two machines, with this client URL and this endpoint. */
   const leaderBy = async (
     ofMachine: (machine: { address: string; ipv6: string; name: string }) => { url: string; endpoint?: string },
   ): Promise<void> => {
@@ -59,7 +59,7 @@ describe("the machine of an etcd member", () => {
   };
 
   it("is found by its address", () => leaderBy(({ address }) => ({ url: `https://${address}:2379` })));
-  it("is found by its address of IPv6, however that is written", () =>
+  it("is found by its IPv6 address, in any notation", () =>
     leaderBy(({ ipv6 }) => ({ url: `https://[${ipv6.replace("::", ":0:0:0:").toUpperCase()}]:2379` })));
   it("is found by its name in the VPC", () => leaderBy(({ name }) => ({ url: `https://${name}:2379` })));
   it("is found by the endpoint at which it answers", () =>

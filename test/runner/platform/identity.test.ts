@@ -18,8 +18,8 @@ const right: AwsIdentity = { accountId: "123456789012", regions: ["eu-west-1"], 
 const group = (region: string, account: string) =>
   ({ arn: `arn:aws:autoscaling:${region}:${account}:autoScalingGroup:1:autoScalingGroupName/g` }) as Group;
 
-describe("whose AWS this is", () => {
-  it("is the one of the environment file when account and region are", () => {
+describe("the identity of AWS", () => {
+  it("matches the environment file when account and region do", () => {
     assert.deepEqual(awsRefusals(sampleEnvironment(), right), []);
     assert.deepEqual(
       awsRefusals(sampleEnvironment(), { ...right, groupAccounts: [] }),
@@ -28,7 +28,7 @@ describe("whose AWS this is", () => {
     );
   });
 
-  it("is not asked for where the environment names none", () => {
+  it("is not checked if the environment has no AWS", () => {
     assert.deepEqual(awsRefusals(sampleEnvironment({ aws: undefined }), { accountId: undefined }), []);
   });
 
@@ -67,7 +67,7 @@ describe("whose AWS this is", () => {
     });
   }
 
-  it("is another platform by its account or its Kubernetes cluster alone", () => {
+  it("differs if only the account or the Kubernetes cluster does", () => {
     const environment = sampleEnvironment({
       etcd: undefined,
       kubernetes: { kubeconfig: "/k", context: "prod", clusterUid: "uid-1" },
@@ -84,7 +84,7 @@ describe("whose AWS this is", () => {
     );
   });
 
-  it("is told by the credentials, by the zones of EC2 and by the names of the groups", async () => {
+  it("comes from the credentials, EC2's zones and the groups' names", async () => {
     const world = {
       sts: async () => ({ accountId: async () => "123456789012" }),
       ec2: async () => ({ regions: async () => ["eu-west-1"] }),
@@ -100,8 +100,8 @@ describe("whose AWS this is", () => {
   });
 });
 
-describe("what a platform is told by", () => {
-  it("is whose it is, and of a lab, which is made anew each time, what it consists of", async function () {
+describe("what identifies a platform", () => {
+  it("is its owner, or for a lab, which is recreated each time, its layout", async function () {
     this.timeout(30_000);
     const server = await startKubernetesServer((asked) => ({
       status: asked.path === "/version" ? 200 : 404,

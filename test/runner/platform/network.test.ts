@@ -40,7 +40,7 @@ describe("the DNS client", () => {
   });
   after(() => socket.close());
 
-  it("asks the server of the environment file anew each time, whatever the record allows to be kept", async () => {
+  it("queries the environment's server every time, ignoring the TTL", async () => {
     const dns = connectDns(server);
     addresses.set("peer-1.test", ["10.0.0.2", "10.0.0.1"]);
     assert.deepEqual(await dns.addresses("peer-1.test"), ["10.0.0.1", "10.0.0.2"]);
@@ -48,7 +48,7 @@ describe("the DNS client", () => {
     assert.deepEqual(await dns.addresses("peer-1.test"), ["10.0.0.9"]);
   });
 
-  it("gives the addresses of IPv6 where a name has no other", async () => {
+  it("returns IPv6 addresses if a name has no others", async () => {
     addresses.set("six.test", ["fd00::2", "fd00::1"]);
     assert.deepEqual(await connectDns(server).addresses("six.test"), ["fd00::1", "fd00::2"]);
     addresses.set("both.test", ["fd00::3", "10.0.0.3"]);
@@ -65,27 +65,27 @@ describe("the DNS client", () => {
     assert.equal(lost.get("lossy.test"), -1);
   });
 
-  it("says which name it was when the server stays silent", async () => {
+  it("names the host when the server stays silent", async () => {
     await assert.rejects(connectDns(server).addresses(silent), /silent\.test/);
   });
 
-  it("stops when it is told to", async () => {
+  it("stops when aborted", async () => {
     const controller = new AbortController();
     const asking = connectDns(server).addresses(silent, controller.signal);
     controller.abort(new Error("enough"));
     await assert.rejects(asking, /enough/);
   });
 
-  it("takes an address for what it is", async () => {
+  it("returns an address unchanged", async () => {
     assert.deepEqual(await connectDns(undefined).addresses("10.1.2.3"), ["10.1.2.3"]);
   });
 
-  it("finds the system's own names when the environment file names no server", async () => {
+  it("uses the system's resolver if the environment names no server", async () => {
     assert.ok((await connectDns(undefined).addresses("localhost")).length > 0);
   });
 });
 
-describe("the lookup of names for connections", () => {
+describe("name lookup for connections", () => {
   let clock: SimulatedClock;
   let questions: PromiseWithResolvers<string[]>[];
   let ask: () => Promise<string>;
@@ -104,7 +104,7 @@ describe("the lookup of names for connections", () => {
       promisify<string>((tell) => lookup("bank.test", {}, (error, address) => tell(error, address as string)))();
   });
 
-  it("asks once for connections that begin together, and gives each the next address", async () => {
+  it("queries once for simultaneous connections, and rotates the addresses", async () => {
     const asked = [ask(), ask(), ask()];
     await clock.advance(2_000);
     asked.push(ask());
@@ -113,7 +113,7 @@ describe("the lookup of names for connections", () => {
     assert.deepEqual((await Promise.all(asked)).toSorted(), ["10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"]);
   });
 
-  it("says of which family an address is", async () => {
+  it("returns the address family", async () => {
     const lookup = lookupBy({ addresses: async () => ["fd00::1"] }, clock);
     const told = (all: boolean): Promise<unknown[]> =>
       new Promise((tell) => lookup("six.test", { all }, (...answer) => tell(answer)));
@@ -121,7 +121,7 @@ describe("the lookup of names for connections", () => {
     assert.deepEqual(await told(true), [null, [{ address: "fd00::1", family: 6 }]]);
   });
 
-  it("keeps an answer for a second from when it was asked for", async () => {
+  it("caches an answer for a second from the query", async () => {
     const first = ask();
     questions[0]!.resolve(["10.0.0.1"]);
     await first;
@@ -134,7 +134,7 @@ describe("the lookup of names for connections", () => {
     assert.equal(await second, "10.0.0.2");
   });
 
-  it("asks again at once after a name server was silent", async () => {
+  it("retries at once after a silent name server", async () => {
     const first = ask();
     questions[0]!.reject(new Error("queryA ETIMEOUT"));
     await assert.rejects(first, { code: "ENOTFOUND", message: /bank\.test: queryA ETIMEOUT/ });

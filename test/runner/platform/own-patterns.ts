@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { realClock } from "../../../runner/core/clock.ts";
 import { openPatterns, type Patterns } from "../../../runner/platform/patterns.ts";
 
-/** For tests of what asks them: they have no note to take, and end with the tests. */
+/** Patterns for tests of their callers: they take no notes, and close when the tests end. */
 export function ownPatterns(): Patterns {
   const patterns = openPatterns({ clock: realClock, note: (text) => assert.fail(text), answeredWithinMs: 600_000 });
   after(() => patterns.close());

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { realClock } from "../../../runner/core/clock.ts";
 import { openPatterns, type Patterns } from "../../../runner/platform/patterns.ts";
 
-/** 27 letters of which would take seconds on the main thread, and 60 longer than anybody waits. */
+/** 27 letters would take seconds on the main thread, and 60 practically forever. */
 const catastrophic = "^(a+)+$";
 const slow = `${"a".repeat(60)}!`;
 
@@ -15,13 +15,13 @@ describe("the regular expressions of a drill", () => {
   });
   afterEach(() => patterns.close());
 
-  it("mean what they mean in JavaScript: looking around, references back, letters of any script", async () => {
+  it("work as in JavaScript: lookarounds, backreferences, Unicode letters", async () => {
     assert.equal(await patterns.matches(String.raw`(?<=")(\p{L}+)":"\1"`, '{"é":"é"}'), true);
     assert.equal(await patterns.matches("^ok(?! not)", "ok not"), false);
     assert.equal(await patterns.without([String.raw`\d+:\d+`, " $"], "at 10:21 or 11:30 "), "at  or ");
   });
 
-  it("answer thousands of questions that come at once, each its own", async () => {
+  it("answer thousands of simultaneous queries correctly", async () => {
     const answers = await Promise.all(
       Array.from({ length: 10_000 }, (_, n) => patterns.matches("7$", `${"x".repeat(1_000)}${n}`)),
     );
@@ -31,7 +31,7 @@ describe("the regular expressions of a drill", () => {
     );
   });
 
-  it("that would take years are given up, once and with a word; the others go on, and so does the harness", async () => {
+  it("are abandoned with one note if they would take years, while the others and the harness continue", async () => {
     let turns = 0;
     let given = false;
     const hopeless = patterns.matches(catastrophic, slow).finally(() => (given = true));
@@ -47,7 +47,7 @@ describe("the regular expressions of a drill", () => {
     assert.match(notes[0]!, /^the regular expression \^\(a\+\)\+\$ takes too long and is not used any more/);
   });
 
-  it("leave nobody waiting when they are closed in the midst of one", async () => {
+  it("leave no caller waiting when closed mid-match", async () => {
     const answer = patterns.matches(catastrophic, slow);
     await patterns.close();
     assert.equal(await answer, undefined);

@@ -13,7 +13,7 @@ import { worldOf } from "./worlds.ts";
 
 const time = "\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d UTC";
 
-describe("a connection that fails because of TLS says why, and when a certificate expired", () => {
+describe("a TLS failure says why, and when a certificate expired", () => {
   let folder: string;
   const servers: Server[] = [];
   const certificates: [

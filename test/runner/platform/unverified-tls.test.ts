@@ -10,7 +10,7 @@ import { connect } from "../../../runner/platform/clients.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 // No server is behind any of these addresses: only files and variables are read.
-describe("TLS that is not verified", function () {
+describe("unverified TLS", function () {
   // The Kubernetes library takes a while to load on a busy machine.
   this.timeout(30_000);
   let folder: string;

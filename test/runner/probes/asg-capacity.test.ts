@@ -84,7 +84,7 @@ describe("asg-capacity", () => {
     "is bad when the groups are gone": [({ view }) => view.groups.splice(0), "bad"],
   });
 
-  it("counts instances by their weights, as the desired capacity does", async () => {
+  it("counts instances by weight, as the desired capacity does", async () => {
     const { ask, view } = await setUp(undefined, ({ groups }) => {
       groups[1] = { ...groups[1]!, desired: 4, members: [{ ...groups[1]!.members[0]!, weight: 4 }] };
     });
@@ -93,7 +93,7 @@ describe("asg-capacity", () => {
     assert.equal((await ask()).why, "peer-2: 2 of 4");
   });
 
-  it("wants what a group wanted before the fault, or what somebody else has made of it since, and names who", async () => {
+  it("expects the capacity from before the fault, or someone else's later change, and names who", async () => {
     const { ask, view, context, activities, commands } = await setUp();
     const shrink = (desired: number): void => void (view.groups[0] = { ...view.groups[0]!, desired, members: [] });
     commands([{ fromMs: 0, toMs: Infinity }]);
@@ -124,7 +124,7 @@ describe("asg-capacity", () => {
     ]);
   });
 
-  it("looks at the zone that is selected also where a group is in others as well", async () => {
+  it("checks the selected zone even if a group spans others", async () => {
     const member = (n: number, zone: string): GroupMember => ({
       instanceId: `i-${n}`,
       zone,
@@ -146,7 +146,7 @@ describe("asg-capacity", () => {
     }
   });
 
-  it("looks only at the groups that are meant", async () => {
+  it("checks only the selected groups", async () => {
     for (const select of [
       { zone: "eu-west-1a" },
       { notZone: "eu-west-1b" },
@@ -161,7 +161,7 @@ describe("asg-capacity", () => {
     }
   });
 
-  it("refuses a selection that matches no group, and says which there are", async () => {
+  it("refuses a selection that matches no group, and lists the groups", async () => {
     await assert.rejects(
       setUp({ role: "nosuch" }),
       (error) => error instanceof ExpectedError && /nosuch.*peer-1, peer-2, peer-3/.test(error.message),

@@ -27,7 +27,7 @@ const ofPods: Readonly<Record<string, [probe: Probe<never>, spec: Record<string,
 };
 const frozen = (more = {}) => podTarget("web-1", { survives: true, silenced: true, ...more });
 
-/** Renews the leases of these nodes every ten seconds, for so long. */
+/** Renews the leases of these nodes every ten seconds, for a while. */
 async function live(
   { api, clock }: Pick<Awaited<ReturnType<typeof openOnCluster>>, "api" | "clock">,
   seconds: number,
@@ -39,7 +39,7 @@ async function live(
   }
 }
 
-it("a pod that is asked and answers no more is written down, once", async () => {
+it("a checked pod that stops answering is recorded once", async () => {
   const listening: Listening = { silent: new Set() };
   const on = await openOnCluster(podsReady, ofPods["pods-ready"]![1], { listening });
   const told: unknown[] = [];
@@ -56,7 +56,7 @@ it("a pod that is asked and answers no more is written down, once", async () => 
 
 for (const [name, [probe, spec]] of Object.entries(ofPods)) {
   describe(`${name}, where pods are asked`, () => {
-    it("is bad once one does not answer any more, whatever Kubernetes reports, and tells since when", async () => {
+    it("is bad once a pod stops answering, whatever Kubernetes reports, and says since when", async () => {
       const listening: Listening = { silent: new Set() };
       const on = await openOnCluster(probe, spec, { listening });
       assert.equal((await on.ask()).value, "good");
@@ -78,7 +78,7 @@ for (const [name, [probe, spec]] of Object.entries(ofPods)) {
       await on.close();
     });
 
-    it("goes by what is reported of one that did not answer before the fault either, and says so", async () => {
+    it("trusts Kubernetes for a pod that didn't answer before the fault either, and says so", async () => {
       const on = await openOnCluster(probe, spec, { listening: { silent: new Set(["web-2"]) } });
       await live(on, 3);
       assert.equal((await on.ask()).value, "good");
@@ -92,7 +92,7 @@ for (const [name, [probe, spec]] of Object.entries(ofPods)) {
       await on.close();
     });
 
-    it("counts what a fault has silenced only when it has answered since", async () => {
+    it("counts a silenced pod only once it has answered again", async () => {
       const listening: Listening = { silent: new Set() };
       const on = await openOnCluster(probe, spec, { listening });
       on.context.hits.push({ ...frozen(), sentMs: on.clock.now() });
@@ -112,7 +112,7 @@ for (const [name, [probe, spec]] of Object.entries(ofPods)) {
       await on.close();
     });
 
-    it("takes a connection for proof only where the frozen container was started again: the kernel makes it for one that is frozen, too", async () => {
+    it("accepts a connection as proof only after a restart, as the kernel also accepts for a frozen container", async () => {
       const pod = (more = {}) => rawPod("web-1", { check: { tcpSocket: { port: 8080 } }, ...more });
       const on = await openOnCluster(probe, spec, {
         listening: { silent: new Set() },
@@ -131,7 +131,7 @@ for (const [name, [probe, spec]] of Object.entries(ofPods)) {
       await on.close();
     });
 
-    it("does not know how pods are whose node is not heard of any more, where they are not asked", async () => {
+    it("is unknown for unchecked pods whose node has gone silent", async () => {
       const before = (api: Parameters<typeof live>[0]["api"]): void =>
         [1, 2, 3].forEach((index) => api.put("pods", rawPod(`web-${index}`, { node: `node-${index}` })));
       const on = await openOnCluster(probe, spec, { listening: { silent: new Set() }, before });
@@ -166,12 +166,12 @@ for (const name of ["workload-available", "pods-ready"]) {
       return { ...answer, notes: on.context.notes };
     };
 
-    it("is not complete because a fault has scaled it to nothing", async () => {
+    it("is not satisfied by a fault scaling it to zero", async () => {
       const { value, why } = await scale(0, "firedrill");
       assert.deepEqual([value, /0 of 3 /.test(why!)], ["bad", true]);
     });
 
-    it("wants what somebody else has made of it since, and names who", async () => {
+    it("follows someone else's later change, and names who", async () => {
       for (const to of [2, 0]) {
         const { value, notes } = await scale(to, "kube-controller-manager");
         assert.equal(value, "good");
@@ -183,8 +183,8 @@ for (const name of ["workload-available", "pods-ready"]) {
   });
 }
 
-describe("nodes-ready, where nodes have leases", () => {
-  it("does not know of one that is late whether it is ready, and counts one that was cut off when it is heard of again", async () => {
+describe("nodes-ready, with node leases", () => {
+  it("is unknown for a late node, and counts a cut-off one once it renews again", async () => {
     const on = await openOnCluster(nodesReady, {}, { listening: { silent: new Set() } });
     await live(on, 20);
     assert.equal((await on.ask()).value, "good");
@@ -206,7 +206,7 @@ describe("nodes-ready, where nodes have leases", () => {
   });
 });
 
-it("a readiness check that names its port asks that port", async () => {
+it("a readiness probe with a named port uses that port", async () => {
   const on = await openOnCluster(podsReady, { select }, { listening: { silent: new Set() } });
   assert.deepEqual(on.asked![0]!.workloads[0]!.question, {
     port: httpCheck.httpGet.port,
@@ -216,7 +216,7 @@ it("a readiness check that names its port asks that port", async () => {
   await on.close();
 });
 
-it("of hundreds of pods only those are looked at again of which there is news", async () => {
+it("of hundreds of pods, only those that changed are looked at again", async () => {
   const { clock, api } = sampleClusterApi();
   for (let index = 4; index <= 400; index += 1)
     api.put("pods", rawPod(`web-${index}`, { node: `node-${(index % 3) + 1}` }));

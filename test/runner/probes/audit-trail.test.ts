@@ -70,7 +70,7 @@ describe("audit-trail", () => {
   }
 
   describe("in CloudTrail", () => {
-    it("is good while nothing has been done, and asks for nothing", async () => {
+    it("is good without a query while no calls were made", async () => {
       const { ask, asked } = await setUp({ aws });
       assert.deepEqual([await ask(), asked], [{ value: "good" }, []]);
     });
@@ -87,7 +87,7 @@ describe("audit-trail", () => {
       assert.deepEqual([await ask(), asked], [{ value: "good" }, []], "what was found is not looked for again");
     });
 
-    it("looks each action up once for all questions that wait: CloudTrail answers few", async () => {
+    it("looks up each action once for all waiting checks, as CloudTrail's rate limit is low", async () => {
       const { ask, make, delivered, asked } = await setUp({ aws });
       make();
       delivered.add("r-1");
@@ -99,7 +99,7 @@ describe("audit-trail", () => {
       assert.deepEqual(asked, ["StopInstances"]);
     });
 
-    it("is bad once patience is over, and names the call", async () => {
+    it("is bad once the wait is over, and names the call", async () => {
       const { ask, make, clock } = await setUp({ aws });
       make();
       await clock.until(clock.sleep(patienceMs));
@@ -111,7 +111,7 @@ describe("audit-trail", () => {
       });
     });
 
-    it("has the patience of CloudTrail itself when the drill says nothing", async () => {
+    it("waits for CloudTrail's usual delay by default", async () => {
       const { ask, make, clock } = await setUp({ aws }, null);
       make();
       await clock.until(clock.sleep(14 * 60_000));
@@ -120,7 +120,7 @@ describe("audit-trail", () => {
       assert.equal((await ask()).value, "bad");
     });
 
-    it("is unknown, however late, while CloudTrail cannot be asked", async () => {
+    it("stays unknown while CloudTrail is unreachable", async () => {
       const { ask, make, clock, fail } = await setUp({ aws });
       make();
       await clock.until(clock.sleep(2 * patienceMs));
@@ -128,7 +128,7 @@ describe("audit-trail", () => {
       assert.deepEqual(await ask(), { value: "unknown", why: "CloudTrail: AccessDenied" });
     });
 
-    it("does not look for what was refused, had no answer, or no fault did", async () => {
+    it("ignores refused and unanswered calls, and those outside a fault", async () => {
       const { ask, make, clock } = await setUp({ aws });
       make({ outcome: "UnauthorizedOperation" });
       make({ outcome: "no answer (ECONNRESET)", requestId: null });
@@ -153,7 +153,7 @@ describe("audit-trail", () => {
       requestId,
     });
 
-    it("is found in a folder of several servers' logs, also when half a line comes first and the file is put aside", async () => {
+    it("is found in a folder of several servers' logs, despite partial lines and rotation", async () => {
       const [one, two] = [join(folder, "master-1.log"), join(folder, "master-2.log")];
       writeFileSync(one, line("old"));
       const { ask, make } = await setUp(kubernetes(folder));
@@ -167,7 +167,7 @@ describe("audit-trail", () => {
       assert.deepEqual(await ask(), { value: "good" });
     });
 
-    it("is bad when the event is there under another run's name only: it could not be found by ours", async () => {
+    it("is bad when the event names another run", async () => {
       const file = join(folder, "audit.log");
       writeFileSync(file, "");
       const { ask, make, clock } = await setUp(kubernetes(file));
@@ -180,14 +180,14 @@ describe("audit-trail", () => {
       });
     });
 
-    it("is unknown when nobody says where the log is, once something was done", async () => {
+    it("is unknown after a change if the log's location isn't set", async () => {
       const { ask, make } = await setUp(kubernetes(undefined));
       assert.equal((await ask()).value, "good");
       make(pod("k-1"));
       assert.match((await ask()).why!, /kubernetes\.auditLog/);
     });
 
-    it("refuses to open on a log that is not there", async () => {
+    it("refuses to open on a missing log", async () => {
       await assert.rejects(
         setUp(kubernetes(join(folder, "nosuch.log"))),
         (error) => error instanceof ExpectedError && /kubernetes\.auditLog can't be read: ENOENT/.test(error.message),
@@ -195,7 +195,7 @@ describe("audit-trail", () => {
     });
   });
 
-  it("has one stream for each log, and a log that is not read in time tells nothing", async () => {
+  it("has one stream per log, and is unknown for a log that isn't read in time", async () => {
     const { probe } = await setUp({ aws, kubernetes: { kubeconfig: "k", context: "c" } });
     assert.deepEqual(
       probe.streams.map(({ name, indirect }) => [name, indirect]),

@@ -4,7 +4,7 @@ import { minuteMs, monitoredBy, type Reply } from "./sample-monitoring.ts";
 
 describe("probe cloudwatch", () => {
   let alarms: Record<string, { children?: string[]; [member: string]: unknown }>;
-  /** By how many minutes ago the period began. */
+  /** Keyed by how many minutes ago the period began. */
   let points: Record<number, number>;
   let instead: Reply | undefined;
   beforeEach(() => {
@@ -13,7 +13,7 @@ describe("probe cloudwatch", () => {
     instead = undefined;
   });
 
-  /** As the API reference has it, with the smallest pages that it allows. */
+  /** Follows the API reference, with the smallest possible pages. */
   const service = monitoredBy(
     cloudwatch,
     (endpoint) => ({
@@ -81,7 +81,7 @@ describe("probe cloudwatch", () => {
   );
   const metric = { namespace: "Shop", name: "Latency", dimensions: { Service: "checkout" }, stat: "p99" };
 
-  it("is bad while the alarm fires, and unknown unless it is OK on all of its data", async () => {
+  it("is bad while the alarm fires, and unknown unless it is OK on complete data", async () => {
     const { ask } = await service.open({ alarm: "errors" });
     assert.deepEqual(await ask(), { value: "good" });
     assert.match(service.requests()[0]!.headers.authorization!, /\/eu-west-1\/monitoring\/aws4_request/);
@@ -115,7 +115,7 @@ describe("probe cloudwatch", () => {
     });
   }
 
-  it("takes a composite alarm to lag as its slowest part, and to know nothing while a part has no data", async () => {
+  it("gives a composite alarm the lag of its slowest part, and is unknown while a part has no data", async () => {
     alarms = {
       ...alarms,
       all: { StateValue: "OK", children: ["errors", "inner"] },
@@ -128,7 +128,7 @@ describe("probe cloudwatch", () => {
     assert.deepEqual(await ask(), { value: "unknown", why: "alarm slow has no data" });
   });
 
-  it("compares the last period that has arrived in full, and neither a newer nor an older one", async () => {
+  it("compares exactly the last complete period", async () => {
     const { ask, delayMinutes } = await service.open({ metric, is: "< 1" });
     assert.equal(delayMinutes, 4);
     assert.deepEqual((JSON.parse(service.requests()[0]!.body) as { MetricDataQueries: unknown }).MetricDataQueries, [
@@ -149,7 +149,7 @@ describe("probe cloudwatch", () => {
     assert.deepEqual(await ask(), { value: "unknown", why: "no data" });
   });
 
-  it("skips no period where it asks less often than there are periods", async () => {
+  it("skips no period when its interval is longer than one", async () => {
     const { ask } = await service.open({ metric, is: "< 1", every: 120_000 });
     points = { 3: 0.1, 4: 5 };
     assert.equal((await ask()).value, "bad");
@@ -157,7 +157,7 @@ describe("probe cloudwatch", () => {
     assert.equal((await ask()).why, "no data");
   });
 
-  it("is unknown where CloudWatch has only part of the data", async () => {
+  it("is unknown on partial data", async () => {
     const { ask } = await service.open({ metric, is: "< 1" });
     instead = [
       200,
@@ -169,7 +169,7 @@ describe("probe cloudwatch", () => {
     });
   });
 
-  it("rejects what can never work before anything is broken", async () => {
+  it("rejects an unworkable spec before anything is broken", async () => {
     const rejects = (spec: Record<string, unknown>, message: RegExp) =>
       assert.rejects(service.open(spec), { exitCode: 2, message });
     await rejects({ alarm: "erors" }, /^probe mine: CloudWatch has no metric alarm or composite alarm named erors/);

@@ -5,7 +5,7 @@ import { simulatedClock } from "../simulated-clock.ts";
 import { sampleContext } from "./sample-fleet.ts";
 
 describe("probe consumer-lag", () => {
-  it("is bad while a group has more to work off than it may, with a stream for each group", async () => {
+  it("is bad while a group's lag is over the limit, with one stream per group", async () => {
     const clock = simulatedClock();
     const backlogs: Record<string, number> = { ledger: 101, feed: 0 };
     const world = {

@@ -19,7 +19,7 @@ describe("probe datadog", () => {
     instead = undefined;
   });
 
-  /** As the API reference has it. */
+  /** Follows the API reference. */
   const service = monitoredBy(
     datadog,
     (url) => ({ datadog: { url, apiKey: "the-api-key", appKey: "the-app-key" } }),
@@ -50,7 +50,7 @@ describe("probe datadog", () => {
   );
   const query = { query: "avg:shop.latency{env:staging} by {host}", is: "< 1" };
 
-  it("is good or bad only where the monitor says so", async () => {
+  it("is good or bad only if the monitor says so", async () => {
     const [usual, strict] = [await service.open({ monitor: 1 }), await service.open({ monitor: 1, warn: "bad" })];
     for (const [state, ...values] of [
       ["OK", "good", "good"],
@@ -79,7 +79,7 @@ describe("probe datadog", () => {
     });
   }
 
-  it("compares every point of every series in the last period that has arrived in full", async () => {
+  it("compares every point of every series in the last complete period", async () => {
     const { ask, delayMinutes } = await service.open(query);
     assert.equal(delayMinutes, 3);
     series = { "host:a": { 1: 9, 2: 0.5, 3: 9 }, "host:b": { 2: null } };
@@ -91,7 +91,7 @@ describe("probe datadog", () => {
     assert.equal((await service.open({ ...query, query: "sum:shop.errors{*}.rollup(sum, 300)" })).delayMinutes, 11);
   });
 
-  it("is unknown while Datadog is down, and does not ask until its rate limit is reset", async () => {
+  it("is unknown while Datadog is down, and waits for its rate limit to reset", async () => {
     const { ask } = await service.open({ monitor: 1 });
     for (const [reply, why] of [
       [[503, ""], "HTTP 503"],
@@ -108,7 +108,7 @@ describe("probe datadog", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("rejects what can never work before anything is broken", async () => {
+  it("rejects an unworkable spec before anything is broken", async () => {
     const rejects = (spec: Record<string, unknown>, message: RegExp, exitCode = 2) =>
       assert.rejects(service.open(spec), { exitCode, message });
     await rejects({ monitor: 7 }, /^probe mine: Datadog rejects monitor 7: Monitor not found$/);

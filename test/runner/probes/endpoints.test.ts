@@ -23,7 +23,7 @@ describe("endpoints", () => {
     ],
   });
 
-  it("refuses a Service that is not there, and a selection that names none", async () => {
+  it("refuses a missing Service, and a selection without one", async () => {
     await assert.rejects(
       openOnCluster(endpoints, { select: { names: ["nosuch"] } }),
       /no EndpointSlice for nosuch: create a Service with a selector, for a Deployment with kubectl expose deployment nosuch/,

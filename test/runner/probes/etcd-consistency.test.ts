@@ -28,7 +28,7 @@ describe("etcd-consistency", () => {
     return { clock, etcd, context, probe };
   }
 
-  it("records a whole history beside the journal, which is judged as held, and removes its keys", async () => {
+  it("records a full history next to the journal, which is judged as held, and removes its keys", async () => {
     const { clock, etcd, context, probe } = await setUp();
     assert.deepEqual(context.lefts, [{ record: { prefix: "drills/run-1/mine/" }, cleaned: false }]);
     await clock.advance(5_000);
@@ -64,7 +64,7 @@ describe("etcd-consistency", () => {
     await clock.until(probe.close());
   });
 
-  it("refuses to begin when no member answers", async () => {
+  it("refuses to start when no member answers", async () => {
     const clock = simulatedClock();
     const etcd = new SampleEtcd(3, clock);
     for (const mood of etcd.moods) mood.answers = "refused";

@@ -22,7 +22,7 @@ describe("etcd-durability", () => {
     "asks the next member when one is silent": [set({ mood: "silent" }, 1), "good", "good", "good"],
   });
 
-  it("names the first entry that was acknowledged and is missing, again and again", async () => {
+  it("keeps naming the first acknowledged entry that is missing", async () => {
     const { ask, fleet } = await setUp();
     for (let n = 0; n < 4; n += 1) await ask();
     fleet.stored.delete("drills/run-1/mine/00000003");
@@ -33,7 +33,7 @@ describe("etcd-durability", () => {
     assert.deepEqual(later.detail, { missing: 2, entries: 6 });
   });
 
-  it("takes an entry for lost for good once every member has been asked in turn", async () => {
+  it("counts an entry as lost once every member has been asked", async () => {
     const { ask, fleet } = await setUp();
     for (let n = 0; n < 4; n += 1) await ask();
     fleet.stored.delete("drills/run-1/mine/00000003");
@@ -41,7 +41,7 @@ describe("etcd-durability", () => {
     assert.equal((await ask()).forGood, true);
   });
 
-  it("is unknown within its time while all are silent", async () => {
+  it("answers unknown before its timeout while all members are silent", async () => {
     const { ask, fleet } = await setUp();
     for (const member of fleet.all) member.mood = "silent";
     const answer = await ask();
@@ -49,7 +49,7 @@ describe("etcd-durability", () => {
     assert.ok(answer.tookMs <= 2000, `${answer.tookMs} ms`);
   });
 
-  it("says that its own write failed, and reads all the same", async () => {
+  it("reports its own failed write, and still reads", async () => {
     const { ask, fleet } = await setUp();
     for (const member of fleet.all) member.writeError = "etcdserver: no space";
     assert.deepEqual((await ask()).detail, { write: "etcdserver: no space" });

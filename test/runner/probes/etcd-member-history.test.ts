@@ -26,7 +26,7 @@ async function setUp() {
   let knocks: Knocks = { shutMs: undefined, openMs: undefined };
   const voter = { id: "3", name: "peer-3", client: { knocks: () => knocks } as EtcdMemberClient };
   const beganMs = clock.now();
-  /** Goes on to that time, and asks; `knocked` is what was found at the port until then. */
+  /** Advances to that time and checks; `knocked` is what the port checks found until then. */
   const ask = async (atMs: number, answer: EtcdSelf | string, knocked: Partial<Knocks> = {}): Promise<void> => {
     const at = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : beganMs + ms);
     knocks = { shutMs: at(knocked.shutMs), openMs: at(knocked.openMs) };
@@ -44,12 +44,12 @@ async function setUp() {
   return { ask, told, milestones };
 }
 
-describe("the history of a member of etcd", () => {
-  it("knows of one that is back only that it was down at the last knock, however late somebody asked again", async () => {
+describe("the history of an etcd member", () => {
+  it("dates a member's return from the last port check that found it down, however late the next check", async () => {
     const { ask, told } = await setUp();
     await ask(0, well);
     await ask(250, "connection refused", { shutMs: 240 });
-    // Answered from what the knock at 600 had found; it may have started at 610.
+    // Based on the port check at 600; it may have started at 610.
     await ask(750, "connection refused", { shutMs: 600 });
     await ask(1_000, well);
     assert.deepEqual(told(), [
@@ -59,7 +59,7 @@ describe("the history of a member of etcd", () => {
     ]);
   });
 
-  it("tells when its process started, where it has to wait for a majority before it answers", async () => {
+  it("records when its process started, if it must wait for a majority before answering", async () => {
     const { ask, told } = await setUp();
     await ask(0, well);
     await ask(250, "connection refused", { shutMs: 240 });
@@ -74,7 +74,7 @@ describe("the history of a member of etcd", () => {
     ]);
   });
 
-  it("tells why one is not back whose process runs again, in a cluster of its own", async () => {
+  it("explains that a restarted member is in a cluster of its own", async () => {
     const { ask, milestones } = await setUp();
     await ask(0, well);
     await ask(250, "connection refused", { shutMs: 240 });
@@ -89,7 +89,7 @@ describe("the history of a member of etcd", () => {
     );
   });
 
-  it("takes a process that stands still for no new one: its port was never shut", async () => {
+  it("doesn't mistake a stalled process for a new one, as its port never closed", async () => {
     const { ask, told } = await setUp();
     await ask(0, well);
     await ask(1_000, "no answer", { openMs: 500 });
@@ -101,7 +101,7 @@ describe("the history of a member of etcd", () => {
     ]);
   });
 
-  it("tells each of its own reasons once, and each start of one that ends again, up to a number", async () => {
+  it("records each reason once, and each start of a crash loop, up to a limit", async () => {
     const { ask, told, milestones } = await setUp();
     await ask(0, well);
     for (let atMs = 1_000; atMs < 101_000; atMs += 1_000) {

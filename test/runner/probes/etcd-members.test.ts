@@ -29,7 +29,7 @@ describe("etcd-members", () => {
     ],
   });
 
-  it("names a silent member before the question itself is over", async () => {
+  it("names a silent member before the check times out", async () => {
     const { probe, clock, all } = await setUp();
     all[2]!.mood = "silent";
     const { why, tookMs } = await askOnce(probe, clock);
@@ -37,7 +37,7 @@ describe("etcd-members", () => {
     assert.ok(tookMs < 1000);
   });
 
-  it("records each member's role, term, log index and how far it is behind", async () => {
+  it("records each member's role, term, log index and lag", async () => {
     const { probe, clock, all, context } = await setUp();
     for (const member of all) member.raftIndex = 2000;
     await askOnce(probe, clock);
@@ -55,7 +55,7 @@ describe("etcd-members", () => {
     assert.ok(context.milestones.every(({ detail }) => typeof detail?.["term"] === "number"));
   });
 
-  it("tells when a member went and came back, and dates silence back to when it was asked", async () => {
+  it("records when a member left and returned, dating silence from the check's start", async () => {
     const { probe, clock, all, context } = await setUp();
     const firstMs = clock.now();
     await askOnce(probe, clock);

@@ -48,7 +48,7 @@ describe("etcd-quorum", () => {
     "never counts a lost majority as an election": ["good", set({ mood: "refused" }, 3, 4, 5), "bad"],
   });
 
-  it("is good with the smallest majority, and does not wait for members that hang", async () => {
+  it("is good with a bare majority, and doesn't wait for members that hang", async () => {
     const { probe, clock, all } = await setUp();
     for (const member of all.slice(3)) member.mood = "silent";
     assert.deepEqual(await askOnce(probe, clock), { value: "good", tookMs: 2 });
@@ -60,7 +60,7 @@ describe("etcd-quorum", () => {
     assert.deepEqual(await askOnce(probe, clock), { value: "bad", why: "fewer than 3 of 5 voters answer", tookMs: 0 });
   });
 
-  it("takes less time for a bad answer when members have been silent for long", async () => {
+  it("answers bad sooner when members have long been silent", async () => {
     const { probe, clock, all } = await setUp();
     for (const member of all.slice(2)) member.mood = "silent";
     const first = probe.streams[0]!.ask(new AbortController().signal);
@@ -85,7 +85,7 @@ describe("etcd-quorum", () => {
     assert.equal((await askOnce(probe, clock)).why, "fewer than 2 of 3 voters answer");
   });
 
-  it("knows nothing when the machine that asks has no network", async () => {
+  it("is unknown when firedrill's own machine has no network", async () => {
     const { probe, clock, all, context } = await setUp({ size: 3 });
     for (const member of all) member.mood = "refused";
     const { members } = (await context.world.etcd()) as ReturnType<typeof sampleFleet>;
@@ -94,7 +94,7 @@ describe("etcd-quorum", () => {
     assert.equal((await askOnce(probe, clock)).value, "unknown");
   });
 
-  it("tells when the leader was lost and when another was found, each with its interval", async () => {
+  it("records when the leader was lost and a new one found, each with its interval", async () => {
     const { probe, clock, all, context } = await setUp();
     const firstMs = clock.now();
     await askOnce(probe, clock);

@@ -4,7 +4,7 @@ import { simulatedClock } from "../simulated-clock.ts";
 import { sampleContext, sampleFleet } from "./sample-fleet.ts";
 
 describe("etcd-reachable", () => {
-  it("is good while every endpoint takes a new connection, and names those that do not, when they changed as well", async () => {
+  it("is good while every endpoint accepts connections, and names those that don't, as they change", async () => {
     const clock = simulatedClock();
     const fleet = sampleFleet(3, clock);
     const closed = new Set<string>();

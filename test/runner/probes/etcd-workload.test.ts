@@ -65,7 +65,7 @@ function allHeld(findings: readonly Finding[]): void {
 }
 
 describe("the workload of etcd-consistency", () => {
-  it("asks for everything that etcd can do, and no more often than it may", async () => {
+  it("uses every etcd operation, within its rate", async () => {
     const { operations, head, etcd, findings } = await recorded(async () => {});
     const kinds = new Set(
       operations.map((one) => ("at" in one ? "get at" : "serializable" in one ? `serializable ${one.op}` : one.op)),
@@ -95,11 +95,11 @@ describe("the workload of etcd-consistency", () => {
     assert.ok(head.alone.every((ms) => ms > 0));
   });
 
-  it("has one question of each client under way at a time, and writes each value once", async () => {
+  it("has one request in flight per client, and writes each value once", async () => {
     const { operations } = await recorded(async () => {});
     for (let client = 0; client < 8; client += 1) {
       const own = operations.filter(({ c }) => c === client).sort((a, b) => a.t[0] - b.t[0]);
-      // The last reads of all are asked of every member at once.
+      // The final reads go to every member at once.
       for (const [index, one] of own.slice(1).entries())
         assert.ok(one.t[0] >= own[index]!.t[1]!, JSON.stringify([own[index], one]));
     }
@@ -137,10 +137,10 @@ describe("the workload of etcd-consistency", () => {
     }
   });
 
-  it("goes on with a watch that hangs, right behind what it had told", async () => {
+  it("resumes a hung watch right after its last event", async () => {
     const { findings, records } = await recorded(async (etcd, sleep) => {
       await sleep(2_000);
-      // Told of nothing any more, without an end: as a machine that died.
+      // The watch goes silent without ending, as when a machine dies.
       etcd.moods[2]!.skips = 1;
       await sleep(1_000);
       etcd.moods[2]!.skips = 0;
@@ -155,7 +155,7 @@ describe("the workload of etcd-consistency", () => {
     assert.equal(findings.find(({ check }) => check === "watch")!.verdict, "held");
   });
 
-  it("finds a member that answers from the past", async () => {
+  it("finds a member with stale reads", async () => {
     const { findings } = await recorded(async (etcd, sleep) => {
       await sleep(5_000);
       etcd.moods[1]!.behind = 3;
@@ -163,7 +163,7 @@ describe("the workload of etcd-consistency", () => {
     assert.ok(brokenIn(findings).includes("linearizability"), JSON.stringify(brokenIn(findings)));
   });
 
-  it("finds writes that are lost", async () => {
+  it("finds lost writes", async () => {
     const { findings } = await recorded(async (etcd, sleep) => {
       await sleep(5_000);
       etcd.data.forget(4);
@@ -178,14 +178,14 @@ describe("the workload of etcd-consistency", () => {
     assert.deepEqual(brokenIn(findings), ["watch"]);
   });
 
-  it("finds a member that holds something else", async () => {
+  it("finds a member with different data", async () => {
     const { findings } = await recorded(async (etcd) => {
       etcd.moods[0]!.hash = "other";
     });
     assert.deepEqual(brokenIn(findings), ["members agree"]);
   });
 
-  it("does not know where nobody could be read at the end", async () => {
+  it("is unknown if no member could be read at the end", async () => {
     const { findings } = await recorded(async (etcd, sleep) => {
       await sleep(5_000);
       for (const mood of etcd.moods) mood.answers = "refused";
@@ -196,7 +196,7 @@ describe("the workload of etcd-consistency", () => {
   });
 });
 
-describe("what is known of an operation that failed", () => {
+describe("the effect of a failed operation", () => {
   const failure = (kind: EtcdFailure["kind"], message: string, unsent = false) =>
     new EtcdFailure(kind, message, { unsent });
   const cases: [string, unknown, "failed" | "ambiguous"][] = [

@@ -14,9 +14,8 @@ import { sampleContext } from "./sample-fleet.ts";
 interface Life {
   readonly etcd: FailingEtcd;
   readonly everyMs: number;
-  /** How long a member may be silent before the next is asked, where the drill says so. */
+  /** How long to wait for a member before trying the next, if the drill sets it. */
   readonly hedge: number | undefined;
-  /** The harness stands still. */
   readonly stall: { readonly atMs: number; readonly forMs: number } | undefined;
   readonly seed: number;
 }
@@ -67,7 +66,7 @@ const lives: fc.Arbitrary<Life> = fc
     };
   });
 
-/** The probe, the engine and the judge, from the question to the outage. */
+/** Runs the probe, the engine and the judge, from checks to outages. */
 async function watch({ etcd, everyMs, hedge, stall, seed }: Life): Promise<Outages> {
   const clock = simulatedClock(0);
   const rng = seeded(seed);
@@ -98,8 +97,8 @@ async function watch({ etcd, everyMs, hedge, stall, seed }: Life): Promise<Outag
   return judged!.streams[0]!;
 }
 
-describe("an outage of etcd, from the probe that writes to the judge", () => {
-  it("is always within its interval, whoever is down besides and however the harness stalls", async () => {
+describe("an etcd outage, from the write probe to the judge", () => {
+  it("is always within its interval, whichever members are down and however the harness stalls", async () => {
     await fc.assert(
       fc.asyncProperty(lives, async (life) => {
         const { fromMs, toMs } = life.etcd.outage!;
@@ -116,7 +115,7 @@ describe("an outage of etcd, from the probe that writes to the judge", () => {
           assert.ok(end!.min <= toMs && toMs <= end!.max, `end: ${told}`);
           assert.ok(length.min <= toMs - fromMs && toMs - fromMs <= length.max, `length: ${told}`);
         }
-        // What can't be told from a slow answer is at least no time of good answers.
+        // An outage too short to tell from a slow answer must at least not count as good time.
         const isShort = toMs - fromMs <= 2 * life.everyMs;
         assert.ok(
           found.length === 1 || isShort || silences.some(({ from, to }) => from <= fromMs && toMs <= to),
@@ -127,7 +126,7 @@ describe("an outage of etcd, from the probe that writes to the judge", () => {
     );
   });
 
-  it("is known to within three questions, where nine members are asked", async () => {
+  it("is measured to within three checks with nine members", async () => {
     const widths: number[] = [];
     for (let seed = 0; seed < 60; seed += 1) {
       const { next } = seeded(seed);

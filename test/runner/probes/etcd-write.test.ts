@@ -12,7 +12,7 @@ function setUp({
 }
 
 describe("etcd-write", () => {
-  it("starts from the next member each time, and says who took it", async () => {
+  it("rotates through the members, and says which accepted the write", async () => {
     const { probe, clock, fleet } = await setUp();
     for (const by of ["peer-1", "peer-2", "peer-3", "peer-1"]) {
       assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by, tries: 1 }, tookMs: 2 });
@@ -23,13 +23,13 @@ describe("etcd-write", () => {
     );
   });
 
-  it("moves on at once when refused, and says who took it after how many tries", async () => {
+  it("moves on at once when refused, and reports the member and the attempts", async () => {
     const { probe, clock, all } = await setUp();
     all[0]!.mood = "refused";
     assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-2", tries: 2 }, tookMs: 2 });
   });
 
-  it("asks all as soon as one is later than usual, and tells when", async () => {
+  it("tries all members as soon as one is slower than usual, and says when", async () => {
     const { probe, clock, all, fleet } = await setUp({ size: 5 });
     all[0]!.mood = "silent";
     const told: unknown[] = [];
@@ -43,7 +43,7 @@ describe("etcd-write", () => {
     assert.equal(fleet.writes.length, 5);
   });
 
-  it("does not wait again for one that is silent, and goes on asking it", async () => {
+  it("keeps trying a silent member without waiting for it again", async () => {
     const { probe, clock, all, fleet } = await setUp();
     all[0]!.mood = "silent";
     for (let tick = 0; tick < 3; tick += 1) await askOnce(probe, clock);
@@ -58,7 +58,7 @@ describe("etcd-write", () => {
     assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-2", tries: 1 }, tookMs: 2 });
   });
 
-  it("takes what is always slow for usual, and asks one member again", async () => {
+  it("learns a steady slowness as usual, and returns to one member", async () => {
     const { probe, clock, all, fleet } = await setUp({ size: 5 });
     for (const member of all) member.tookMs = 60;
     for (let tick = 0; tick < 50; tick += 1) await askOnce(probe, clock);
@@ -67,7 +67,7 @@ describe("etcd-write", () => {
     assert.equal(fleet.writes.length, 10);
   });
 
-  it("asks the next as well after the hedge when one is silent", async () => {
+  it("also tries the next member after the hedge delay", async () => {
     const { probe, clock, all } = await setUp({ hedge: 200 });
     all[0]!.mood = "silent";
     assert.deepEqual(await askOnce(probe, clock), {
@@ -77,14 +77,14 @@ describe("etcd-write", () => {
     });
   });
 
-  it("takes the first acknowledgement, also from a member that was given up on", async () => {
+  it("takes the first acknowledgement, even from a member that it gave up on", async () => {
     const { probe, clock, all } = await setUp({ hedge: 200 });
     all[0]!.tookMs = 300;
     all[1]!.tookMs = 900;
     assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-1", tries: 2 }, tookMs: 300 });
   });
 
-  it("is bad when every member says no, with the most frequent reason", async () => {
+  it("is bad when every member refuses, with the most frequent reason", async () => {
     const { probe, clock, all } = await setUp();
     all[0]!.mood = "refused";
     all[1]!.writeError = "etcdserver: no leader";
@@ -97,7 +97,7 @@ describe("etcd-write", () => {
     });
   });
 
-  it("asks no member twice for one write, and none after the deadline", async () => {
+  it("tries each member at most once per write, and none after the deadline", async () => {
     const { probe, clock, fleet } = await setUp({ size: 9, timeoutMs: 500, hedge: 200 });
     for (const member of fleet.all) member.mood = "silent";
     const asking = probe.streams[0]!.ask(new AbortController().signal);
@@ -113,7 +113,7 @@ describe("etcd-write", () => {
     );
   });
 
-  it("gives a stream for each member when asked to", async () => {
+  it("has one stream per member on request", async () => {
     const { probe, clock, all } = await setUp({ via: "each" });
     all[1]!.writeError = "etcdserver: no leader";
     assert.deepEqual(
@@ -129,7 +129,7 @@ describe("etcd-write", () => {
     );
   });
 
-  it("writes a few keys below a folder of its own, and removes them at the end", async () => {
+  it("writes a few keys under its own prefix, and removes them at the end", async () => {
     const { probe, clock, fleet, context } = await setUp();
     for (let tick = 0; tick < 100; tick += 1) await askOnce(probe, clock);
     const keys = new Set(fleet.writes.map(({ key }) => key));
@@ -141,7 +141,7 @@ describe("etcd-write", () => {
     assert.deepEqual(context.lefts, [{ record: { prefix: "drills/run-1/mine/" }, cleaned: true }]);
   });
 
-  it("has written down what it leaves before it writes anything, and recover deletes that", async () => {
+  it("records its keys before writing them, so that recover can delete them", async () => {
     const { clock, fleet, context } = await setUp();
     assert.deepEqual(
       [fleet.writes, context.lefts],
@@ -164,7 +164,7 @@ describe("etcd-write", () => {
     ]);
   });
 
-  it("removes its keys after the last write that was under way, which would bring one back", async () => {
+  it("removes its keys only after the last write in flight", async () => {
     const { probe, clock, fleet, all } = await setUp();
     const [slow] = all;
     slow!.tookMs = 700;
@@ -176,7 +176,7 @@ describe("etcd-write", () => {
     assert.deepEqual(fleet.deleted, ["drills/run-1/mine/"]);
   });
 
-  it("says which keys stay when they could not be removed", async () => {
+  it("names the keys that it couldn't remove", async () => {
     const { probe, clock, all, context } = await setUp();
     for (const member of all) member.mood = "refused";
     await clock.until(probe.close());

@@ -13,7 +13,7 @@ const environment = environmentSchema.parse({
   events: { nats: { servers: "nats.test:4222" }, topics: ["drills.*"], maxRate: "100/s" },
 });
 
-/** Publishes for two seconds to a log that does as it is told, and ends. */
+/** Publishes for two seconds to a scripted log, and closes. */
 async function run(fate: SampleEvents["fate"], changes: object = {}) {
   const clock = simulatedClock();
   const log = sampleEvents(clock);
@@ -59,11 +59,11 @@ async function run(fate: SampleEvents["fate"], changes: object = {}) {
   };
 }
 
-/** The numbers of the events that are told, `step` values each. */
+/** The event numbers in a flat list with `step` values per event. */
 const numbers = (told: readonly number[], step: number): number[] => told.filter((_, index) => index % step === 0);
 
 describe("probe events", () => {
-  it("tells of each event when it was sent, acknowledged and read back, and ends at once when none is missing", async () => {
+  it("records when each event was sent, acknowledged and read back, and ends at once if none is missing", async () => {
     const { published, arrived, delivery, windows, answerOf, fates, tookMs, log } = await run(() => ({}));
     assert.ok(log.published.length >= 190);
     assert.deepEqual(numbers(published, 3), [...log.published.keys()]);
@@ -77,7 +77,7 @@ describe("probe events", () => {
     assert.ok(tookMs <= 50, `${tookMs} ms`);
   });
 
-  it("gives each its id and its key in turn", async () => {
+  it("gives each event an id, and rotates the keys", async () => {
     const { log } = await run(() => ({}), { text: "pay {id} for {key}" });
     assert.deepEqual(
       log.published.slice(0, 6).map(({ key, text }) => `${key}: ${text}`),
@@ -85,7 +85,7 @@ describe("probe events", () => {
     );
   });
 
-  it("asks what consumers have in hand where events are missing that they publish on", async () => {
+  it("asks what consumers still hold when republished events are missing", async () => {
     const lossy: SampleEvents["fate"] = (n) => (n === 3 ? { cameAfterMs: [] } : {});
     const ended = async (changes: object) => (await run(lossy, changes)).fates.find((one) => one.ended)?.ended?.inHand;
     assert.equal(await ended({}), undefined);
@@ -97,7 +97,7 @@ describe("probe events", () => {
     assert.deepEqual([during.value, delivery], ["good", { value: "bad", why: "events are overdue" }]);
   });
 
-  it("calls delivery good again once the missing event is lost, as it will never come", async () => {
+  it("calls delivery good again once the missing event counts as lost", async () => {
     const { during, delivery } = await run((n) => (n === 3 ? { cameAfterMs: [] } : {}), {
       overdueAfter: "1s",
       lostAfter: "3s",
@@ -105,18 +105,18 @@ describe("probe events", () => {
     assert.deepEqual([during.value, delivery.value], ["bad", "good"]);
   });
 
-  it("calls delivery bad as long as nothing arrives any more", async () => {
+  it("calls delivery bad while nothing arrives", async () => {
     const { delivery } = await run((n) => (n > 3 ? { cameAfterMs: [] } : {}), { overdueAfter: "1s", lostAfter: "3s" });
     assert.equal(delivery.value, "bad");
   });
 
-  it("knows nothing of delivery while nothing is acknowledged, and counts each refusal", async () => {
+  it("calls delivery unknown while nothing is acknowledged, and counts each refusal", async () => {
     const { delivery, windows, answerOf } = await run(() => ({ acked: false, cameAfterMs: [] }));
     assert.equal(delivery.value, "unknown");
     assert.deepEqual(answerOf(windows[0]!), { value: "bad", why: "refused" });
   });
 
-  it("waits at the end for what is missing until it is lost, and asks of each key whether anybody reads", async () => {
+  it("waits at the end until missing events count as lost, and checks that each key has a reader", async () => {
     const { log, tookMs, arrived } = await run((n) => (n === 3 ? { cameAfterMs: [] } : {}));
     const last = log.published.slice(-5);
     assert.deepEqual(last.map(({ key }) => key).toSorted(), ["0", "1", "2", "3", "4"]);
@@ -124,7 +124,7 @@ describe("probe events", () => {
     assert.ok(tookMs > 9_900 && tookMs < 10_100, `${tookMs} ms`);
   });
 
-  it("reads back where a consumer publishes what it has worked off, and leaves out the events of others", async () => {
+  it("reads back from a consumer's output topic, and ignores other people's events", async () => {
     const { arrived, published } = await run(() => ({}), { readFrom: "ledger.booked" });
     assert.deepEqual([arrived.length, published.length > 0], [0, true]);
   });

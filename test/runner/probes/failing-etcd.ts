@@ -3,25 +3,23 @@ import type { Rng } from "../../../runner/core/rng.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
 
-/** An etcd whose outage is known to the moment. Times on the clock, in milliseconds. */
+/** An etcd whose outage is known exactly. Times are clock milliseconds. */
 export interface FailingEtcd {
   readonly members: number;
-  /**
-   * From when to when nobody leads it; what becomes of writes, once a member has noticed. Before that they are lost.
-   */
+  /** When it has no leader, and what happens to writes once a member has noticed. Until then they are lost. */
   readonly outage:
     | { readonly fromMs: number; readonly toMs: number; readonly writes: "wait" | "are refused" | "are lost" }
     | undefined;
-  /** The first so many are down for a while. */
+  /** The first few members are down for a while. */
   readonly down: {
     readonly members: number;
     readonly fromMs: number;
     readonly toMs: number;
     readonly how: "killed" | "cut off";
   };
-  /** Each way to a member and back takes between one and two times this. */
+  /** Each leg to or from a member takes one to two times this. */
   readonly legMs: number;
-  /** So does a write, once it is there; this share of them takes four times as long. */
+  /** So does a commit; a share of them takes four times as long. */
   readonly commitMs: number;
   readonly slowShare: number;
 }

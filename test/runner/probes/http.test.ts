@@ -11,7 +11,7 @@ import { openOnCluster } from "./sample-cluster.ts";
 import { sampleContext } from "./sample-fleet.ts";
 import http from "../../../runner/probes/http.ts";
 
-/** What the probe asks to be sent, through which proxies. */
+/** Records what the probe sends, and through which proxies. */
 function senders() {
   const specs: RequestSpec[] = [];
   const sender = { send: () => () => {}, close: () => {} };
@@ -19,7 +19,7 @@ function senders() {
 }
 
 describe("probe http", () => {
-  it("sends each request to the proxy of a node, as a service there would", async () => {
+  it("sends each request through a node's proxy, as a service there would", async () => {
     const { specs, world } = senders();
     const { open, close } = await openOnCluster(
       http,
@@ -37,7 +37,7 @@ describe("probe http", () => {
     await close();
   });
 
-  it("has a stream for each of several nodes, which share the rate", async () => {
+  it("has one stream per node, and splits the rate among them", async () => {
     const { specs, world } = senders();
     const { open, close } = await openOnCluster(
       http,
@@ -59,7 +59,7 @@ describe("probe http", () => {
     await close();
   });
 
-  it("goes on through the proxy of another node when its own is lost, and says so once", async () => {
+  it("fails over to another node's proxy when its own is lost, and says so once", async () => {
     const { specs, world } = senders();
     const { open, close, api, context, clock } = await openOnCluster(
       http,

@@ -6,7 +6,7 @@ import { refused } from "../fake-kubernetes-api.ts";
 import { openOnCluster } from "./sample-cluster.ts";
 
 describe("kube-api", () => {
-  it("reads and writes a Lease of its own, as two streams, and removes it at the end", async () => {
+  it("reads and writes its own Lease as two streams, and removes it at the end", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
     assert.deepEqual(
       open.streams.map(({ name }) => name),
@@ -31,7 +31,7 @@ describe("kube-api", () => {
     await close();
   });
 
-  it("is bad in few words when the API refuses, and when it is not there", async () => {
+  it("is bad, with a short reason, when the API refuses or is unreachable", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
     const write = () => clock.until(open.streams[1]!.ask(new AbortController().signal));
     api.down = new KubernetesFailure("patch leases: gave up", { status: 504, reason: "Timeout", exitCode: 4 });
@@ -41,7 +41,7 @@ describe("kube-api", () => {
     await close();
   });
 
-  it("leaves a line that says what to delete when it could not", async () => {
+  it("says what to delete if it couldn't clean up", async () => {
     const { api, context, close } = await openOnCluster(kubeApi);
     api.down = refused();
     await close();
@@ -49,7 +49,7 @@ describe("kube-api", () => {
     assert.equal(context.lefts[0]!.cleaned, false);
   });
 
-  it("has written down what it leaves before it makes that, and recover deletes it", async () => {
+  it("records its Lease before creating it, so that recover can delete it", async () => {
     const { clock, api, context, close } = await openOnCluster(kubeApi);
     const record = { namespace: "shop", lease: "firedrill-run-1-mine" };
     assert.deepEqual(context.lefts, [{ record, cleaned: false }]);
@@ -72,7 +72,7 @@ describe("kube-api", () => {
     assert.equal(context.lefts[0]!.cleaned, true);
   });
 
-  it("may have made it where no answer came, and removes it then", async () => {
+  it("removes its Lease even if the creation got no answer", async () => {
     const verbsWhen = async (error: Error): Promise<string[]> => {
       const verbs: string[] = [];
       const request = async ({ verb }: { verb: string }): Promise<object> => {

@@ -36,7 +36,7 @@ async function setUp(
 const hit = (id: string, more: object = {}) => ({ id, ...more }) as Target;
 
 describe("instances-running", () => {
-  it("is good while every name has its instance, also when that is another one", async () => {
+  it("is good while every name has an instance, even a new one", async () => {
     const { ask, set, context } = await setUp(instancesRunning);
     assert.equal((await ask()).value, "good");
     context.hits.push(hit("i-2"));
@@ -45,7 +45,7 @@ describe("instances-running", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("knows a replacement by its group where machines are called after their ids, or not at all", async () => {
+  it("recognises a replacement by its group if machines are unnamed or named after their ids", async () => {
     const inGroup = (name: (id: string) => string) => (id: string) => ({ id, name: name(id), group: "web" });
     for (const called of [inGroup((id) => `web-${id}`), inGroup(() => "web")]) {
       const { ask, set, context } = await setUp(instancesRunning, { role: "etcd" }, (one) => ({
@@ -61,7 +61,7 @@ describe("instances-running", () => {
     }
   });
 
-  it("counts replacements where the selection has its machines, and any of the group where it says nothing of zones", async () => {
+  it("counts replacements in the selected zones, or anywhere in the group without a zone", async () => {
     const workers = (one: Instance): Instance => ({ ...one, name: "worker", group: "workers" });
     for (const [select, elsewhere] of [
       [{ zone: zones[1] }, "not running in eu-west-1b: worker"],
@@ -80,7 +80,7 @@ describe("instances-running", () => {
     }
   });
 
-  it("takes no machine that was there before for a replacement, though it has the same name", async () => {
+  it("doesn't mistake an existing machine of the same name for a replacement", async () => {
     const { ask, set, context } = await setUp(instancesRunning, { names: ["i-2"] }, (one) => ({
       ...one,
       name: "worker",
@@ -92,20 +92,20 @@ describe("instances-running", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("counts only what runs", async () => {
+  it("counts only running instances", async () => {
     const { ask, set } = await setUp(instancesRunning);
     set("i-2", { state: "stopped" });
     set("i-3", { state: "pending" });
     assert.equal((await ask()).why, "not running: peer-2, peer-3");
   });
 
-  it("does not miss what a fault has hit and not killed", async () => {
+  it("doesn't report a target as missing that was hit but not killed", async () => {
     const { ask, context } = await setUp(instancesRunning);
     context.hits.push(hit("i-2", { survives: true }));
     assert.equal((await ask()).value, "good");
   });
 
-  it("knows nothing while the API fails, and refuses a selection of nothing", async () => {
+  it("is unknown while the API fails, and refuses an empty selection", async () => {
     const { ask, fail } = await setUp(instancesRunning);
     fail(new Error("throttled"));
     assert.equal((await ask()).value, "unknown");
@@ -114,7 +114,7 @@ describe("instances-running", () => {
 });
 
 describe("volumes-attached", () => {
-  it("is good while each volume is attached to an instance that runs", async () => {
+  it("is good while each volume is attached to a running instance", async () => {
     const { ask, volumes } = await setUp(volumesAttached);
     assert.equal((await ask()).value, "good");
     volumes[3] = { ...volumes[3]!, state: "available", attachment: undefined };
@@ -122,21 +122,21 @@ describe("volumes-attached", () => {
     assert.equal((await ask()).why, "not attached: vol-4 (/dev/xvdf) of peer-4, vol-5 (/dev/xvdf) of peer-5");
   });
 
-  it("does not take a dead machine for an owner", async () => {
+  it("doesn't count an attachment to a dead machine", async () => {
     const { ask, set, context } = await setUp(volumesAttached);
     set("i-2", { state: "terminated" });
     context.hits.push(hit("i-3"));
     assert.equal((await ask()).why, "not attached: vol-2 (/dev/xvdf) of peer-2, vol-3 (/dev/xvdf) of peer-3");
   });
 
-  it("is good when a volume has found its new machine", async () => {
+  it("is good once a volume is attached to its new machine", async () => {
     const { ask, volumes, view } = await setUp(volumesAttached);
     view.instances.push({ ...view.instances[1]!, id: "i-20" });
     volumes[1] = { ...volumes[1]!, attachment: { ...volumes[1]!.attachment!, instanceId: "i-20" } };
     assert.equal((await ask()).value, "good");
   });
 
-  it("knows nothing while the API fails, and refuses a selection of nothing", async () => {
+  it("is unknown while the API fails, and refuses an empty selection", async () => {
     const { ask, fail } = await setUp(volumesAttached);
     fail(new Error("throttled"));
     assert.equal((await ask()).value, "unknown");

@@ -151,7 +151,7 @@ describe("pods-ready", () => {
       /^ExpectedError: .*nosuch.*matches no pod/,
     ));
 
-  it("tells a change with the time at which it arrived, between two questions", async () => {
+  it("reports a change between two checks with its arrival time", async () => {
     const { ask, api, close, clock, turns } = await openOnCluster(podsReady, { select: web });
     await ask();
     await clock.advance(333);
@@ -172,7 +172,7 @@ describe("pods-ready", () => {
     await close();
   });
 
-  it("does not tell of each of a thousand changes that turn nothing", async () => {
+  it("doesn't report a thousand changes that don't affect the answer", async () => {
     const { ask, api, close, clock, turns } = await openOnCluster(podsReady, { select: web });
     await ask();
     for (let index = 0; index < 1_000; index += 1) api.put("pods", rawPod("other", { labels: { app: `x${index}` } }));
@@ -181,7 +181,7 @@ describe("pods-ready", () => {
     await close();
   });
 
-  it("waits out the moment in which the server opens its watch again", async () => {
+  it("waits while the server reopens its watch", async () => {
     const { ask, api, close, clock } = await openOnCluster(podsReady, { select: web });
     await clock.advance(1_000);
     api.endStreams();
@@ -192,7 +192,7 @@ describe("pods-ready", () => {
     await close();
   });
 
-  it("knows nothing while the API is down, and says so before its question ends", async () => {
+  it("answers unknown before its timeout while the API is down", async () => {
     const { ask, api, close, clock } = await openOnCluster(podsReady, { select: web });
     await clock.advance(1_000);
     api.down = refused();

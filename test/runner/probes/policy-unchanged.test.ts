@@ -89,7 +89,7 @@ async function setUp(spec: object = { select: { role: "etcd" } }) {
     groupRules: async () => structuredClone(now.groups),
   };
   const context = sampleContext(clock, { platform });
-  /** When commands of the drill were in force. */
+  /** When the drill's commands were active. */
   const commands: { fromMs: number; toMs: number }[] = [];
   const iam = {
     async machineRole(): Promise<MachineRole | undefined> {
@@ -199,7 +199,7 @@ describe("policy-unchanged", () => {
     });
   }
 
-  it("does not know what it may not read, and tells all the same of what has drifted elsewhere", async () => {
+  it("is unknown for what it may not read, and still reports drift elsewhere", async () => {
     const { now, denied, ask } = await setUp();
     denied.add("iam");
     const { value, why } = await ask();
@@ -208,7 +208,7 @@ describe("policy-unchanged", () => {
     assert.equal((await ask()).value, "bad");
   });
 
-  it("asks for the least: of buckets alone nothing about machines, and one that is not there is refused", async () => {
+  it("reads nothing about machines if given only buckets, and refuses a missing bucket", async () => {
     const rights = (spec: object): readonly string[] =>
       policyUnchanged.asks!({ kind: "policy-unchanged", ...spec }).permissions!.iam;
     assert.deepEqual(rights({ buckets: ["backups"] }), ["s3:GetBucketPolicy", "s3:GetBucketPublicAccessBlock"]);
@@ -223,7 +223,7 @@ describe("policy-unchanged", () => {
     await assert.rejects(setUp({ buckets: ["backups", "x"] }), /probe .*: there is no bucket x/);
   });
 
-  it("takes what an experiment of AWS FIS does to a network for its own only while a command of the drill may have started it", async () => {
+  it("excuses an AWS FIS network change only while a drill's command may have started it", async () => {
     const { now, ask, commands, clock } = await setUp();
     now.acls.push({
       ...now.acls[0]!,
@@ -238,13 +238,13 @@ describe("policy-unchanged", () => {
     assert.equal((await ask()).value, "bad");
   });
 
-  it("names another instance profile of what replaces a machine", async () => {
+  it("reports a replacement with a different instance profile", async () => {
     const { view, ask } = await setUp();
     view.instances[1] = { ...view.instances[1]!, id: "i-4", profile: "arn:aws:iam::1:instance-profile/admin" };
     assert.match((await ask()).why!, /^peer-4, instance profile: admin, was vault/);
   });
 
-  it("looks at what replaces a machine, and misses none that is gone", async () => {
+  it("checks replacements, and ignores machines that are gone", async () => {
     const { now, view, ask } = await setUp();
     const [, old] = view.instances;
     view.instances.pop();
@@ -254,7 +254,7 @@ describe("policy-unchanged", () => {
     assert.equal((await ask()).why, "security groups of peer-4: open (sg-9), was vault (sg-1)");
   });
 
-  it("leaves out what firedrill itself has changed, also when it sees that before its call is answered", async () => {
+  it("ignores firedrill's own changes, even before their call is answered", async () => {
     const { now, ask, context, clock } = await setUp();
     now.acls.push({
       ...now.acls[0]!,
@@ -273,7 +273,7 @@ describe("policy-unchanged", () => {
     assert.match((await ask()).why!, /^security groups of peer-1: open/);
   });
 
-  it("names the field of a network policy, and leaves out those of its own run", async () => {
+  it("names the changed field of a network policy, and ignores its own run's policies", async () => {
     const clock = simulatedClock();
     const kubernetes = new FakeKubernetes();
     const policy = (name: string, port: number, annotations = {}) => ({

@@ -108,13 +108,13 @@ export function sampleClusterApi() {
   return { clock, api };
 }
 
-/** What a lease is like that the kubelet of a node renews every ten seconds. */
+/** A node's lease, which its kubelet renews every ten seconds. */
 export const rawLease = (node: string) => ({
   metadata: { name: node, uid: `uid-lease-${node}`, namespace: leasesOfNodes },
   spec: { leaseDurationSeconds: 40 },
 });
 
-/** The sample cluster's pods, with a readiness check on a port; all that are not named here answer. */
+/** The sample cluster's pods, with a readiness probe on a port; all answer except those named here. */
 export interface Listening {
   readonly silent: Set<string>;
 }
@@ -125,11 +125,11 @@ interface OpenOptions {
   readonly timeoutMs?: number;
   readonly world?: Partial<World>;
   readonly before?: (api: FakeKubernetesApi) => void;
-  /** Pods are asked, and nodes have leases. */
+  /** Pods are checked directly, and nodes have leases. */
   readonly listening?: Listening;
 }
 
-/** A probe on the sample cluster, open. */
+/** Opens a probe on the sample cluster. */
 export async function openOnCluster<P extends object>(
   probe: Probe<P>,
   spec: { select?: Select } & Record<string, unknown> = {},

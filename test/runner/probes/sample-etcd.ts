@@ -3,19 +3,19 @@ import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/
 import { Revisions } from "../revisions.ts";
 import type { SimulatedClock } from "../simulated-clock.ts";
 
-/** How one member takes questions, and how it lies. */
+/** How one member answers, and what it gets wrong. */
 export interface SampleMood {
-  /** `silent` takes writes and never answers; `deaf` takes none. */
+  /** `silent` applies writes but never answers; `deaf` ignores them. */
   answers: "well" | "silent" | "deaf" | "refused";
   tookMs: number;
-  /** Reads show the state of so many revisions ago. */
+  /** Reads are this many revisions stale. */
   behind: number;
-  /** Every so many revisions, one is left out of watches. */
+  /** Watches skip every n-th revision. */
   skips: number;
   hash: string;
 }
 
-/** etcd in memory, which tells the truth unless a test makes it lie. */
+/** An in-memory etcd that is correct unless a test says otherwise. */
 export class SampleEtcd {
   readonly moods: SampleMood[];
   readonly fleet: EtcdFleet;

@@ -1,10 +1,10 @@
 import type { Clock } from "../../../runner/core/clock.ts";
 import type { EventLog, PublishedEvent } from "../../../runner/platform/events/event-log.ts";
 
-/** A log that does to events what a test tells it to. */
+/** An event log that the test scripts. */
 export interface SampleEvents extends EventLog {
   readonly published: PublishedEvent[];
-  /** What becomes of the n-th event: by default it is acknowledged after 1 ms, and read back after 2 ms. */
+  /** What happens to the n-th event: by default it is acknowledged after 1 ms, and read back after 2 ms. */
   fate: (n: number, event: PublishedEvent) => { readonly acked?: boolean; readonly cameAfterMs?: readonly number[] };
 }
 

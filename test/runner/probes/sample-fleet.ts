@@ -18,24 +18,23 @@ import type { EventFates, OpenProbe, ProbeContext } from "../../../runner/kinds/
 import type { World } from "../../../runner/platform/world.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
-/** A member that does what a test tells it to. */
+/** A member that the test scripts. */
 export interface SampleMember {
   name: string;
   id: string;
   learner: boolean;
-  /** How it takes questions: `silent` never answers, `refused` says so at once. */
+  /** `silent` never answers; `refused` fails at once. */
   mood: "well" | "silent" | "refused";
-  /** Milliseconds until it answers. */
   tookMs: number;
   leader: string | undefined;
   term: number;
   raftIndex: number;
   revision: number;
-  /** What its store says it holds, up to any revision. */
+  /** The hash that it reports at any revision. */
   hash: string;
   compactRevision: string;
   clusterId: string;
-  /** What it answers a write with, in place of an acknowledgement. */
+  /** Fails every write with this. */
   writeError: string | undefined;
 }
 
@@ -44,11 +43,11 @@ export interface SampleFleet extends EtcdFleet {
   /** Every write that arrived at a member. */
   readonly writes: { member: string; key: string }[];
   readonly deleted: string[];
-  /** The keys that were acknowledged and are there. */
+  /** The acknowledged keys that exist. */
   readonly stored: Set<string>;
 }
 
-/** `peer-1` leads the others, in term 2; all are well. */
+/** Healthy members, led by `peer-1` in term 2. */
 export function sampleFleet(size: number, clock: SimulatedClock): SampleFleet {
   const all = Array.from({ length: size }, (_, index): SampleMember => ({
     name: `peer-${index + 1}`,
@@ -180,14 +179,14 @@ export function sampleContext(
   };
 }
 
-/** Asks a probe's only stream once; gives the answer and how long it took, in milliseconds. */
+/** Checks a probe's only stream once, and returns the answer and its duration. */
 export async function askOnce(probe: OpenProbe, clock: SimulatedClock): Promise<Answer & { tookMs: number }> {
   const startMs = clock.now();
   const answer = await clock.until(probe.streams[0]!.ask(new AbortController().signal));
   return { ...answer, tookMs: clock.now() - startMs };
 }
 
-/** A step of a test: a change, or what the probe must answer now, as its value or its reason. */
+/** A test step: a change, or the probe's expected answer, as its value or its reason. */
 export type Step<T> = ((on: T) => unknown) | string | RegExp;
 
 export async function walk<T extends { ask(): Promise<Answer> }>(on: T, steps: readonly Step<T>[]): Promise<void> {
@@ -210,7 +209,7 @@ export function walks<T extends { ask(): Promise<Answer> }>(
   for (const [name, steps] of Object.entries(tests)) it(name, async () => walk(await setUp(), steps));
 }
 
-/** A probe, open on a fleet of etcd members. */
+/** Opens a probe on a fleet of etcd members. */
 export async function openOnFleet<P extends object>(kind: Probe<P>, spec: P, { size = 3, timeoutMs = 1_000 } = {}) {
   const clock = simulatedClock();
   const fleet = sampleFleet(size, clock);
@@ -225,7 +224,7 @@ export function set(change: Partial<SampleMember>, ...members: number[]): Step<{
     all.forEach((one, index) => (members.length === 0 || members.includes(index + 1)) && Object.assign(one, change));
 }
 
-/** A poller of AWS that always shows this view, until `failure` returns an error. */
+/** An AWS poller that shows this view, unless `failure` returns an error. */
 export function watching(
   view: PlatformView,
   { volumes = [] as Volume[], activities = [] as Activity[], failure = (): Error | undefined => undefined } = {},

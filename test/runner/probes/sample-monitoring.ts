@@ -8,7 +8,7 @@ import { startServer, type TestServer } from "../platform/http/server.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { sampleContext } from "./sample-fleet.ts";
 
-/** The wall clock stands at twenty seconds past this minute. */
+/** The wall clock is twenty seconds past this minute. */
 export const minuteMs = Date.UTC(2026, 0, 2, 3, 10);
 
 export type Reply = readonly [status: number, body: unknown, headers?: Record<string, string>];

@@ -8,7 +8,7 @@ import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 
-/** Two pods of a shop in each of two zones, and one of a vault, which also has an address of IPv6. */
+/** Two shop pods in each of two zones, and one vault pod, which also has an IPv6 address. */
 function samplePods(): Pod[] {
   const pod = (namespace: string, name: string, zone: string, address: string, addresses: string[] = []): Pod => ({
     namespace,
@@ -33,7 +33,7 @@ function samplePods(): Pod[] {
   ];
 }
 
-/** Machines of the sample platform: the first of each zone are the vault, all others may not reach it. */
+/** The sample machines: the first in each zone is the vault, which the others must not reach. */
 async function setUp(spec: object = {}) {
   const clock = simulatedClock();
   const isVault = (n: number): boolean => n % 3 === 1;
@@ -45,7 +45,7 @@ async function setUp(spec: object = {}) {
     askedMs: 0,
     seenMs: 0,
   };
-  /** `from host port` that gets through. */
+  /** The `from host port` combinations that get through. */
   const holes = new Set<string>();
   const silent = new Set<string>();
   const never = new Set<string>();
@@ -88,13 +88,13 @@ async function setUp(spec: object = {}) {
 }
 
 describe("separated", () => {
-  it("is good while nothing gets through, asked from one machine in each zone, by every address and port", async () => {
+  it("is good while nothing gets through from one machine per zone, on any address or port", async () => {
     const { ask, asked } = await setUp();
     assert.equal((await ask()).value, "good");
     assert.deepEqual(asked, ["i-2", "i-5", "i-8"]);
   });
 
-  it("names who reached whom, on which port, also by IPv6 from another zone, and though another place never answers", async () => {
+  it("names who reached whom on which port, also over IPv6 and while another source hangs", async () => {
     const { ask, holes, never } = await setUp();
     never.add("i-2");
     holes.add("i-8 fd00::1 5432");
@@ -103,7 +103,7 @@ describe("separated", () => {
     assert.deepEqual(detail, { from: "peer-8 (10.200.1.18)", to: "peer-1", address: "fd00::1", port: 5432 });
   });
 
-  it("asks from one pod in each zone for another pod, by every address, and names both", async () => {
+  it("checks from one pod per zone to every address of another pod, and names both", async () => {
     const { ask, asked, tried, holes, pods } = await setUp({
       select: { namespace: "shop" },
       to: { namespace: "vault" },
@@ -125,7 +125,7 @@ describe("separated", () => {
     assert.equal((await ask()).why, "web-a1 reached vault-2 (10.1.0.10) on port 8200", "one that came later");
   });
 
-  it("knows nothing of a pod without a shell, and asks another one there next time", async () => {
+  it("is unknown for a pod without a shell, and uses another one next time", async () => {
     const { ask, asked, silent } = await setUp({ select: { namespace: "shop" } });
     silent.add("web-a1");
     assert.deepEqual((await ask()).why, "web-a1 can't be checked: its image has no shell");
@@ -133,7 +133,7 @@ describe("separated", () => {
     assert.deepEqual(asked, ["web-b1", "web-a2", "web-b1"]);
   });
 
-  it("asks from machines for pods, and from pods for machines", async () => {
+  it("checks from machines to pods, and from pods to machines", async () => {
     const toPods = await setUp({ to: { namespace: "vault" } });
     toPods.holes.add("i-4 10.1.0.9 5432");
     assert.equal((await toPods.ask()).value, "good", "the vault of machines is not on this side");
@@ -144,7 +144,7 @@ describe("separated", () => {
     assert.equal((await fromPods.ask()).why, "web-a1 reached peer-7 (10.200.1.17) on port 22");
   });
 
-  it("also tries a load balancer by its name, with nothing else behind the wall and beside it", async () => {
+  it("also tries a load balancer by name, alone or with other targets", async () => {
     const host = "vault.elb.example.com";
     for (const to of [undefined, { role: "vault" }]) {
       const { ask, holes } = await setUp({ to, hosts: [host] });
@@ -156,7 +156,7 @@ describe("separated", () => {
     }
   });
 
-  it("tries what replaces a machine at once, and until then the place where that was", async () => {
+  it("tries a replacement at once, and the old address until then", async () => {
     const { ask, holes, view, context } = await setUp();
     const [vault] = view.instances;
     context.hits.push({ id: "i-1" } as (typeof context.hits)[number]);
@@ -169,7 +169,7 @@ describe("separated", () => {
     assert.equal((await ask()).value, "bad");
   });
 
-  it("knows nothing of a place that cannot be asked, and asks another machine there next time", async () => {
+  it("is unknown for an unreachable source, and uses another machine next time", async () => {
     const { ask, silent, asked } = await setUp();
     silent.add("i-5");
     const { value, why } = await ask();
@@ -179,7 +179,7 @@ describe("separated", () => {
     assert.deepEqual(asked.slice(3), ["i-2", "i-6", "i-8"]);
   });
 
-  it("knows nothing when AWS has told of no machines for long, and does not ask what a fault has killed", async () => {
+  it("is unknown when AWS's machine list is stale, and doesn't check from killed machines", async () => {
     const { ask, asked, context, clock } = await setUp({ select: { role: "web", pick: "all" } });
     context.hits.push({ id: "i-5" } as (typeof context.hits)[number]);
     assert.equal((await ask()).value, "good");
@@ -188,7 +188,7 @@ describe("separated", () => {
     assert.deepEqual((await ask()).why, "the list of machines from AWS is out of date");
   });
 
-  it("refuses a wall with nobody on one of its sides, and what would be a scan", async () => {
+  it("refuses a wall with an empty side, and one that would be a port scan", async () => {
     await assert.rejects(setUp({ to: undefined }), /say what must be out of reach/);
     await assert.rejects(setUp({ to: { role: "nosuch" } }), /matches nothing/);
     await assert.rejects(setUp({ select: { role: "vault" } }), /nothing to connect from/);

@@ -13,9 +13,9 @@ import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 interface SetUp {
   readonly select?: { names: string[] };
   readonly atLeast?: number | `${number}%`;
-  /** Makes another target of the first machine. */
+  /** Replaces the first machine's target. */
   readonly first?: string;
-  /** All four can be asked, but for those that are silent. */
+  /** All four answer, except these. */
   readonly silent?: Set<string>;
 }
 
@@ -92,7 +92,7 @@ async function setUp({ first = "i-1", silent, ...spec }: SetUp = {}) {
 }
 
 describe("targets-healthy", () => {
-  it("is good while as many are healthy as at the start, whoever they are", async () => {
+  it("is good while as many targets are healthy as at the start, whichever they are", async () => {
     const { ask, set, web } = await setUp();
     assert.equal((await ask()).value, "good");
     set("i-2", "draining");
@@ -103,7 +103,7 @@ describe("targets-healthy", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("is content with as many as the drill says", async () => {
+  it("accepts the minimum that the drill sets", async () => {
     const { ask, set } = await setUp({ atLeast: "50%" });
     for (const id of ["i-1", "i-2"]) set(id, "unhealthy");
     assert.equal((await ask()).value, "good");
@@ -132,7 +132,7 @@ describe("targets-healthy", () => {
     });
   }
 
-  it("does not count a pod that was killed, or cut off, by its own address", async () => {
+  it("recognises a killed or cut-off pod by its address, and doesn't count it", async () => {
     const { ask, hit } = await setUp({ first: "10.200.1.99" });
     const pod = { kind: "pod", id: "uid", name: "web-1", addresses: ["10.200.1.99"] } as const;
     for (const how of [{}, { survives: true, silenced: true }] as const) {
@@ -141,7 +141,7 @@ describe("targets-healthy", () => {
     }
   });
 
-  it("believes that an address is back once it was seen unhealthy since, or another machine has had it for long enough", async () => {
+  it("trusts an address again once it was seen unhealthy, or another machine has had it long enough", async () => {
     const { ask, clock, hit, set, view } = await setUp({ first: "10.200.1.11" });
     hit({});
     set("10.200.1.11", "unhealthy");
@@ -156,7 +156,7 @@ describe("targets-healthy", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("counts a machine that was silenced for a while when it was checked often enough since", async () => {
+  it("counts a briefly silenced machine again after enough health checks", async () => {
     const { ask, clock, hit } = await setUp();
     const silenced = { survives: true, silenced: true, sentMs: clock.now() } as const;
     hit(silenced);
@@ -169,7 +169,7 @@ describe("targets-healthy", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("does not know for a while how a machine is of which a process was paused, and not at all minds one that only loses its disk", async () => {
+  it("is unknown for a while after a process is paused, and ignores a detached disk", async () => {
     const { ask, clock, hit } = await setUp();
     hit({ survives: true });
     assert.equal((await ask()).value, "good");
@@ -179,7 +179,7 @@ describe("targets-healthy", () => {
     assert.equal((await ask()).value, "good");
   });
 
-  it("asks targets by the health check of their group, and counts one that was silenced once it answers", async () => {
+  it("checks targets with their group's health check, and counts a silenced one once it answers", async () => {
     const silent = new Set(["10.200.1.13"]);
     const { ask, answers, clock, context, hit } = await setUp({ silent });
     await clock.advance(3_000);
@@ -211,7 +211,7 @@ describe("targets-healthy", () => {
     answers!.close();
   });
 
-  it("looks behind a load balancer that is the target of another one", async () => {
+  it("looks behind a load balancer that is another's target", async () => {
     const { ask, aws, hit, set } = await setUp({ select: { names: ["outer"] } });
     hit({});
     assert.equal((await ask()).value, "good", "three are left");
@@ -220,7 +220,7 @@ describe("targets-healthy", () => {
     assert.equal(aws.targetGroups.at(-1)!.targets[0]!.state, "healthy");
   });
 
-  it("refuses groups that there are not, and those where nothing could be lost", async () => {
+  it("refuses missing groups, and those with nothing to lose", async () => {
     await assert.rejects(
       setUp({ select: { names: ["shop"] } }),
       /there is no target group shop; there are web, old, loose, outer/,

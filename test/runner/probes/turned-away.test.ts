@@ -31,7 +31,7 @@ async function setUp() {
 }
 
 describe("turned-away", () => {
-  it("wants marked requests to be refused, and others to succeed", async () => {
+  it("expects marked requests to be blocked, and others to succeed", async () => {
     const { ask, block, names } = await setUp();
     assert.deepEqual(names, ["mine/marked", "mine/ordinary"]);
     assert.deepEqual(await ask(), ["200, expected 403", "ok"]);
@@ -39,7 +39,7 @@ describe("turned-away", () => {
     assert.deepEqual(await ask(), ["ok", "ok"]);
   });
 
-  it("wants that of a rule that the drill puts in only while it is in place", async () => {
+  it("expects that of the drill's own rule only while it is in place", async () => {
     const { ask, clock, spans, rule } = await setUp();
     rule.has = true;
     assert.deepEqual(await ask(), ["ok", "ok"]);

@@ -9,7 +9,7 @@ import { knockedIn, knockingScript, type FarEnd } from "../../../runner/probes/s
 
 const run = promisify(execFile);
 
-/** A folder with these programs alone, and what the script itself needs. */
+/** A folder with only these programs, and those that the script itself needs. */
 async function folderWith(programs: readonly string[]): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "firedrill-test-"));
   for (const program of ["tail", ...programs]) {
@@ -33,7 +33,6 @@ describe("the script that tries connections", () => {
   const folders: string[] = [];
   let ends: FarEnd[];
 
-  /** @returns a port where somebody listens, and one where nobody does */
   async function portsAt(host: string): Promise<[open: number, closed: number]> {
     const [server, other] = [createServer((socket) => socket.end()), createServer()];
     servers.push(server);
@@ -72,7 +71,7 @@ describe("the script that tries connections", () => {
     });
   }
 
-  it("takes no tool for a wall that a busy machine had not started in time", async () => {
+  it("doesn't mistake a tool that starts too slowly for a wall", async () => {
     const folder = await folderWith(["timeout", "sleep"]);
     folders.push(folder);
     await writeFile(join(folder, "bash"), "#!/bin/sh\nexec sleep 20\n", { mode: 0o755 });
@@ -84,7 +83,7 @@ describe("the script that tries connections", () => {
     );
   }).timeout(20_000);
 
-  it("takes neither a missing tool nor a line that is not there for a wall", async () => {
+  it("doesn't mistake a missing tool or a missing line for a wall", async () => {
     const folder = await folderWith([]);
     folders.push(folder);
     const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });

@@ -6,7 +6,7 @@ import { openJournal } from "../../../runner/journal/journal-file.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
-/** Writes the journal of a run that has injected these faults and undone some, and then died. */
+/** Writes the journal of a run that injected these faults, undid some, and died. */
 export async function writeDeadRun(
   folder: string,
   {

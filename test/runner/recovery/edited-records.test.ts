@@ -29,8 +29,8 @@ async function edited(fault: Fault, from: string | RegExp, to: string) {
   return one;
 }
 
-describe("undo records that somebody has edited", () => {
-  it("a marker is only followed on the machine where it was found", async () => {
+describe("edited undo records", () => {
+  it("a marker only applies to the machine where it was found", async () => {
     const one = await edited(networkCut, '"id":"i-1"', '"id":"i-2"');
     assert.deepEqual((await one.sweep()).forHuman, []);
     assert.equal(one.aws.machines.isChanged("i-1"), false);
@@ -77,7 +77,7 @@ describe("undo records that somebody has edited", () => {
     assert.equal(await whyNotToReach([{ id: "i-gone", name: "gone" }], world, true), undefined, "one's own run");
   });
 
-  it("a probe's record only deletes what is that run's", async () => {
+  it("a probe's record only deletes that run's data", async () => {
     const context = { world: new FakeAws().world(), run: { id: "run-1" } } as never;
     await assert.rejects(folderUndo.undo({ prefix: "/registry/" }, context), /nothing was deleted/);
     await assert.rejects(kubeApi.undo!({ namespace: "kube-system", lease: "kube-scheduler" }, context), /firedrill-/);

@@ -13,12 +13,12 @@ async function stuck(world: World): Promise<World> {
   return { ...world, kubernetes: async () => ({ ...client, remove: () => Promise.reject(failure(403, "Forbidden")) }) };
 }
 
-describe("the Secrets that watchdogs of dead runs have left", () => {
+describe("Secrets left by the watchdogs of dead runs", () => {
   let aws: FakeAws;
   let world: World;
   const left = (): string[] => aws.kubernetes.all("secrets").map(({ metadata }) => metadata.name as string);
 
-  /** As a harness makes it. */
+  /** As firedrill creates it. */
   async function secret(name: string, environment: object, run = name, namespace = "ops"): Promise<void> {
     const request = async ({ body }: KubernetesRequest): Promise<never> => {
       const { stringData, ...object } = body as { stringData: Record<string, string>; metadata: object };
@@ -46,7 +46,7 @@ describe("the Secrets that watchdogs of dead runs have left", () => {
     };
   });
 
-  it("are deleted, and no others: not those of other tools, environments, locks and namespaces", async () => {
+  it("are deleted, but not those of other tools, environments, locks or namespaces", async () => {
     const { name } = world.environment;
     await secret("firedrill-watchdog-1", { name, lock: { lease } }, "run-1");
     await secret("firedrill-watchdog-2", { name: "production", lock: { lease } });
@@ -73,7 +73,7 @@ describe("the Secrets that watchdogs of dead runs have left", () => {
     assert.deepEqual(await deleteLeftSecrets(world), []);
   });
 
-  it("go with the Job of a watchdog that has nothing left to undo; one that was deleted meanwhile is none", async () => {
+  it("are deleted with the Job of a finished watchdog; one that is already gone isn't listed", async () => {
     const asked: KubernetesRequest[] = [];
     const job = { name: "firedrill-watchdog-1", uid: "uid-1" };
     await sharedSecret(
@@ -90,13 +90,13 @@ describe("the Secrets that watchdogs of dead runs have left", () => {
     ).goWith(job);
   });
 
-  it("are looked for only where watchdogs are in the cluster, and it is said where that is not allowed", async () => {
+  it("are looked for only with in-cluster watchdogs, with a message if that is forbidden", async () => {
     aws.kubernetes.readable = [];
     assert.match(String(await deleteLeftSecrets(world)), /403 Forbidden/);
     assert.deepEqual(await deleteLeftSecrets(aws.world()), []);
   });
 
-  it("are told with the reason where they cannot be deleted", async () => {
+  it("are reported with the reason if they can't be deleted", async () => {
     await secret("firedrill-watchdog-1", { name: world.environment.name, lock: { lease } }, "run-1");
     assert.deepEqual(await deleteLeftSecrets(await stuck(world)), [
       { namespace: "ops", name: "firedrill-watchdog-1", run: "run-1", failure: "said 403 Forbidden" },
@@ -104,7 +104,7 @@ describe("the Secrets that watchdogs of dead runs have left", () => {
   });
 });
 
-describe("the Leases that probes of dead runs have left", () => {
+describe("Leases left by the probes of dead runs", () => {
   const nowMs = Date.parse("2026-11-23T10:00:00Z");
   let aws: FakeAws;
   let world: World;
@@ -118,7 +118,7 @@ describe("the Leases that probes of dead runs have left", () => {
     world = aws.world();
   });
 
-  it("are deleted, and no others: not the lock, not those of other tools, environments and live runs", async () => {
+  it("are deleted, but not the lock, or those of other tools, environments or live runs", async () => {
     lease("firedrill-run-1-api", own);
     lease("firedrill-old-api", { "firedrill.dev/run": "old" }, "2026-11-22T10:00:00.000000Z");
     lease("firedrill-new-api", { "firedrill.dev/run": "new" });
@@ -136,7 +136,7 @@ describe("the Leases that probes of dead runs have left", () => {
     assert.deepEqual(await deleteLeftLeases(world, nowMs), { leases: [] });
   });
 
-  it("are looked for in the namespaces that these credentials may read, and it is said which, or that there is none", async () => {
+  it("are looked for in the readable namespaces, which are named, if there are any", async () => {
     lease("firedrill-run-1-api", own);
     aws.kubernetes.readable = ["shop"];
     assert.deepEqual(await deleteLeftLeases(world, nowMs), {
@@ -147,7 +147,7 @@ describe("the Leases that probes of dead runs have left", () => {
     assert.match(String(await deleteLeftLeases(aws.world(), nowMs)), /403 Forbidden/);
   });
 
-  it("are told with the reason where they cannot be deleted", async () => {
+  it("are reported with the reason if they can't be deleted", async () => {
     lease("firedrill-run-1-api", own);
     assert.deepEqual(await deleteLeftLeases(await stuck(world), nowMs), {
       leases: [{ name: "firedrill-run-1-api", namespace: "shop", run: "run-1", failure: "said 403 Forbidden" }],
@@ -155,8 +155,8 @@ describe("the Leases that probes of dead runs have left", () => {
   });
 });
 
-describe("the keys that probes of dead runs have left in etcd", () => {
-  it("are found by run, with the command that deletes them; the marks of alarms are none", async () => {
+describe("etcd keys left by the probes of dead runs", () => {
+  it("are listed by run with the command that deletes them, without the markers of alarms", async () => {
     const aws = new FakeAws();
     const world = aws.world();
     const prefix = world.environment.etcd!.prefix;

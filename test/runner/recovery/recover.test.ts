@@ -26,7 +26,7 @@ import { simulatedClock } from "../simulated-clock.ts";
 import { writeDeadRun } from "./dead-run.ts";
 import type { Journal } from "../../../runner/journal/index.ts";
 
-describe("what a dead run has left", () => {
+describe("what a dead run left behind", () => {
   let out: string;
   let service: Service;
   const environment = sampleEnvironment({ aws: undefined, etcd: undefined });
@@ -58,7 +58,7 @@ describe("what a dead run has left", () => {
     });
   };
 
-  it("is undone, last first, and written into its journal", async () => {
+  it("is undone in reverse order, and recorded in its journal", async () => {
     const folder = await deadRun();
     assert.deepEqual(await recoverNow(folder), []);
     assert.deepEqual(service.log, ["undo b", "undo a"]);
@@ -75,7 +75,7 @@ describe("what a dead run has left", () => {
     assert.ok(judge(entries).faults.every(({ open }) => !open));
   });
 
-  it("is undone though an API server that is starting forbids everything for a moment, but not where that lasts", async () => {
+  it("is undone if a starting API server forbids everything briefly, but not if that lasts", async () => {
     const recoverAfter = async (id: string, refusals: number): Promise<string[]> => {
       const clock = simulatedClock();
       let asked = 0;
@@ -103,7 +103,7 @@ describe("what a dead run has left", () => {
     await assert.rejects(recoverAfter("run-2", Infinity), /is not allowed for these credentials \(403\)/);
   });
 
-  it("is undone last where its injection was cut short, once its last call must have arrived", async () => {
+  it("is undone last if its injection was cut short, once its last call must have arrived", async () => {
     const folder = await deadRun({ underWay: ["b"] });
     const waits: { readonly ms: number; readonly after: readonly string[] }[] = [];
     const sleep = async (ms: number): Promise<void> => void (ms > 0 && waits.push({ ms, after: [...service.log] }));
@@ -118,7 +118,7 @@ describe("what a dead run has left", () => {
     ]);
   });
 
-  it("is nothing any more the second time, which changes nothing", async () => {
+  it("is gone on a second recovery, which changes nothing", async () => {
     const folder = await deadRun();
     await recoverNow(folder);
     const before = await readFile(join(folder, "journal.ndjson"), "utf8");
@@ -127,7 +127,7 @@ describe("what a dead run has left", () => {
     assert.deepEqual(service.log, ["undo b", "undo a"]);
   });
 
-  it("is left alone when AWS answers from another region than the one that is named", async () => {
+  it("is left alone when AWS answers from the wrong region", async () => {
     const folder = await deadRun();
     const elsewhere = {
       environment: sampleEnvironment(),
@@ -142,20 +142,20 @@ describe("what a dead run has left", () => {
     assert.equal((await readLeftRun(folder)).open.length, 2);
   });
 
-  it("is undone by what its injection has learned", async () => {
+  it("is undone with what its injection learned", async () => {
     const last = (journal: Journal) =>
       journal.append("fault.amended", { fault: "a", undo: { service: "a", learned: "id-1" } });
     await recoverNow(await deadRun({ faults: ["a"], last }));
     assert.deepEqual(service.log, ["undo a id-1"]);
   });
 
-  it("is only what was not seen to be undone", async () => {
+  it("excludes what was verified as undone", async () => {
     const folder = await deadRun({ undone: ["b"] });
     await recoverNow(folder);
     assert.deepEqual(service.log, ["undo a"]);
   });
 
-  it("is found behind a last line that was cut short", async () => {
+  it("is found despite a truncated last line", async () => {
     const folder = await deadRun();
     await appendFile(join(folder, "journal.ndjson"), '{"seq":99,"type":"obser');
     await recoverNow(folder);
@@ -163,13 +163,13 @@ describe("what a dead run has left", () => {
     assert.equal((await readLeftRun(folder)).open.length, 0);
   });
 
-  it("is said to need a human when this firedrill does not know its kind", async () => {
+  it("needs a human if this firedrill doesn't know its kind", async () => {
     const folder = await deadRun({ faults: ["a"], kind: "of-the-future" });
     assert.match((await recoverNow(folder)).join(), /fault a: this firedrill has no fault of kind of-the-future/);
     assert.equal((await readLeftRun(folder)).open.length, 1);
   });
 
-  it("has the keys of probes in it, which are deleted after the faults, and keep no run out", async () => {
+  it("includes probe keys, which are deleted after the faults and block no run", async () => {
     const last = (journal: Journal): void => {
       for (const probe of ["lies", "clean"])
         journal.append("probe.leaves", { probe, kind: "keeps", says: "keys in etcd", undo: { prefix: `${probe}/` } });
@@ -188,7 +188,7 @@ describe("what a dead run has left", () => {
     assert.deepEqual((await readLeftRun(folder)).leftovers, []);
   });
 
-  it("keeps the next run out, in the same environment only", async () => {
+  it("blocks the next run, in the same environment only", async () => {
     const folder = await deadRun({ id: "2-second" });
     await deadRun({ id: "1-first", faults: ["a"] });
     await deadRun({ id: "3-clean", undone: ["a", "b"] });
@@ -207,7 +207,7 @@ describe("what a dead run has left", () => {
       (await leftRuns(out, environment)).map(({ started }) => started.run),
       ["1-first"],
     );
-    // What was clean when somebody looked may have gone on, and died later.
+    // A run that was clean when checked may have continued, and died later.
     await rm(join(out, "3-clean"), { recursive: true });
     await deadRun({ id: "3-clean", faults: ["a"] });
     assert.deepEqual(
@@ -216,7 +216,7 @@ describe("what a dead run has left", () => {
     );
   });
 
-  it("is nothing where the run died in the first line of its journal, and unknown where that is something else", async () => {
+  it("is nothing if the run died in its journal's first line, and unknown if that line is foreign", async () => {
     const folder = join(out, "1-early");
     await mkdir(folder);
     const says = async (text: string): Promise<unknown> => {
@@ -234,7 +234,7 @@ describe("what a dead run has left", () => {
     }
   });
 
-  it("is nothing in a folder that is not there", async () => {
+  it("is nothing in a missing folder", async () => {
     assert.deepEqual(await leftRuns(join(out, "nosuch")), []);
   });
 });

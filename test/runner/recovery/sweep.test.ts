@@ -34,7 +34,7 @@ describe("a sweep", () => {
     notes.length = 0;
   });
 
-  /** What a run has broken before it died. */
+  /** Injects a fault for a run that then dies. */
   const left = async (
     run: string,
     kind: string,
@@ -75,7 +75,7 @@ describe("a sweep", () => {
       }),
     );
 
-  it("puts back what several dead runs have left, last injected first, and the second time finds nothing", async () => {
+  it("restores what several dead runs left, in reverse order, and finds nothing the second time", async () => {
     await left("run-1", "zone-partition", inZone);
     await left("run-2", "instance-stop", peers("peer-1"));
     await left("run-1", "deployment-scale", web);
@@ -93,7 +93,7 @@ describe("a sweep", () => {
     assert.equal(aws.changes.length, changes);
   });
 
-  it("looks on for what a run broke just before it died, as long as AWS may tell of its tags late", async () => {
+  it("keeps looking for a run's last changes for as long as AWS may show tags late", async () => {
     aws.tellsLate({ ms: 60_000, only: "tags" }, clock);
     await left("run-1", "instance-isolate", peers("peer-1"));
     const renewed = new Date(clock.wall()).toISOString();
@@ -109,7 +109,7 @@ describe("a sweep", () => {
     assert.ok(clock.now() - startMs < 10_000, "a run that died long ago is not waited for");
   });
 
-  it("finds what is left with rights in named namespaces only, and says where it has looked", async () => {
+  it("works with permissions in named namespaces only, and says where it looked", async () => {
     await left("run-1", "deployment-scale", web);
     aws.kubernetes.readable = ["shop"];
     const { undone, forHuman } = await swept();
@@ -123,14 +123,14 @@ describe("a sweep", () => {
     ]);
   });
 
-  it("unwinds an isolation of what was isolated already", async () => {
+  it("unwinds nested isolations", async () => {
     await left("run-1", "instance-isolate", peers("peer-4"));
     await left("run-2", "instance-isolate", peers("peer-4"));
     assert.equal((await swept()).undone.length, 2);
     assert.deepEqual(aws.state(), before);
   });
 
-  it("cleans the marks of what is back in order", async () => {
+  it("removes the tags from what is already restored", async () => {
     await left("run-1", "volume-detach", peers("peer-2"));
     Object.assign(aws.volumes.get("vol-2")!, {
       state: "in-use",
@@ -141,7 +141,7 @@ describe("a sweep", () => {
     assert.deepEqual(aws.state(), before);
   });
 
-  it("needs no human for tags that outlive what they were on", async () => {
+  it("needs no human for tags that outlive their resource", async () => {
     aws.tagsOutlive = true;
     await left("run-1", "instance-isolate", peers("peer-4"));
     await left("run-1", "zone-partition", inZone);
@@ -152,7 +152,7 @@ describe("a sweep", () => {
     assert.deepEqual(await swept(), nothing);
   });
 
-  it("needs no human for a volume that was deleted while it was detached", async () => {
+  it("needs no human for a volume that was deleted while detached", async () => {
     aws.tagsOutlive = true;
     await left("run-1", "volume-detach", peers("peer-2"));
     aws.deleteVolume("vol-2");
@@ -177,7 +177,7 @@ describe("a sweep", () => {
     assert.deepEqual(policies(), []);
   });
 
-  it("leaves alone what belongs to another environment of the account, and says whose it is", async () => {
+  it("leaves another environment's resources alone, and says whose they are", async () => {
     await left("run-9", "instance-stop", peers("peer-1"), { ...world.environment, name: "qa" });
     const changes = aws.changes.length;
     assert.deepEqual(await swept(), {
@@ -188,7 +188,7 @@ describe("a sweep", () => {
     assert.equal(aws.changes.length, changes);
   });
 
-  it("touches nothing of a kind that it does not know, and says what a human must do", async () => {
+  it("doesn't touch an unknown kind, and says what a human must do", async () => {
     await left("run-1", "instance-stop", peers("peer-1"));
     const changes = aws.changes.length;
     const { forHuman } = await swept({});
@@ -235,7 +235,7 @@ describe("a sweep", () => {
     );
   });
 
-  it("says when it was put back and still carries the ownership tags", async () => {
+  it("says when a restored resource still has ownership tags", async () => {
     await left("run-1", "instance-stop", peers("peer-1"));
     const stubborn: Fault = { ...faults["instance-stop"]!, undo: async () => "started it" };
     const { undone, forHuman } = await swept({ "instance-stop": stubborn });
@@ -252,7 +252,7 @@ describe("a sweep", () => {
     assert.deepEqual(aws.state(), before);
   });
 
-  it("never takes what it may not look through for empty", async () => {
+  it("never treats what it may not list as empty", async () => {
     const ec2 = await world.ec2();
     const denied = new ExpectedError("AWS DescribeTags is not allowed for these credentials", undefined, {
       cause: Object.assign(new Error("no"), { name: "UnauthorizedOperation" }),
@@ -269,7 +269,7 @@ describe("a sweep", () => {
     assert.ok(clock.now() - startMs < 10_000, "and a refusal is not asked again and again");
   });
 
-  it("refuses another account and another cluster, before it touches anything", async () => {
+  it("refuses the wrong account or cluster before touching anything", async () => {
     await left("run-1", "instance-stop", peers("peer-1"));
     const changes = aws.changes.length;
     const wrongAccount = { ...world, sts: async () => ({ accountId: async () => "999999999999" }) } as unknown as World;
@@ -284,7 +284,7 @@ describe("a sweep", () => {
     assert.equal(aws.changes.length, changes);
   });
 
-  it("asks for rights that only read", () => {
+  it("asks only for read permissions", () => {
     for (const action of discoveryPermissions.iam) assert.match(action, /:Describe/);
     for (const { verbs } of discoveryPermissions.rbac) assert.deepEqual(verbs, ["list"]);
     assert.ok(
@@ -294,7 +294,7 @@ describe("a sweep", () => {
     );
   });
 
-  it("names the command that removes the marks, for every place where they may be", async () => {
+  it("gives the command that removes the tags, wherever they may be", async () => {
     await left("run-1", "deployment-scale", web);
     const { seen } = await findTaggedResources(world, async () => {});
     assert.match(
@@ -309,7 +309,7 @@ describe("a sweep", () => {
   });
 });
 
-describe("marks", () => {
+describe("ownership tags", () => {
   const context = {
     run: { id: "run-1", drill: "d" },
     clock: simulatedClock(),
@@ -317,7 +317,7 @@ describe("marks", () => {
     world: { environment: sampleEnvironment({ name: "Zürich 2" }) } as World,
   };
 
-  it("hold what is longer than a tag in several, and are read back whole", () => {
+  it("split a long value across several tags, and read it back whole", () => {
     const left = {
       interfaces: Array.from({ length: 40 }, (_, n) => ({ id: `eni-${n}`, name: "größer und länger 🔥" })),
     };
@@ -333,11 +333,11 @@ describe("marks", () => {
     });
   });
 
-  it("are not those tags of other people that begin like ours", () => {
+  it("are not confused with other people's tags of a similar prefix", () => {
     assert.equal(ownershipOf({ "firedrill:allowed": "yes", Name: "x" }), undefined);
   });
 
-  it("are objected to where a thing has no room for them", () => {
+  it("raise an objection if a resource has no room for them", () => {
     const tags = Object.fromEntries(Array.from({ length: 46 }, (_, n) => [`t${n}`, ""]));
     assert.match(
       noRoomFor("volume vol-1", tags, {}, "staging").join(),

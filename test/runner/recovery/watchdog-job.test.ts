@@ -33,9 +33,9 @@ const job = (hit?: readonly string[]): Job =>
   watchdogJob(settings, { namespace: "ops", name: "firedrill-watchdog-1" }, {}, hit) as Job;
 
 describe("the watchdog's pod", () => {
-  it("is one that a namespace of the level restricted takes", () => {
+  it("is allowed in a restricted namespace", () => {
     const { securityContext, containers } = job().spec.template.spec;
-    // What the Pod Security Standards ask for at that level.
+    // What the Pod Security Standards require at that level.
     assert.deepEqual(securityContext, { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } });
     assert.deepEqual(
       containers.map((each) => each.securityContext),
@@ -43,7 +43,7 @@ describe("the watchdog's pod", () => {
     );
   });
 
-  it("knows its Job by the labels that the cluster gives it", () => {
+  it("finds its Job by the labels that the cluster gives it", () => {
     const { env } = job().spec.template.spec.containers[0]!;
     const labels: Record<string, string> = {
       "metadata.labels['job-name']": "firedrill-watchdog-1",
@@ -56,7 +56,7 @@ describe("the watchdog's pod", () => {
     assert.equal(ownJob({}), undefined);
   });
 
-  it("goes to a node that the drill leaves alone, where there is one", () => {
+  it("prefers a node that the drill leaves alone", () => {
     assert.equal(job().spec.template.spec.affinity, undefined);
     assert.deepEqual(job(["node-1", "node-2"]).spec.template.spec.affinity, {
       nodeAffinity: {
@@ -75,7 +75,7 @@ describe("the watchdog's pod", () => {
     });
   });
 
-  it("is hit by no fault, and changes no plan by coming up", async () => {
+  it("is never a target, and doesn't change the plan by starting", async () => {
     const { labels } = job().spec.template.metadata;
     assert.ok(isOwnPod({ labels }));
     const aws = new FakeAws();
@@ -91,7 +91,7 @@ describe("the watchdog's pod", () => {
     assert.deepEqual(await plans(), before);
   });
 
-  it("keeps no machine from being hit that it came up on", async () => {
+  it("doesn't protect the machine that it runs on", async () => {
     const aws = new FakeAws();
     const environment = sampleEnvironment({
       kubernetes: { kubeconfig: "/k", context: "staging" },
@@ -109,7 +109,7 @@ describe("the watchdog's pod", () => {
   });
 });
 
-describe("the nodes that a watchdog stays off", () => {
+describe("the nodes that a watchdog avoids", () => {
   const cases: [kind: string, spec: Record<string, unknown>, nodes: string[]][] = [
     ["instance-terminate", { select: { names: ["peer-2", "peer-5"] } }, ["node-2", "node-5"]],
     ["instance-stop", { select: { names: ["peer-2"] } }, ["node-2"]],
@@ -131,7 +131,7 @@ describe("the nodes that a watchdog stays off", () => {
     });
   }
 
-  it("are told to be unknown where the API does not say", async () => {
+  it("are reported as unknown if the API doesn't say", async () => {
     const one = tested("instance-terminate");
     const { kubernetes: _unread, ...inventory } = one.aws.inventory();
     const plan = {

@@ -7,7 +7,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { startWatchdog, untilDone } from "../../../runner/recovery/watchdog/process.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
-describe("a watchdog beside the run", function () {
+describe("a local watchdog", function () {
   this.timeout("2m");
   let folder: string;
   beforeEach(() => {
@@ -21,7 +21,7 @@ describe("a watchdog beside the run", function () {
     return log();
   };
 
-  it("is replaced when it is killed, and the new one is told the end", async () => {
+  it("is replaced when killed, and the new one is told when the run ends", async () => {
     const notes: string[] = [];
     const echo =
       "console.log(process.pid); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log(said.replaceAll('.', '')))";
@@ -37,7 +37,7 @@ describe("a watchdog beside the run", function () {
     assert.equal(watched.lost.aborted, false);
   });
 
-  it("is told nothing when something could not be undone: its turn has come", async () => {
+  it("is not dismissed when an undo failed, so that it takes over", async () => {
     const watched = startWatchdog(
       program(
         "process.stdin.setEncoding('utf8'); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log('heard:' + said.replaceAll('.', '')))",
@@ -49,7 +49,7 @@ describe("a watchdog beside the run", function () {
     assert.deepEqual(await logged(1), ["heard:"]);
   });
 
-  it("that cannot be replaced ends the run", async () => {
+  it("stops the run if it can't be replaced", async () => {
     const notes: string[] = [];
     const { lost } = startWatchdog(program("console.log('no'); process.exit(3)"), folder, (text) => notes.push(text));
     if (!lost.aborted) await once(lost, "abort");
@@ -62,7 +62,7 @@ describe("a watchdog beside the run", function () {
 });
 
 describe("an undo that fails", () => {
-  it("is tried until it works, with pauses that grow up to a minute", async () => {
+  it("is retried until it works, backing off up to a minute", async () => {
     const clock = simulatedClock(0);
     const triedAt: number[] = [];
     await clock.until(untilDone(clock, async () => triedAt.push(clock.now() / 1_000) === 10));

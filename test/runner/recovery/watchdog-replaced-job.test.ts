@@ -7,7 +7,7 @@ import { failure } from "../faults/fake-kubernetes.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
-/** A cluster with one Secret, and Jobs whose watchdogs give signs as long as they live. */
+/** A cluster with one Secret, and Jobs whose watchdogs send heartbeats while they live. */
 function cluster() {
   const clock = simulatedClock();
   const data: Record<string, string> = {};
@@ -56,7 +56,7 @@ function cluster() {
 }
 
 describe("a watchdog in the cluster", () => {
-  it("is replaced when it gives no sign any more, and all go with the run", async () => {
+  it("is replaced when its heartbeat stops, and all are removed with the run", async () => {
     const { clock, jobs, said, start } = cluster();
     const watched = await start();
     const [first] = jobs;
@@ -71,13 +71,13 @@ describe("a watchdog in the cluster", () => {
     assert.equal(jobs.size, 0);
   });
 
-  it("is told which nodes will be hit, to go to another one", async () => {
+  it("is told which nodes will be hit, so that it avoids them", async () => {
     const { specs, start, clock } = cluster();
     await clock.until((await start(["node-7"])).end());
     assert.match(JSON.stringify(specs[0]), /"NotIn","values":\["node-7"\]/);
   });
 
-  it("that cannot be replaced ends the run", async () => {
+  it("stops the run if it can't be replaced", async () => {
     const { clock, jobs, at, start } = cluster();
     const { lost } = await start();
     at.comesUp = false;
@@ -89,7 +89,7 @@ describe("a watchdog in the cluster", () => {
     );
   });
 
-  it("is not taken for dead while the API is down", async () => {
+  it("is not presumed dead while the API is down", async () => {
     const { clock, jobs, at, said, start } = cluster();
     const { lost, leave } = await start();
     at.isDown = true;
@@ -100,7 +100,7 @@ describe("a watchdog in the cluster", () => {
     leave();
   });
 
-  it("whose undo records were deleted ends the run", async () => {
+  it("stops the run if its undo records are deleted", async () => {
     const { clock, at, start } = cluster();
     const { lost } = await start();
     at.isDeleted = true;

@@ -10,7 +10,7 @@ describe("a command to run by hand", () => {
     etcd: { endpoints: ["http://[::1]:2379"], clusterId: "cafe", username: name },
     kubernetes: { kubeconfig: "/k", context: name },
   });
-  /** The arguments that a shell would give to its program. */
+  /** The arguments that a shell would pass to the program. */
   const wordsOf = (command: string): string[] =>
     execFileSync("sh", ["-c", `printf '%s\\n' ${command}`], { encoding: "utf8" }).split("\n");
 
@@ -20,7 +20,7 @@ describe("a command to run by hand", () => {
     });
   }
 
-  it("takes the output of another as one word", () => {
+  it("takes another command's output as one word", () => {
     assert.equal(wordsOf(awsCommand(environment, outputOf("echo a b")))[1], "a b");
   });
 });

@@ -4,8 +4,8 @@ import { simulatedClock } from "../simulated-clock.ts";
 
 const { signal } = new AbortController();
 
-describe("waiting for what an undo has to see", () => {
-  it("ends as soon as it is so, and reports what it waits for until then", async () => {
+describe("waiting for an undo to show", () => {
+  it("ends as soon as it does, and reports what it is waiting for until then", async () => {
     const clock = simulatedClock(0);
     const told: (string | undefined)[] = [];
     let looks = 0;
@@ -31,8 +31,8 @@ describe("waiting for what an undo has to see", () => {
   });
 });
 
-describe("a look for what a dead injection may have made", () => {
-  /** What each look comes to, in order; the last goes for all that follow. */
+describe("looking for what a dead injection may have created", () => {
+  /** The result of each attempt, in order; the last repeats. */
   const looking = async (looks: readonly (string[] | Error)[]): Promise<string[]> => {
     const clock = simulatedClock();
     let index = 0;
@@ -46,12 +46,12 @@ describe("a look for what a dead injection may have made", () => {
   };
   const lost = new Error("no answer");
 
-  it("goes on where an answer is lost", async () => {
+  it("retries when an answer is lost", async () => {
     assert.deepEqual(await looking([lost, lost, [], lost, lost, ["acl-1"]]), ["acl-1"]);
     assert.deepEqual(await looking([[], lost, []]), []);
   });
 
-  it("never takes a lost answer for nothing, and ends when nobody answers", async () => {
+  it("never treats a lost answer as empty, and gives up when nothing answers", async () => {
     await assert.rejects(looking([[], lost]), /no answer/);
   });
 });

@@ -14,10 +14,10 @@ const given = {
   cutShortMs: undefined,
 };
 
-/** How long the fault lasts, and what its undo says of it. */
+/** How long the fault lasts, and what its undo reports. */
 interface Lasting extends Pick<UndoInput, "injection"> {
   readonly doubt?: EndedDoubt;
-  /** The first attempt fails before it says anything. */
+  /** The first attempt fails before it reports anything. */
   readonly failsFirst?: boolean;
 }
 
@@ -77,7 +77,7 @@ describe("an undo that finds its fault ended by others", () => {
   }
 });
 
-describe("an undo of what others write to as well", () => {
+describe("an undo with concurrent writers", () => {
   const undone = async (conflicts: number) => {
     const clock = simulatedClock();
     const notes: string[] = [];
@@ -99,11 +99,11 @@ describe("an undo of what others write to as well", () => {
     return { verified, notes, tookMs: clock.now() - simulatedClock().now() };
   };
 
-  it("looks again at once where somebody was quicker, and calls that no failure", async () => {
+  it("retries at once after a conflict, which is not a failure", async () => {
     assert.deepEqual(await undone(3), { verified: true, notes: [], tookMs: 0 });
   });
 
-  it("says so where that goes on", async () => {
+  it("reports conflicts that persist", async () => {
     const { verified, notes } = await undone(30);
     assert.deepEqual([verified, notes], [true, ["undo of f failed, trying again: said 409 Conflict"]]);
   });

@@ -8,7 +8,7 @@ const findings = (...runs: readonly TestedRun[]): Evidence["findings"] => eviden
 const states = (...runs: readonly TestedRun[]): string[] =>
   findings(...runs).map(({ state, retest }) => `${state} ${retest?.at.slice(8, 10) ?? ""}`.trim());
 
-describe("a finding in the evidence for an auditor", () => {
+describe("an audit finding", () => {
   it("is open until the same drill holds on the same platform", () => {
     assert.deepEqual(states(tested(1, "broken")), ["open"]);
     assert.deepEqual(states(tested(4, "held"), tested(1, "broken"), tested(2, "inconclusive")), ["addressed 04"]);
@@ -19,7 +19,7 @@ describe("a finding in the evidence for an auditor", () => {
     assert.deepEqual(states(tested(1, "held"), tested(2, "broken")), ["open"]);
   });
 
-  it("says what was broken, how often, and is a new one when it comes back", () => {
+  it("says what broke and how often, and is a new finding when it recurs", () => {
     const [again, first] = findings(tested(1, "broken"), tested(2, "broken"), tested(3, "held"), tested(5, "broken"));
     assert.deepEqual(
       [first!.state, first!.times, weaknessLines(first!)],
@@ -28,7 +28,7 @@ describe("a finding in the evidence for an auditor", () => {
     assert.deepEqual([again!.state, again!.found.at.slice(0, 10)], ["open", "2026-11-05"]);
   });
 
-  it("is not addressed by a drill that asked for less", () => {
+  it("is not closed by a less strict drill", () => {
     assert.deepEqual(states(tested(1, "broken"), tested(2, "held", { asked: "less" })), ["drill changed 02"]);
     assert.deepEqual(states(tested(1, "broken"), tested(2, "held", { asked: "less" }), tested(3, "held")), [
       "addressed 03",
@@ -36,7 +36,7 @@ describe("a finding in the evidence for an auditor", () => {
     assert.deepEqual(states(tested(1, "broken"), tested(2, "held", { asked: "less" }), tested(3, "broken")), ["open"]);
   });
 
-  it("is not addressed by a run whose journal was changed", () => {
+  it("is not closed by a run whose journal was edited", () => {
     const run = tested(2, "held");
     assert.deepEqual(
       states(tested(1, "broken"), { ...run, record: { ...run.record, changes: ["line 41 was changed or added"] } }),
@@ -45,8 +45,8 @@ describe("a finding in the evidence for an auditor", () => {
   });
 });
 
-describe("what is covered by drills", () => {
-  it("is told by drill and platform, with the last run that gave an answer", () => {
+describe("drill coverage", () => {
+  it("is listed by drill and platform, with the last conclusive run", () => {
     const { coverage } = evidenceOf(
       [tested(1, "held"), tested(3, "inconclusive"), tested(2, "held", { drill: "node-loss" })],
       [],

@@ -1,7 +1,7 @@
 import type { TestedRun } from "../../../../runner/campaigns/evidence.ts";
 import type { VerdictValue } from "../../../../runner/judging/judged-run.ts";
 
-/** A run of a day of November 2026, as an auditor is told of it. */
+/** The audit record of a run on this day of November 2026. */
 export function tested(day: number, verdict: VerdictValue, changes: Partial<TestedRun> = {}): TestedRun {
   const at = `2026-11-${String(day).padStart(2, "0")}T10:00:00.000Z`;
   const run = `202611${String(day).padStart(2, "0")}T100000Z-${changes.drill ?? "etcd-zone-plus-one"}-7f3a`;

@@ -21,7 +21,7 @@ describe("a game day's journal", () => {
     ReturnType<typeof sampleDay>[0] & { type: "day.started" },
   ];
 
-  it("has a line for each entry, with its time, masked, in order, and only one writer", async () => {
+  it("has one timed, masked line per entry, in order, and only one writer", async () => {
     const mask = createMask();
     mask.add("hunter2-secret", { of: "a test" });
     const clock = simulatedClock();
@@ -46,7 +46,7 @@ describe("a game day's journal", () => {
     await assert.rejects(openDay({ folder, clock, mask }), /day\.ndjson can't be made: EEXIST/);
   });
 
-  it("is gone on with behind its last whole line", async () => {
+  it("is resumed after its last complete line", async () => {
     const lines = sampleDay()
       .map((entry) => `${JSON.stringify(entry)}\n`)
       .join("");
@@ -70,7 +70,7 @@ describe("a game day's journal", () => {
     );
   });
 
-  it("has the hashes of a run, also when it was killed within a line and gone on with, so that a change is named", async () => {
+  it("is hashed like a run's, even if killed mid-line and resumed, so edits are detected", async () => {
     const clock = simulatedClock();
     const write = async (again: boolean): Promise<void> => {
       const journal = await openDay({ folder, clock, mask: createMask(), again });
@@ -87,7 +87,7 @@ describe("a game day's journal", () => {
     assert.deepEqual((await verifyRun(path())).changes, ["line 2 was changed or added"]);
   });
 
-  it("of before, without hashes, is unsigned; what is added to it has hashes", async () => {
+  it("is unsigned if it predates hashes; new lines get them", async () => {
     writeFileSync(
       path(),
       sampleDay()
@@ -103,7 +103,7 @@ describe("a game day's journal", () => {
     assert.match(notes.join(), /it has no end: .*its first \d+ lines have no hashes of their own/);
   });
 
-  it("ends after it began, with notes at the right moment of their drill, though the clock on the wall was set back", async () => {
+  it("keeps its start, end and notes in order when the wall clock is set back", async () => {
     const clock = simulatedClock();
     const whole = async (
       append: (journal: Awaited<ReturnType<typeof openDay>>) => Promise<void>,
@@ -140,7 +140,7 @@ describe("a game day's journal", () => {
     );
   });
 
-  it("whose times are all by the clock on the wall goes back in none of them", () => {
+  it("never goes back in time if it has only wall-clock times", () => {
     const entries = sampleDay().map((entry) =>
       entry.t > 92_000
         ? { ...entry, t: entry.t - 3_600_000, at: new Date(Date.parse(entry.at) - 3_600_000).toISOString() }
@@ -154,19 +154,19 @@ describe("a game day's journal", () => {
     );
   });
 
-  it("tells lines once that stand there twice", async () => {
+  it("ignores duplicate lines", async () => {
     const lines = sampleDay().map((entry) => `${JSON.stringify(entry)}\n`);
     writeFileSync(path(), [...lines.slice(0, 12), ...lines.slice(3), ...lines.slice(5, 9)].join(""));
     assert.deepEqual(await readDay(folder), sampleDay());
   });
 
-  it("that is none, or does not begin as one, is refused with what to give", async () => {
+  it("is rejected, with a hint, if the file is something else", async () => {
     await assert.rejects(readDay(folder), /day\.ndjson can't be read: ENOENT.*; give the folder of a game day/);
     writeFileSync(path(), '{"seq":1,"t":0,"type":"note"}\n');
     await assert.rejects(readDay(folder), /does not begin with day\.started/);
   });
 
-  it("cut off anywhere still gives a report, and never a pass", () => {
+  it("still gives a report if truncated anywhere, but never a pass", () => {
     for (let length = 1; length <= sampleDay().length; length++) {
       const day = judgeDay(sampleDay().slice(0, length));
       assert.notEqual(day.exitCode, 0);
@@ -174,7 +174,7 @@ describe("a game day's journal", () => {
     }
   });
 
-  it("tells where the day stopped", () => {
+  it("shows where the day stopped", () => {
     const after = (count: number) => progressOf(sampleDay().slice(0, count));
     assert.deepEqual(after(1), { next: 0, cutOff: null, postponed: [] });
     assert.deepEqual(after(9), { next: 1, cutOff: { step: 0, run: "20261124T100100Z-one-0001" }, postponed: [] });
@@ -186,7 +186,7 @@ describe("a game day's journal", () => {
     });
   });
 
-  it("tells that a no-go may still be run, until it has been; also when it is cut off then", () => {
+  it("shows that a no-go drill can still be run, until it has been, even if truncated", () => {
     const day = DayBuilder.begun();
     const { steps } = day.entries[0] as ReturnType<typeof sampleDay>[0] & { type: "day.started" };
     for (const step of steps.keys())
@@ -200,7 +200,7 @@ describe("a game day's journal", () => {
     assert.equal(judgeDay(day.entries).drills[1]!.state, "run");
   });
 
-  it("tells what is left of a pause: it stands still after an interruption, and goes on after a crash", () => {
+  it("tracks the rest of a pause, which stops on an interruption and keeps running after a crash", () => {
     const paused = () => DayBuilder.begun().add(100, "pause", { step: 1, forMs: 600_000 });
     assert.equal(pauseLeftMs(paused().entries, 0), null);
     const resumed = { by: "kim", command: "x", unattended: false };

@@ -25,17 +25,17 @@ const planned = (text: string, seed: number) =>
   planDay(loadGameday(`name: day\ntitle: A day\n${text}`, "f"), drills, seed);
 
 describe("what comes after a drill", () => {
-  it("is the next one when it held, and what the file says when it broke an SLO or was aborted", () => {
+  it("is the next drill if it held, and what the file says if it broke an SLO or was aborted", () => {
     assert.equal(afterDrill(0, "stop"), "go-on");
     for (const code of [1, 5])
       for (const word of ["stop", "ask", "go-on"] as const) assert.equal(afterDrill(code, word), word);
   });
 
-  it("is a question when nobody can tell: inconclusive, refused, bad input", () => {
+  it("is a question if it was inconclusive, refused or invalid", () => {
     for (const code of [2, 3, 4]) assert.equal(afterDrill(code, "go-on"), "ask");
   });
 
-  it("is nothing, whatever the file says, after what could not be undone, an interruption and a process that was killed", () => {
+  it("is nothing after a failed undo, an interruption or a kill, whatever the file says", () => {
     for (const code of [6, 130, null, 137]) assert.equal(afterDrill(code, "go-on"), "stop");
   });
 });
@@ -43,7 +43,7 @@ describe("what comes after a drill", () => {
 describe("a draw", () => {
   const draw = { pick: 2, of: { tag: "zone" } } as const;
 
-  it("takes different drills that have the tag, the same for the same seed", () => {
+  it("picks distinct drills with the tag, the same ones for the same seed", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), (seed) => {
         const drawn = drawDrills(draw, catalogue, seeded(seed));
@@ -54,7 +54,7 @@ describe("a draw", () => {
     );
   });
 
-  it("takes every one of them for some seed, about as often as the others", () => {
+  it("picks each drill about equally often", () => {
     const counts = new Map<string, number>();
     for (let seed = 0; seed < 2_000; seed++)
       for (const { drill } of drawDrills(draw, catalogue, seeded(seed)))
@@ -63,7 +63,7 @@ describe("a draw", () => {
     for (const count of counts.values()) assert.ok(count > 850 && count < 1_150, String(count));
   });
 
-  it("of more than there are is refused, and says which there are", () => {
+  it("of too many drills is refused, listing those available", () => {
     assert.throws(
       () => drawDrills({ pick: 5, of: { tag: "zone" } }, catalogue, seeded(1)),
       /the draw "pick 5 of tag:zone" finds too few drills that this environment can run: there are only a, b, c, d/,
@@ -83,7 +83,7 @@ drills:
   - { draw: 'pick 1 of x.yaml, y.yaml' }
 `;
 
-  it("has all of the file in its order, with what is drawn in place of each draw", () => {
+  it("follows the file's order, with each draw resolved", () => {
     const steps = planned(text, 7);
     assert.deepEqual(
       steps.map(({ kind }) => kind),
@@ -109,19 +109,19 @@ drills:
     assert.match((steps[5] as PlannedDrill).drill, /^at\/[xy]\.yaml$/);
   });
 
-  it("is the same for the same seed, seeds of the drills included, and another for another", () => {
+  it("depends only on the seed, as do the seeds of its drills", () => {
     assert.deepEqual(planned(text, 7), planned(text, 7));
     const seeds = planned(text, 7).flatMap((step) => (step.kind === "drill" ? [step.seed] : []));
     assert.equal(new Set(seeds).size, 4);
     assert.notDeepEqual(planned(text, 7), planned(text, 8));
   });
 
-  it("draws the same when a pause or a question is put in between", () => {
+  it("draws the same drills when a pause or a question is inserted", () => {
     const drillsOf = (of: string) => planned(of, 7).filter(({ kind }) => kind === "drill");
     assert.deepEqual(drillsOf(text.replace("  - { pause: 5m }\n", "")), drillsOf(text));
   });
 
-  it("is none for a file that has only a schedule", () => {
+  it("is empty for a file with only a schedule", () => {
     assert.throws(
       () => planned("schedule: [{ name: a, cron: '0 3 * * *', timeZone: UTC, draw: pick 1 of tag:zone }]\n", 1),
       /game day day has no drills, only a schedule/,
@@ -155,7 +155,7 @@ describe("an answer", () => {
     });
   }
 
-  it("may come with the name", () => {
+  it("may include a name", () => {
     assert.deepEqual(readName("Kim"), { who: "Kim" });
     assert.deepEqual(readName(" Kim Smith : no-go: lunch"), { who: "Kim Smith", said: { go: false, why: "lunch" } });
     assert.deepEqual(readName("Kim: well"), { who: "Kim" });
@@ -163,7 +163,7 @@ describe("an answer", () => {
     assert.equal(readName(": go"), undefined);
   });
 
-  it("of one who says no makes it a no-go, until they change their mind", () => {
+  it("of no makes it a no-go until that person changes their mind", () => {
     const say = (who: string, go: boolean) => ({ who, go, why: "" });
     assert.equal(isGo([]), false);
     assert.equal(isGo([say("kim", true)]), true);

@@ -37,7 +37,7 @@ const driven = (runs: Driven["runs"], changes: Partial<Driven> = {}): Driven => 
 });
 
 describe("a baseline", () => {
-  it("is small JSON in a fixed order that reads back, its numbers rounded to what the error bars justify", () => {
+  it("is compact, ordered JSON that reads back, rounded to its error bars", () => {
     const { steps, ...drill } = baselineOf(4_003).drills["zone"]!;
     assert.deepEqual(steps?.["zone"]?.["leader elected"], Array<number>(10).fill(1_200));
     const baseline: Baseline = { schemaVersion: 1, drills: { zone: drill } };
@@ -69,7 +69,7 @@ describe("a baseline", () => {
     assert.deepEqual(parseBaseline(text, "b.json"), baseline);
   });
 
-  it("is the same whatever the order of the runs", () => {
+  it("doesn't depend on the order of the runs", () => {
     const runs = runsAt(4_000);
     assert.equal(
       JSON.stringify(drillBaseline(runs, "m")),
@@ -77,7 +77,7 @@ describe("a baseline", () => {
     );
   });
 
-  it("tells no figure finer than its error", () => {
+  it("has no figure more precise than its error", () => {
     assert.deepEqual([0.01, 0.5, 7, 27, 250, 1_200].map(stepOf), [0.1, 0.1, 1, 10, 100, 1_000]);
     assert.equal(rounded(1_234.56, 100), 1_200);
     assert.equal(rounded(0.34, 0.1), 0.3);
@@ -92,7 +92,7 @@ describe("a baseline", () => {
     it(`is refused in words when it is ${what}`, () => assert.throws(() => parseBaseline(text, "b.json"), says));
   }
 
-  it("takes the times of every SLO that measures one from a real journal", () => {
+  it("takes the time of every timed SLO from a real journal", () => {
     const file = new URL("../../../released/stored/etcd-zone-plus-one/journal.ndjson", import.meta.url);
     const run = judge(
       readFileSync(file, "utf8")
@@ -111,7 +111,7 @@ describe("a baseline", () => {
     }
   });
 
-  it("goes by how a drill measures, not by what it allows or how it is worded", () => {
+  it("depends on how a drill measures, not on its limits or wording", () => {
     const { scenario } = heldRun;
     const changed = (changes: Partial<typeof scenario>): string => measureOf({ ...scenario, ...changes });
     assert.equal(changed({ title: "x", why: "x", limits: { quorumLoss: "refuse", zones: 3 } }), measureOf(scenario));
@@ -132,13 +132,13 @@ describe("a baseline", () => {
 describe("a new baseline", () => {
   const next = (baseMs: number, count = 10) => drillBaseline(runsAt(baseMs, count), "m");
 
-  it("is taken without a word when it is no slower, or quicker", () => {
+  it("is accepted silently if it is no slower", () => {
     for (const baseMs of [4_000, 4_050, 2_000])
       assert.deepEqual(objectionsTo(next(baseMs), 10, next(4_000)), { notHeld: null, slower: [], tooFew: false });
     assert.deepEqual(objectionsTo(next(4_000), 10, undefined), { notHeld: null, slower: [], tooFew: false });
   });
 
-  it("is objected to when it is slower than the one before, when runs were broken, and when they are too few", () => {
+  it("raises an objection if it is slower, or its runs are broken or too few", () => {
     const { slower } = objectionsTo(next(8_000), 10, next(4_000));
     assert.deepEqual(
       slower.map(({ slo, of, difference }) => [slo, of, difference.by]),
@@ -151,12 +151,12 @@ describe("a new baseline", () => {
     );
   });
 
-  it("of another drill or place is no slowdown", () =>
+  it("of another drill or platform is not a slowdown", () =>
     assert.deepEqual(objectionsTo(next(8_000), 10, { ...next(4_000), measure: "other" }).slower, []));
 });
 
 describe("comparing a gate with its baseline", () => {
-  it("calls slower what is, and nothing else", () => {
+  it("flags only what is slower", () => {
     const slow = compareWith(baselineOf(4_000), "b.json", [zone], ended(5_500));
     assert.deepEqual(
       slow.times.map(({ drill, slo, of, slower, nowRuns, beforeRuns }) => [
@@ -173,12 +173,12 @@ describe("comparing a gate with its baseline", () => {
     assert.equal(compareWith(baselineOf(4_000), "b.json", [zone], ended(3_000)).times[0]!.slower, false);
   });
 
-  it("tolerates what the suite says", () => {
+  it("applies the suite's tolerance", () => {
     const patient = gateDrill("zone", { repeat: 10, slower: 0.5 });
     assert.equal(compareWith(baselineOf(4_000), "b.json", [patient], ended(5_500, patient)).times[0]!.slower, false);
   });
 
-  it("makes no difference of what was rounded away", () => {
+  it("ignores rounding differences", () => {
     const before = baselineOf(4_003);
     assert.equal(compareWith(before, "b.json", [zone], ended(4_003)).times[0]!.byPart, 0);
   });
@@ -228,7 +228,7 @@ describe("comparing a gate with its baseline", () => {
     });
   }
 
-  it("refuses before anything runs when there are too few runs to see anything, and says how many it takes", () => {
+  it("refuses up front if there are too few runs, and says how many are needed", () => {
     assert.throws(
       () => requireEnoughRuns(baselineOf(4_000), [gateDrill("zone")]),
       /zone would be run once and compared with a baseline of 10 runs, one of 1 time: too few to tell a slowdown from chance; give --repeat 3 or more, better 10, or leave --baseline out/,
@@ -249,7 +249,7 @@ describe("comparing a gate with its baseline", () => {
   });
 });
 
-describe("what a gate comes to", () => {
+describe("the result of a gate", () => {
   const slow = compareWith(baselineOf(4_000), "b.json", [zone], ended(5_500));
   const cases: [what: string, driven: Driven, comparison: typeof slow | null, exitCode: number, headline: RegExp][] = [
     ["all held", driven(ended(4_000)), null, 0, /^All 10 runs held$/],

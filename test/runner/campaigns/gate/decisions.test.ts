@@ -22,7 +22,7 @@ describe("the exit code of a gate", () => {
     );
   });
 
-  it("of a run that was killed is that of missing data", () => {
+  it("treats a killed run as missing data", () => {
     assert.equal(mostSevere([0, 137]), 4);
     assert.equal(mostSevere([1, 137]), 1);
     assert.equal(mostSevere([]), 0);
@@ -44,7 +44,7 @@ describe("the order of a gate", () => {
     ]);
   });
 
-  it("puts a drill behind those that it comes after, and waits for none that is not there", () => {
+  it("puts a drill after its dependencies, and ignores those that aren't selected", () => {
     assert.deepEqual(
       names(gateDrill("a", { after: ["c", "gone"] }), gateDrill("b"), gateDrill("c", { after: ["b"] })),
       ["b1", "c1", "a1"],
@@ -55,7 +55,7 @@ describe("the order of a gate", () => {
   const may = (next: Parameters<typeof gateDrill>[1], running: Parameters<typeof gateDrill>[1], round = 1): boolean =>
     mayBegin({ drill: gateDrill("next", next), round: 1 }, [{ drill: gateDrill("running", running), round }]);
 
-  it("lets drills run beside each other only in two environments, and when one of them says so", () => {
+  it("runs drills in parallel only in different environments, and only if one asks for it", () => {
     assert.equal(mayBegin({ drill: gateDrill("a"), round: 1 }, []), true);
     assert.equal(may({}, {}), false);
     assert.equal(may({ environment: "x" }, {}), false);
@@ -64,14 +64,14 @@ describe("the order of a gate", () => {
     assert.equal(may({ beside: ["running"] }, {}), false);
   });
 
-  it("holds a drill back while one that it comes after still runs", () => {
+  it("holds a drill back while a dependency is running", () => {
     assert.equal(may({ environment: "x", beside: ["running"], after: ["running"] }, {}), false);
     assert.equal(may({ environment: "x", beside: ["running"], after: ["running"] }, {}, 2), true);
   });
 });
 
-describe("a shard", () => {
-  it("has every drill in exactly one, whatever there are, and those that belong together in the same", () => {
+describe("sharding", () => {
+  it("puts every drill in exactly one shard, and related drills in the same one", () => {
     const drills = fc
       .array(fc.record({ repeat: fc.integer({ min: 1, max: 9 }), after: fc.nat(20), tied: fc.boolean() }), {
         maxLength: 12,
@@ -99,7 +99,7 @@ describe("a shard", () => {
     );
   });
 
-  it("is about as long as the others", () => {
+  it("gives shards of similar length", () => {
     const all = [5, 1, 1, 1, 1, 1].map((repeat, index) => gateDrill(`d${index}`, { repeat }));
     assert.deepEqual(
       [1, 2].map((index) => shardOf(all, { index, of: 2 }).map(({ id }) => id)),
@@ -107,19 +107,19 @@ describe("a shard", () => {
     );
   });
 
-  it("is written as which of how many", () => {
+  it("is written as index/count", () => {
     assert.deepEqual(parseShard("2/4"), { index: 2, of: 4 });
     for (const text of ["5/4", "0/4", "2", "2/", "a/b", "2/4/6", "-1/4"])
       assert.throws(() => parseShard(text), /--shard is ".*"; give the shard and the total, such as 2\/4/);
   });
 });
 
-describe("what a gate runs", () => {
+describe("a gate's selection of drills", () => {
   const etcd = gateDrill("leader", { tags: ["etcd", "quick"], slos: [{ file: "drills/leader.yaml", line: 9 }] });
   const zone = gateDrill("zone", { tags: ["zone"] });
   const all = [etcd, zone];
 
-  it("is by tag, and no tag may be mistyped", () => {
+  it("goes by tag, and rejects an unknown tag", () => {
     assert.deepEqual(taggedWith(all, ["quick"]), [etcd]);
     assert.deepEqual(taggedWith(all, ["quick", "zone"]), all);
     assert.throws(
@@ -128,7 +128,7 @@ describe("what a gate runs", () => {
     );
   });
 
-  it("is what changed files call for: by path, by tag, and a drill whose own file has changed", () => {
+  it("follows changed files: by path, by tag, or the drill's own file", () => {
     const paths = { "terraform/etcd/**": ["etcd"], "terraform/{vpc,nacl}/*.tf": ["zone"] };
     const called = (...changed: string[]): string[] => calledForBy(changed, paths, all).map(({ id }) => id);
     assert.deepEqual(called("terraform/etcd/main.tf", "README.md"), ["leader"]);
@@ -138,7 +138,7 @@ describe("what a gate runs", () => {
     assert.deepEqual(called(), []);
   });
 
-  it("is never called for by a word that means nothing", () => {
+  it("is never triggered by an unknown word", () => {
     checkPaths({ "a/**": ["leader", "zone", "quick"] }, all, "s.yaml");
     assert.throws(
       () => checkPaths({ "a/**": ["etdc"] }, all, "s.yaml"),

@@ -16,11 +16,10 @@ const minuteMs = 60_000;
 const lack = (what: string, mayBeMeant = false): Lack => ({ what, why: "is not ready", mayBeMeant });
 
 interface Play {
-  /** The exit code of each run by `id` or `id/round`; 0 when left out. */
+  /** The exit code of each run by `id` or `id/round`; 0 by default. */
   codes?: Record<string, number>;
-  /** How long runs take. */
   takesMs?: number;
-  /** What is lacking at the n-th look, from 1. */
+  /** What the n-th health check finds missing, counted from 1. */
   look?: (n: number, environment: string | null) => readonly Lack[];
   left?: () => readonly string[];
   failFast?: boolean;
@@ -32,12 +31,12 @@ interface Play {
 interface Played extends ReturnType<typeof gateInWords> {
   readonly stopped: string;
   readonly events: readonly string[];
-  /** The most runs that were under way at once. */
+  /** The most runs in progress at once. */
   readonly most: number;
   readonly tookMs: number;
 }
 
-/** Plays a gate with a runner that only pretends, on a simulated clock. */
+/** Runs a gate with a fake runner, on a simulated clock. */
 async function play(
   drills: readonly GateDrill[],
   {
@@ -109,40 +108,40 @@ describe("driving a gate", () => {
     assert.deepEqual([exitCode, most, stopped], [0, 1, ""]);
   });
 
-  it("goes on after a drill that broke, and ends with the worst exit code", async () => {
+  it("continues after a broken drill, and ends with the worst exit code", async () => {
     const { events, exitCode, notRun } = await play([a, b, c], { codes: { a: 1, b: 4 } });
     assert.deepEqual(events, ["+a1", "-a1:1", "+b1", "-b1:4", "+c1", "-c1:0"]);
     assert.deepEqual([exitCode, notRun.length], [1, 0]);
   });
 
-  it("--fail-fast runs nothing more, and says what was not run, and why", async () => {
+  it("stops with --fail-fast, and says what was skipped and why", async () => {
     const { events, exitCode, notRun } = await play([a, b, c], { codes: { a: 4 }, failFast: true });
     assert.deepEqual(events, ["+a1", "-a1:4", "not run b1", "not run c1"]);
     assert.equal(exitCode, 4);
     assert.match(notRun[0]!.why, /a ended with exit code 4, and --fail-fast was given/);
   });
 
-  it("touches nothing when the environment is not healthy to begin with", async () => {
+  it("touches nothing if the environment is unhealthy at the start", async () => {
     const { events, exitCode, notWhole, runs } = await play([a, b], { look: () => [lack("node n1")] });
     assert.deepEqual(events, ["not run a1", "not run b1"]);
     assert.deepEqual([exitCode, runs.length], [4, 0]);
     assert.deepEqual(notWhole, ["node n1 is not ready"]);
   });
 
-  it("takes for meant what may be, when it was so before", async () => {
+  it("accepts a possibly intentional state that was there before", async () => {
     const { exitCode } = await play([a, b], { look: () => [lack("deployment/web", true)] });
     assert.equal(exitCode, 0);
     const after = await play([a, b], { look: (n) => (n === 1 ? [] : [lack("deployment/web", true)]) });
     assert.equal(after.exitCode, 6);
   });
 
-  it("waits until the environment is whole again before the next drill", async () => {
+  it("waits for the environment to be healthy before the next drill", async () => {
     const { events, exitCode } = await play([a, b], { look: (n) => (n > 1 && n < 20 ? [lack("group peer-3")] : []) });
     assert.deepEqual(events, ["+a1", "-a1:0", "waiting: group peer-3 is not ready", "+b1", "-b1:0"]);
     assert.equal(exitCode, 0);
   });
 
-  it("stops when a drill leaves it not whole, though its SLOs held: a human is needed", async () => {
+  it("stops for a human when a drill leaves it unhealthy, even if its SLOs held", async () => {
     const { events, exitCode, notWhole, notRun, stopped } = await play([a, b], {
       look: (n) => (n > 1 ? [lack("group peer-3")] : []),
     });
@@ -153,11 +152,11 @@ describe("driving a gate", () => {
     assert.equal(notRun[0]!.why, stopped);
   });
 
-  it("looks after the last drill, too", async () => {
+  it("checks health after the last drill too", async () => {
     assert.equal((await play([a], { look: (n) => (n > 1 ? [lack("node n1")] : []) })).exitCode, 6);
   });
 
-  it("stops when a run left something that could not be undone, or its undo records are open", async () => {
+  it("stops when a run's undo failed or is still pending", async () => {
     const notUndone = await play([a, b], { codes: { a: 6 } });
     assert.deepEqual([notUndone.exitCode, notUndone.notRun.length], [6, 1]);
     const open = await play([a, b], {
@@ -168,7 +167,7 @@ describe("driving a gate", () => {
     assert.match(open.notWhole[0]!, /undo it with: firedrill recover x/);
   });
 
-  it("stops when the environment cannot be looked at", async () => {
+  it("stops when the environment can't be checked", async () => {
     const { exitCode, notWhole } = await play([a, b], {
       look: (n) => {
         if (n > 1) throw new Error("the API is gone");
@@ -179,7 +178,7 @@ describe("driving a gate", () => {
     assert.match(notWhole[0]!, /could not be checked: the API is gone/);
   });
 
-  it("waits for nothing after a run that was refused: it touched nothing", async () => {
+  it("doesn't wait after a refused run", async () => {
     const { events, exitCode } = await play([a, b], {
       codes: { a: 3 },
       look: (n) => (n === 2 ? [lack("node n1")] : []),
@@ -188,7 +187,7 @@ describe("driving a gate", () => {
     assert.equal(exitCode, 3);
   });
 
-  it("ends what is under way when the time for the whole is over, and does not pass", async () => {
+  it("stops running drills at the overall timeout, and fails", async () => {
     const { events, exitCode, notRun, runs } = await play([a, b, c], { withinMs: 1.5 * minuteMs });
     assert.deepEqual(events, ["+a1", "-a1:0", "+b1", "-b1:4", "not run c1"]);
     assert.equal(exitCode, 4);
@@ -196,17 +195,17 @@ describe("driving a gate", () => {
     assert.match(runs[1]!.lastWords, /ended early and undone/);
   });
 
-  it("needs no more than the time that it has", async () => {
+  it("stays within its time limit", async () => {
     assert.equal((await play([a, b], { withinMs: 10 * minuteMs })).exitCode, 0);
   });
 
-  it("ends with 130 on Ctrl-C, whatever broke before, and tells what was not run", async () => {
+  it("exits with 130 on Ctrl-C, whatever broke before, and lists what was skipped", async () => {
     const { events, exitCode, notRun } = await play([a, b, c], { codes: { a: 1 }, interruptAfterMs: 1.5 * minuteMs });
     assert.deepEqual(events, ["+a1", "-a1:1", "+b1", "-b1:130", "not run c1"]);
     assert.deepEqual([exitCode, notRun[0]!.why], [130, "the gate was interrupted"]);
   });
 
-  it("begins nothing when Ctrl-C comes while it looks, and blames the environment for nothing", async () => {
+  it("starts nothing, and doesn't blame the environment, on Ctrl-C during a health check", async () => {
     const interrupt = new AbortController();
     const runner: GateRunner = {
       clock: simulatedClock(),
@@ -228,7 +227,7 @@ describe("driving a gate", () => {
     assert.deepEqual([driven.exitCode, driven.notWhole, driven.notRun.length], [130, [], 1]);
   });
 
-  it("does not wait out its patience after Ctrl-C", async () => {
+  it("stops waiting on Ctrl-C", async () => {
     const { tookMs } = await play([a, b], {
       look: (n) => (n > 1 ? [lack("node n1")] : []),
       interruptAfterMs: 1.5 * minuteMs,
@@ -236,7 +235,7 @@ describe("driving a gate", () => {
     assert.ok(tookMs < 2 * minuteMs, `${tookMs}`);
   });
 
-  it("runs beside each other what may, in two environments, and each is looked at", async () => {
+  it("runs drills in parallel in two environments, and checks both", async () => {
     const looked = new Set<string | null>();
     const two = [gateDrill("a"), gateDrill("b", { environment: "x", beside: ["a"] }), gateDrill("c")];
     const { events, most, exitCode } = await play(two, {

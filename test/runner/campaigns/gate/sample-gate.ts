@@ -2,7 +2,7 @@ import type { EndedRun, GateDrill, GateResult } from "../../../../runner/campaig
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { heldRun } from "../../../reports/sample-runs.ts";
 
-/** A drill of a gate, in the environment of the command line, once. */
+/** A gate's drill that runs once, in the command line's environment. */
 export function gateDrill(id: string, changes: Partial<GateDrill> = {}): GateDrill {
   return {
     id,
@@ -21,7 +21,7 @@ export function gateDrill(id: string, changes: Partial<GateDrill> = {}): GateDri
   };
 }
 
-/** A run of a drill that ended with a code; without a journal unless one is given. */
+/** A finished run; it has no journal unless one is given. */
 export function endedRun(drill: GateDrill, exitCode: number, changes: Partial<EndedRun> = {}): EndedRun {
   return {
     drill,
@@ -36,7 +36,7 @@ export function endedRun(drill: GateDrill, exitCode: number, changes: Partial<En
   };
 }
 
-/** A judged run whose SLO `writes are back` took so long to recover, in milliseconds, give or take 10. */
+/** A judged run whose SLO `writes are back` recovered in this time, ± 10 ms. */
 export function judgedRun(
   recoveryMs: number,
   changes: { slo?: string; environment?: string; platform?: Record<string, string> } = {},

@@ -9,7 +9,7 @@ import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { endedRun, gateDrill } from "../gate/sample-gate.ts";
 import { upgrade, upgradeDrill } from "../../upgrade-run.ts";
 
-/** Upgrades on days of their own, each a little different. */
+/** One upgrade a day, each slightly different. */
 const upgrades = (count: number, downMs: number, firstDay = 1): JudgedRun[] =>
   Array.from({ length: count }, (_, index) => upgrade(downMs + ((index * 37) % 5) * 20, { day: firstDay + index }));
 
@@ -17,7 +17,7 @@ describe("what a change costs", () => {
   const last = upgrades(6, 1_000);
   const now = upgrades(6, 2_200, 10);
 
-  it("is compared with the last time: writes were down for longer, which is more than noise", () => {
+  it("is compared with last time: writes were down significantly longer", () => {
     const [comparison] = compareRuns([
       { name: "last", runs: last.map(summaryOf) },
       { name: "this", runs: now.map(summaryOf) },
@@ -41,7 +41,7 @@ describe("what a change costs", () => {
     assert.equal(series!.change!.finding, "slower");
   });
 
-  it("has a baseline, with which a gate compares", () => {
+  it("has a baseline for a gate to compare with", () => {
     const one = gateDrill("during-upgrade", { measure: measureOf(upgradeDrill) });
     const baseline = { schemaVersion: 1 as const, drills: { [one.id]: drillBaseline(last, one.measure) } };
     const slower = (runs: readonly JudgedRun[]): boolean[] =>
@@ -54,7 +54,7 @@ describe("what a change costs", () => {
     assert.deepEqual([slower(now), slower(upgrades(6, 1_010))], [[true], [false]]);
   });
 
-  it("names a command that failed, apart from the objectives, with an exit code of its own", () => {
+  it("reports a failed command separately from the SLOs, with its own exit code", () => {
     const failed = upgrade(1_000, { exitCode: 3 });
     assert.deepEqual([failed.verdict.value, failed.verdict.exitCode, failed.measured!.exitCode], ["held", 7, 3]);
     assert.match(

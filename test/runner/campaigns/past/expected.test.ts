@@ -18,13 +18,13 @@ const fromPlan: Expectation[] = [
   { slo: "quorum", verdict: "held", runs: 0, says: "5 of 9 voters are left, and 5 are needed" },
 ];
 
-describe("what a drill should come to", () => {
-  // How a drill measures is in its summary, and these SLOs are others than the sample's.
+describe("a drill's expected result", () => {
+  // The summary includes how a drill measures, and these SLOs differ from the sample's.
   const measured = (run: RunSummary): RunSummary => ({ ...run, measure: measureOf(scenario) });
   const of = (runs: readonly RunSummary[], environment = heldRun.environment, plan = heldRun.plan!): Expectation[] =>
     expectedOf({ scenario, environment, plan, fromPlan }, runs.map(measured)).map(expectationInWords);
 
-  it("is what its earlier runs here came to, with the lengths of time they make likely", () => {
+  it("comes from its earlier runs here, with likely durations", () => {
     const [writes, quorum] = of(repeats(6, 1));
     assert.deepEqual([writes!.verdict, writes!.runs, writes!.says], ["held", 6, "held in all 6 runs here"]);
     const [time] = writes!.times!;
@@ -36,7 +36,7 @@ describe("what a drill should come to", () => {
     assert.deepEqual(quorum, { slo: "quorum", verdict: "held", runs: 6, held: 6, says: "held in all 6 runs here" });
   });
 
-  it("follows from the plan where no run tells", () => {
+  it("comes from the plan if there are no earlier runs", () => {
     assert.deepEqual(of([]), fromPlan);
     const others = [
       summed(1, { drill: "other" }),
@@ -54,7 +54,7 @@ describe("what a drill should come to", () => {
     );
   });
 
-  it("is not what another cluster of the same name came to", () => {
+  it("ignores runs on another cluster of the same name", () => {
     const platform = { "etcd cluster": "cafe" };
     const runs = repeats(6, 1).map((run) => ({ ...measured(run), platform }));
     const here = (clusterId: string): Expectation[] =>
@@ -72,12 +72,12 @@ describe("what a drill should come to", () => {
     assert.equal(here("cafe")[0]!.runs, 6);
   });
 
-  it("follows from the plan where that takes the quorum, and none of the runs did", () => {
+  it("comes from the plan if that loses quorum and no earlier run did", () => {
     const plan = { ...heldRun.plan!, quorum: { voters: 9, down: 1, taken: 4, needed: 5, holds: false } };
     assert.deepEqual(of(repeats(6, 1), heldRun.environment, plan), fromPlan);
   });
 
-  it("is open where runs have come to different ends, and tells no length where one did not end", () => {
+  it("is open if runs disagree, and has no duration if one never recovered", () => {
     const broken = summed(7, {
       slos: [
         {

@@ -1,7 +1,7 @@
 import { summaryOf, type RunSummary } from "../../../../runner/campaigns/past/summary.ts";
 import { heldRun } from "../../../reports/sample-runs.ts";
 
-/** A held run of one drill, in which all times are so much of what they are in the sample. */
+/** A held run whose times are the sample's multiplied by a factor. */
 export function summed(
   index: number,
   { factor = 1, ...changes }: Partial<RunSummary> & { readonly factor?: number } = {},
@@ -27,7 +27,7 @@ export function summed(
   };
 }
 
-/** So many repeats, whose times scatter by a few percent. */
+/** Repeats whose times scatter by a few percent. */
 export function repeats(count: number, factor: number, first = 0): RunSummary[] {
   return Array.from({ length: count }, (_, index) =>
     summed(first + index, { factor: factor * (1 + 0.01 * ((index * 7) % 5)) }),

@@ -38,7 +38,7 @@ describe("the summary of a run", () => {
     assert.equal(summary.recovery!.ms, Math.max(...back));
   });
 
-  it("has no recovery when a target did not come back, and is not complete when the run was not", () => {
+  it("has no recovery if a target didn't come back, and is incomplete if the run was", () => {
     assert.equal(summaryOf(unfinishedRun).recovery, null);
     for (const run of [unfinishedRun, abortedRun, noBaselineRun]) assert.equal(summaryOf(run).complete, false);
   });
@@ -48,7 +48,7 @@ describe("a list of runs", () => {
   const listed = (summary: RunSummary): ListedRun => ({ summary, folder: summary.run, hasPage: true, problems: [] });
   const runs = [summed(1), summed(3, { verdict: "broken" }), summed(2, { drill: "other", tags: ["pods"] })].map(listed);
 
-  it("has the newest first, and the areas of what is listed", () => {
+  it("has the newest first, and the areas of the listed runs", () => {
     const { runs: shown, areas } = listingOf(runs, {}, {});
     assert.deepEqual(
       shown.map(({ summary }) => summary.startedAt.slice(8, 10)),
@@ -57,7 +57,7 @@ describe("a list of runs", () => {
     assert.deepEqual(areas.map(({ area }) => area).sort(), [...new Set(["pods", ...heldRun.run.tags])].sort());
   });
 
-  it("is filtered by drill, verdict and time: since counts, until does not", () => {
+  it("is filtered by drill, verdict and time: since is inclusive, until exclusive", () => {
     const of = (filter: Parameters<typeof listingOf>[2]): string[] =>
       listingOf(runs, {}, filter).runs.map(({ summary }) => summary.startedAt.slice(8, 10));
     assert.deepEqual(of({ drill: "other" }), ["03"]);
@@ -67,11 +67,11 @@ describe("a list of runs", () => {
   });
 });
 
-describe("runs side by side", () => {
+describe("a comparison of runs", () => {
   const compared = (sides: readonly Side[], baseline?: BaselineSide): RunsComparison =>
     compareRuns(sides, baseline)[0]!;
 
-  it("tell a change that is more than noise, of SLOs and of steps, with its interval", () => {
+  it("reports significant changes of SLOs and steps, with their intervals", () => {
     const { rows, notes } = compared([
       { name: "a", runs: repeats(8, 1) },
       { name: "b", runs: repeats(8, 1.4, 10) },
@@ -86,7 +86,7 @@ describe("runs side by side", () => {
     assert.deepEqual(notes, []);
   });
 
-  it("call nothing a change that scatters as much by itself", () => {
+  it("ignores differences within the noise", () => {
     const { rows } = compared([
       { name: "a", runs: repeats(10, 1) },
       { name: "b", runs: repeats(10, 1.005, 10) },
@@ -104,7 +104,7 @@ describe("runs side by side", () => {
     );
   });
 
-  it("say that there are too few repeats, and still show the figures", () => {
+  it("says when there are too few repeats, and still shows the figures", () => {
     const { rows, notes } = compared([
       { name: "a", runs: [summed(1)] },
       { name: "b", runs: [summed(2, { factor: 2 })] },
@@ -121,7 +121,7 @@ describe("runs side by side", () => {
     assert.deepEqual(notes, []);
   });
 
-  it("leave out runs that did not end, and say so; and that they measured in different ways or places", () => {
+  it("notes unfinished runs, which it leaves out, and differences in method or platform", () => {
     const odd = summed(9, { complete: false, measure: "other", environment: "staging" });
     const { rows, notes } = compared([
       { name: "a", runs: [summed(1)] },
@@ -134,7 +134,7 @@ describe("runs side by side", () => {
     );
   });
 
-  it("may be of many sides, each compared with the first", () => {
+  it("compares each of several sides with the first", () => {
     const { rows, sides } = compared(
       [1, 2, 3].map((factor) => ({ name: String(factor), runs: [summed(factor, { factor })] })),
     );
@@ -145,7 +145,7 @@ describe("runs side by side", () => {
     );
   });
 
-  it("may be compared with a baseline, which knows no steps", () => {
+  it("accepts a baseline, which has no steps", () => {
     const drill = {
       drill: "etcd-zone-plus-one",
       environment: "lab",
@@ -173,7 +173,7 @@ describe("runs side by side", () => {
     );
   });
 
-  it("name the step that grew, whatever places the steps have changed", () => {
+  it("names the step that grew, even if the steps changed order", () => {
     const steps = (runningMs: number, nameMs: number): RecoveryStep[] =>
       [
         ["fault", 0],
@@ -203,7 +203,7 @@ describe("runs side by side", () => {
     assert.deepEqual(grown, [{ fault: "f", step: "new instance running", byMs: 30_000 }]);
   });
 
-  it("are compared drill by drill, and give the answer of a gate", () => {
+  it("goes drill by drill, and gives the same answer as a gate", () => {
     const other = (runs: readonly RunSummary[]): RunSummary[] => runs.map((run) => ({ ...run, drill: "other" }));
     const found = compareRuns([
       { name: "a", runs: [...repeats(8, 1), ...other(repeats(8, 1))] },
@@ -226,7 +226,7 @@ describe("runs side by side", () => {
     );
   });
 
-  it("score as the worst of their runs, and not at all when one is not known", () => {
+  it("scores a side by its worst run, and not at all if one is unknown", () => {
     const score = (value: number | null) => ({ value, slo: null, says: "" });
     const { sides } = compared([
       { name: "a", runs: [summed(1, { score: score(0.5) }), summed(2, { score: score(0.2) })] },
@@ -241,7 +241,7 @@ describe("runs side by side", () => {
 });
 
 describe("the trend of a drill", () => {
-  it("has each time over all complete runs, oldest first", () => {
+  it("has each time across all complete runs, oldest first", () => {
     const { series, leftOut } = trendOf("etcd-zone-plus-one", [
       summed(3, { factor: 2 }),
       summed(1),

@@ -9,7 +9,7 @@ import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 const minute = 60_000;
 const hour = 60 * minute;
 
-/** A state in memory: what a process leaves on its disk when it dies. */
+/** The state that a process leaves on disk when it dies, kept in memory. */
 class Disk {
   readonly records: ScheduleRecord[] = [];
   /** Dies before the line with this number is written. */
@@ -60,7 +60,7 @@ function every(cron: string, rest: Partial<Recurring> = {}): Recurring {
   return { name: "drill", cron, timeZone: "UTC", jitterMs: 0, lateMs: 15 * minute, ...rest };
 }
 
-/** Starts a scheduler as a process of its own would. */
+/** Starts a scheduler as a new process would. */
 function begin(
   one: World,
   recurring: readonly Recurring[],
@@ -109,7 +109,7 @@ describe("a schedule", () => {
     assert.deepEqual(missed(one), []);
   });
 
-  it("ends the slot under way when it is told to, and says so", async () => {
+  it("stops the running slot on request, and says so", async () => {
     const one = world("2026-07-01T08:59:00Z");
     const scheduler = begin(one, [every("0 * * * *")]);
     await one.clock.advance(2 * minute);
@@ -120,7 +120,7 @@ describe("a schedule", () => {
     );
   });
 
-  it("begins within the jitter, at the same moment when it is started anew in between", async () => {
+  it("starts within the jitter, at the same moment even after a restart", async () => {
     const jittered = every("0 10 * * *", { jitterMs: 30 * minute });
     const one = world("2026-07-01T09:00:00Z");
     const scheduler = begin(one, [jittered]);
@@ -139,7 +139,7 @@ describe("a schedule", () => {
     assert.doesNotMatch(one.ran[0]!, /at 2026-07-01T10:00$/);
   });
 
-  it("runs one after another, and what could not begin in time is missed", async () => {
+  it("runs slots one at a time, and misses those that can't start in time", async () => {
     const one = world("2026-07-01T08:59:00Z");
     one.takesMs = 40 * minute;
     const scheduler = begin(one, [
@@ -156,7 +156,7 @@ describe("a schedule", () => {
     assert.equal(missed(one)[0], "1 until 2026-07-01T09:10: slot long@2026-07-01T09:00[UTC] was under way");
   });
 
-  it("reports what was missed while no scheduler was running, and runs none of it but what is still in time", async () => {
+  it("reports slots missed while it was down, and runs only those still in time", async () => {
     const one = world("2026-07-01T08:30:00Z");
     await stopped(one, begin(one, [every("0 * * * *")]));
     await one.clock.advance(5 * hour + 35 * minute);
@@ -168,7 +168,7 @@ describe("a schedule", () => {
     assert.deepEqual(one.ran, ["drill@2026-07-01T14:00[UTC] at 2026-07-01T14:05"]);
   });
 
-  it("never runs a slot that was due before it was first started, or before its expression was changed", async () => {
+  it("never runs a slot due before its first start, or before its expression changed", async () => {
     const one = world("2026-07-01T09:05:00Z");
     await stopped(one, begin(one, [every("0 * * * *")]));
     const again = { ...one, stop: new AbortController() };
@@ -197,7 +197,7 @@ describe("a schedule", () => {
   });
 
   describe("whose process is killed", () => {
-    // started, claimed, ended, …: it dies before each of the lines that a slot leaves, and is started anew.
+    // It dies before each line that a slot writes (started, claimed, ended, …), and is restarted.
     for (const diesBefore of [1, 2, 3]) {
       it(`before line ${diesBefore + 1} of its state, runs no slot twice, and reports what it can't know the end of`, async () => {
         const one = world("2026-07-01T08:59:00Z");
@@ -228,7 +228,7 @@ describe("a schedule", () => {
     }
   });
 
-  it("started for one slot, as by a timer, runs what is due, waits out its jitter, and ends", async () => {
+  it("started for one slot, as by a timer, waits for the jitter, runs what is due, and exits", async () => {
     const one = world("2026-07-01T10:00:02Z");
     const jittered = every("0 10 * * *", { jitterMs: 10 * minute });
     assert.deepEqual(await one.clock.until(begin(one, [jittered], { once: true })), [0]);
@@ -237,7 +237,7 @@ describe("a schedule", () => {
     assert.deepEqual([again, one.ran.length], [[], 1]);
   });
 
-  it("started for one slot, ends also when the next are due before its drills have ended, and leaves them to the next start", async () => {
+  it("started for one slot, leaves slots that fall due meanwhile to the next start", async () => {
     const one = world("2026-07-01T10:00:02Z");
     const often = [every("* * * * *"), every("*/2 * * * *", { name: "other" })];
     assert.deepEqual(await one.clock.until(begin(one, often, { once: true })), [0, 0]);
@@ -249,7 +249,7 @@ describe("a schedule", () => {
     assert.deepEqual(one.ran.slice(2), ["drill@2026-07-01T10:10[UTC] at 2026-07-01T10:10"]);
   });
 
-  it("started by a timer at a time that is no slot in its zone, runs nothing", async () => {
+  it("runs nothing if a timer starts it outside a slot of its time zone", async () => {
     const one = world("2026-07-01T10:00:02Z");
     assert.deepEqual(
       await one.clock.until(
@@ -306,7 +306,7 @@ describe("a schedule and clocks", () => {
     });
   }
 
-  it("says so when a time that was asked for never comes", async () => {
+  it("says when a requested time never occurs", async () => {
     const one = world("2026-03-29T00:30:00Z");
     const scheduler = begin(one, [every("30 1 * * *", { timeZone: "Europe/London" })]);
     await one.clock.advance(hour);
@@ -318,7 +318,7 @@ describe("a schedule and clocks", () => {
     );
   });
 
-  it("a clock that is put back does not run a slot again", async () => {
+  it("doesn't repeat a slot when the clock is set back", async () => {
     const one = world("2026-07-01T09:59:00Z");
     const scheduler = begin(one, [every("0 * * * *")]);
     await one.clock.advance(20 * minute);
@@ -333,7 +333,7 @@ describe("a schedule and clocks", () => {
     assert.match(one.said.join("\n"), /the clock was set back by 30m/);
   });
 
-  it("a clock that is put forward misses what it passes, but for what is still in time", async () => {
+  it("misses the slots that the clock jumps over, except those still in time", async () => {
     const one = world("2026-07-01T09:30:00Z");
     const scheduler = begin(one, [every("0 * * * *")]);
     await one.clock.advance(minute);
@@ -347,7 +347,7 @@ describe("a schedule and clocks", () => {
     assert.deepEqual(missed(one), ["3 until 2026-07-01T12:00: the clock was set forward by 214m"]);
   });
 
-  it("a clock that was years ahead, and is fixed, loses no slot that is still to come", async () => {
+  it("loses no future slot when a clock that was years ahead is corrected", async () => {
     const one = world("2026-07-01T09:30:00Z");
     const scheduler = begin(one, [every("0 * * * *")]);
     await one.clock.advance(minute);
@@ -362,7 +362,7 @@ describe("a schedule and clocks", () => {
     );
   });
 
-  it("a clock that was put back while no scheduler was running is noticed by the records", async () => {
+  it("notices from its records that the clock was set back while it was down", async () => {
     const one = world("2026-07-01T09:59:00Z");
     const first = begin(one, [every("0 * * * *")]);
     await one.clock.advance(10 * minute);
@@ -379,7 +379,7 @@ describe("a schedule and clocks", () => {
     assert.match(one.disk.of("clock")[0]!.says, /behind the last record/);
   });
 
-  it("a laptop that slept runs one slot when it wakes, not all of them, and reports the rest", async () => {
+  it("runs one slot when a laptop wakes up, and reports the rest", async () => {
     const one = world("2026-07-01T09:30:00Z");
     const scheduler = begin(one, [every("*/10 * * * *")]);
     await one.clock.advance(minute);
@@ -400,7 +400,7 @@ describe("a schedule and clocks", () => {
     );
   });
 
-  it("a laptop that slept through a drill goes on with it, and runs it once", async () => {
+  it("resumes a drill that a laptop slept through, and runs it once", async () => {
     const one = world("2026-07-01T09:59:00Z");
     const scheduler = begin(one, [every("0 * * * *")]);
     await one.clock.advance(2 * minute);
@@ -414,7 +414,7 @@ describe("a schedule and clocks", () => {
     assert.equal(one.disk.of("ended").length, 1);
   });
 
-  it("a process that stood still is late, and no more than that", async () => {
+  it("is only late after its process stalled", async () => {
     const one = world("2026-07-01T09:59:00Z");
     const scheduler = begin(one, [every("0 * * * *")]);
     await one.clock.advance(minute / 2);

@@ -21,7 +21,7 @@ const times = (slots: readonly Slot[]): string[] =>
   slots.map(({ atMs }) => new Date(atMs).toISOString().replace(":00.000Z", "Z"));
 
 describe("slots of a schedule", () => {
-  it("are told in their time zone, summer and winter", () => {
+  it("are in their time zone, summer and winter", () => {
     assert.deepEqual(times(first(1, recurring("0 10 * * tue", "Europe/London"), "2026-07-01T00:00Z")), [
       "2026-07-07T09:00Z",
     ]);
@@ -30,7 +30,7 @@ describe("slots of a schedule", () => {
     ]);
   });
 
-  it("come after the moment asked for, never at it", () => {
+  it("come strictly after the given moment", () => {
     assert.deepEqual(times(first(2, recurring("0 10 * * *", "UTC"), "2026-07-01T10:00Z")), [
       "2026-07-02T10:00Z",
       "2026-07-03T10:00Z",
@@ -115,12 +115,12 @@ describe("slots of a schedule", () => {
     });
   }
 
-  it("are named by what the clocks show, so that a slot has one name however often it is worked out", () => {
+  it("are named after the local time, so a slot always has the same name", () => {
     const [slot] = first(1, recurring("30 1 * * *", "Europe/London"), "2026-10-24T12:00Z");
     assert.equal(slot!.key, "drill@2026-10-25T01:30[Europe/London]");
   });
 
-  it("begin within the jitter, by what their name draws: the same after a restart, another for another slot", () => {
+  it("start within the jitter, at an offset derived from their name", () => {
     const jittered = recurring("0 * * * *", "UTC", { jitterMs: 600_000 });
     const slots = first(50, jittered, "2026-07-01T00:00Z");
     const again = first(50, jittered, "2026-07-01T00:00Z");
@@ -150,7 +150,7 @@ describe("slots of a schedule", () => {
         for (const [index, slot] of slots.entries()) {
           assert.ok(slot.atMs > (slots[index - 1]?.atMs ?? afterMinutes * 60_000));
           assert.equal(wallTimeAt(timeZone, slot.atMs), slot.wall);
-          // Whoever asks from the slot before on is told the same one.
+          // Starting from the previous slot gives the same one.
           if (index > 0) assert.deepEqual(slotsAfter(of, slots[index - 1]!.atMs).next().value, slot);
         }
         assert.equal(new Set(slots.map(({ key }) => key)).size, slots.length);
@@ -160,8 +160,8 @@ describe("slots of a schedule", () => {
   });
 });
 
-describe("when clocks show a time", () => {
-  it("is found back from what they show, at any minute of a year in any zone", () => {
+describe("a local time", () => {
+  it("converts back to its instant, for any minute of a year in any zone", () => {
     const zone = fc.constantFrom(
       "Europe/London",
       "America/New_York",
@@ -189,7 +189,7 @@ describe("a cron expression", () => {
   for (const good of ["30 10 * * tue", "*/15 9-17 * * 1-5", "0 0 29 2 *", "0 22 * jan,jul SAT", "5 4 1-7 * 0"]) {
     it(`${good} is taken`, () => assert.equal(cronProblem(good), undefined));
   }
-  // Right: what CronJobs take, and read as cron does. They know Sunday as 0 only.
+  // Right: a form that CronJobs accept and read as cron does. They know Sunday only as 0.
   const plain: [expression: string, as: string][] = [
     ["0 2 * * 7", "0 2 * * 0"],
     ["30 10 * * fri-sun", "30 10 * * 0,5,6"],

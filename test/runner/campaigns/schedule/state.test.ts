@@ -42,7 +42,7 @@ describe("the state of a schedule", () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  it("is there again after its process is gone, and goes on behind a line that was cut short", async () => {
+  it("survives its process, and continues after a truncated line", async () => {
     const first = await openStateFile(folder, simulatedClock());
     await first.append({ type: "started", pid: 1, host: "h", entries });
     await first.close();
@@ -62,12 +62,12 @@ describe("the state of a schedule", () => {
     assert.match(await readFile(path, "utf8"), /\n$/);
   });
 
-  it("that somebody has spoilt is refused, with the line", async () => {
+  it("is rejected, with the line, if corrupted", async () => {
     await writeFile(join(folder, stateFileName), '{"type":"claimed"}\n{"type":"stopped","at":"x","why":"y"}\n');
     await assert.rejects(readRecords(folder), /schedule\.ndjson:1 is not a line of a schedule's state/);
   });
 
-  it("says the next slots, in their zone and in UTC, with the jitter", () => {
+  it("lists the next slots, in their zone and in UTC, with the jitter", () => {
     const [next, ...more] = nextSlots(
       [{ type: "started", at: "2026-10-20T00:00:00.000Z", pid: 1, host: "h", entries }],
       Date.parse("2026-10-24T00:00:00Z"),
@@ -80,7 +80,7 @@ describe("the state of a schedule", () => {
     assert.ok(next!.begins > next!.at && next!.begins < "2026-10-27T10:40");
   });
 
-  it("says one slot of each thing: what is due and has not begun comes before what is to come", () => {
+  it("lists one slot per entry, preferring an overdue one to a future one", () => {
     const often = [...entries, { ...entries[0]!, name: "often", cron: "* * * * *", jitterMs: 0 }];
     const next = nextSlots(
       [{ type: "started", at: "2026-10-20T00:00:00.000Z", pid: 1, host: "h", entries: often }],
@@ -103,7 +103,7 @@ describe("the drills of a slot", () => {
     tags: [drill === "d" ? "other" : "zone"],
   }));
 
-  it("are those that the file names, each with a seed of its own, the same again for the same slot", () => {
+  it("are those in the file, each with its own seed, which depends on the slot", () => {
     const spec = { drills: [{ drill: "x", set: { zone: "a", count: 2 } }, { drill: "./y.yaml" }], draw: undefined };
     const drills = drillsOf({ key: "k" }, spec, [], (drill) => `at ${drill}`);
     assert.deepEqual(
@@ -144,7 +144,7 @@ describe("the drills of a slot", () => {
 });
 
 describe("kills of the same group", () => {
-  it("are told by the group of a machine, the workload of a pod, or else by the thing itself", () => {
+  it("are keyed by a machine's group, a pod's workload, or else the target itself", () => {
     assert.equal(groupOf(target({ group: "g" })), "group g");
     assert.equal(
       groupOf(target({ kind: "pod", name: "web-1", workload: "deployment/web", namespace: "shop" })),
@@ -153,7 +153,7 @@ describe("kills of the same group", () => {
     assert.equal(groupOf(target({})), "instance peer-1");
   });
 
-  it("count what was injected, whatever became of it, and not what was spared", () => {
+  it("count everything that was injected, but not what was spared", () => {
     const at = "2026-07-01T10:00:00.000Z";
     const intent = (fault: string, targets: Target[]): Entry => ({
       seq: 1,
@@ -183,7 +183,7 @@ describe("kills of the same group", () => {
   const nowMs = Date.parse("2026-07-02T10:00:00Z");
   const hits = new Map([["group g", { atMs: nowMs - 3_600_000, run: "r" }]]);
 
-  it("are held apart, and it is said until when", () => {
+  it("are spaced out, with the time of the next allowed one", () => {
     const why = tooSoon([{ targets: [target({ group: "g" })] }], hits, 7_200_000, nowMs);
     assert.match(
       why!,
@@ -193,7 +193,7 @@ describe("kills of the same group", () => {
     assert.equal(tooSoon([{ targets: [target({ group: "other" })] }], hits, 7_200_000, nowMs), undefined);
   });
 
-  it("are read from all runs on this platform, those that people started included; a run is found by its seed", async () => {
+  it("are read from all runs on this platform, including manual ones; a run is found by its seed", async () => {
     const out = await mkdtemp(join(tmpdir(), "firedrill-hits-"));
     try {
       const environment = sampleEnvironment();

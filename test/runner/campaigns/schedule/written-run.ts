@@ -12,11 +12,11 @@ export interface WrittenRun {
   readonly scenario: Scenario;
   readonly targets: readonly Target[];
   readonly at: string;
-  /** Left open when given. */
+  /** If given, its undo is left pending. */
   readonly undo?: UndoRecord;
 }
 
-/** Writes the journal of a run that has injected one fault and stopped there. */
+/** Writes the journal of a run that stopped after injecting one fault. */
 export async function makeRun(
   out: string,
   name: string,

@@ -18,8 +18,8 @@ const one = (now: Sample, before: Sample, tolerated = 0.1): Difference & { reado
   return { ...found!, slower: found!.finding === "slower" };
 };
 
-describe("whether recovery became slower", () => {
-  it("is told with by how much, and how likely chance would do so", () => {
+describe("a slowdown of recovery", () => {
+  it("is reported with its size and p-value", () => {
     const found = one(sample(ten(1_300)), sample(ten(1_000)));
     assert.deepEqual(
       { ...found, byPart: found.byPart?.toFixed(3) },
@@ -35,35 +35,35 @@ describe("whether recovery became slower", () => {
     );
   });
 
-  it("is denied when it became faster, or stayed", () => {
+  it("is not reported when it is as fast or faster", () => {
     assert.equal(one(sample(ten(700)), sample(ten(1_000))).finding, "quicker");
     assert.equal(one(sample(ten(1_000)), sample(ten(1_000))).finding, "no slower");
   });
 
-  it("is denied for what is tolerated, however certain", () => {
+  it("is not reported within the tolerance, however significant", () => {
     assert.equal(one(sample(ten(1_100, 1)), sample(ten(1_000, 1)), 0.15).slower, false);
     assert.equal(one(sample(ten(1_100, 1)), sample(ten(1_000, 1)), 0.05).slower, true);
   });
 
-  it("is denied for less than a measurement can be wrong by", () => {
+  it("is not reported below the measurement error", () => {
     assert.equal(one(sample(ten(1_300), 160), sample(ten(1_000), 160)).slower, false);
     assert.equal(one(sample(ten(1_300), 140), sample(ten(1_000), 140)).slower, true);
   });
 
-  it("counts a recovery that did not come as slower than any", () => {
+  it("counts a missing recovery as the slowest", () => {
     const found = one(sample(ten(1_000).map((value, index) => (index < 8 ? Infinity : value))), sample(ten(1_000)));
     assert.equal(found.slower, true);
     assert.equal(found.by, Infinity);
     assert.equal(one(sample([Infinity, Infinity]), sample([Infinity, Infinity])).slower, false);
   });
 
-  it("copes with what took no time before", () => {
+  it("copes with an earlier time of zero", () => {
     const found = one(sample(ten(500), 10), sample(Array<number>(10).fill(0)));
     assert.equal(found.slower, true);
     assert.equal(found.byPart, null);
   });
 
-  it("cannot be told by too few runs, and says how many it takes", () => {
+  it("can't be judged from too few runs, and says how many are needed", () => {
     const found = one(sample([2_000, 2_001, 2_002, 2_003]), sample([1_000, 1_001, 1_002, 1_003]));
     assert.deepEqual([found.finding, found.more], ["too few runs", { now: 1, before: 1 }]);
     assert.deepEqual(one(sample([900]), sample(ten(1_000, 1))).more, { now: 4, before: 0 });
@@ -75,9 +75,9 @@ describe("whether recovery became slower", () => {
     assert.equal(fewestRuns(0, 1), undefined);
   });
 
-  it("has an interval that says the same as the test, with the truth in it in nine of ten days at least", () => {
+  it("has an interval that agrees with the test, and covers the truth at least nine times in ten", () => {
     const rng = seeded(5);
-    // Skewed to the long side, as recoveries are: the middle of these is 100.
+    // Right-skewed, as recoveries are; the median is 100.
     const time = (): number =>
       100 * Math.exp(0.1 * (rng.next() + rng.next() + rng.next() + rng.next() - 2) * Math.sqrt(3));
     const days = 300;
@@ -97,17 +97,16 @@ describe("whether recovery became slower", () => {
     });
   });
 
-  it("takes the middle of an even number of values, also without end", () => {
+  it("takes the median of an even number of values, including infinite ones", () => {
     assert.equal(median([4, 1, 3, 2]), 2.5);
     assert.equal(median([Infinity, Infinity]), Infinity);
     assert.equal(median([]), 0);
   });
 });
 
-// What docs/gate.md promises. The seeds are fixed: the figures are the same each time, and others with other seeds
-// differ by a few tenths of a percent.
+// What docs/gate.md promises. The seeds are fixed; other seeds change the figures by a few tenths of a percent.
 describe("the promises of the gate, by simulation", () => {
-  it("are about times that scatter by some 10%", () => {
+  it("assume times that scatter by about 10%", () => {
     assert.ok(Math.abs(noiseOf() - 0.1) < 0.005, `${noiseOf()}`);
     assert.ok(noiseOf(2) > 0.18);
   });
@@ -140,7 +139,7 @@ describe("the promises of the gate, by simulation", () => {
     });
   }
 
-  it("fewer are found where times scatter twice as much, and docs/gate.md says so", () => {
+  it("find fewer slowdowns when times scatter twice as much, as docs/gate.md says", () => {
     const gate = { objectives: 8, now: 10, before: 10, slower: 1.3, tolerated: 0.1, wider: 2 };
     const { first } = simulate(gate, { gates: 300, seed: 2 });
     assert.ok(first < 0.5, `${(first * 100).toFixed(2)} %`);

@@ -1,7 +1,7 @@
 import { seeded, type Rng } from "../../../../runner/core/rng.ts";
 import { differences, type Sample } from "../../../../runner/campaigns/statistics.ts";
 
-/** A gate as the simulation has it: so many objectives are compared, each with so many runs now and before. */
+/** A simulated gate: how many objectives are compared, and with how many runs now and before. */
 export interface SimulatedGate {
   readonly objectives: number;
   readonly now: number;
@@ -13,22 +13,21 @@ export interface SimulatedGate {
   readonly wider?: number;
 }
 
-/** Recovery times are told by probes, in steps: of a second and more these are 50 ms, and make ties. */
+/** Probes measure recovery in steps, 50 ms for times of a second or more, which produces ties. */
 const stepMs = 50;
 const stragglers = { share: 0.03, times: 1.3 };
 const spread = { own: 0.07, ofRun: 0.05 };
 
 /**
- * What one run makes of a recovery time: log-normal (skewed to the long side) with 8.6%, a part of which all objectives
- * of a run share, and in three of a hundred something that takes 30% longer. Together the standard deviation is some
- * 10%.
+ * One run's factor on a recovery time: log-normal with 8.6%, partly shared by all objectives of the run, and 30% longer
+ * in 3% of cases. The total standard deviation is about 10%.
  */
 function noise(rng: Rng, ofRun: number, wider: number): number {
   const late = rng.next() < stragglers.share ? stragglers.times : 1;
   return Math.exp(wider * (spread.own * normal(rng) + spread.ofRun * ofRun)) * late;
 }
 
-/** Box and Muller's way to a number of the standard normal distribution. */
+/** A standard normal number, by Box-Muller. */
 function normal(rng: Rng): number {
   return Math.sqrt(-2 * Math.log(1 - rng.next())) * Math.cos(2 * Math.PI * rng.next());
 }
@@ -45,7 +44,10 @@ function samples(rng: Rng, runs: number, gate: SimulatedGate, slower: number): S
   return values.map((list) => ({ values: list, plusMinus: stepMs / 2 }));
 }
 
-/** Runs many gates. @returns the share of those that called something slower, and of those that called the first so */
+/**
+ * Runs many gates.
+ * @returns the share that flagged any objective as slower, and the share that flagged the first
+ */
 export function simulate(
   gate: SimulatedGate,
   { gates, seed }: { gates: number; seed: number },
@@ -64,7 +66,7 @@ export function simulate(
   return { any: any / gates, first: first / gates };
 }
 
-/** The standard deviation of the noise, as a part of the mean. */
+/** The standard deviation of the noise, relative to the mean. */
 export function noiseOf(wider = 1): number {
   const rng = seeded(1);
   const drawn = Array.from({ length: 20_000 }, () => noise(rng, normal(rng), wider));

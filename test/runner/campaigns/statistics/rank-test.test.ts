@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { holm, leastP, rankTest } from "../../../../runner/campaigns/statistics.ts";
 
-/** The same by trying every choice. */
+/** The p-value by brute force. */
 function byTryingAll(now: readonly number[], before: readonly number[]): number {
   const pooled = [...now, ...before];
   const rank = (value: number): number =>
@@ -30,7 +30,7 @@ describe("the rank-sum test", () => {
     assert.equal(rankTest([], [1]), 1);
   });
 
-  it("counts every choice, also with ties and values without end", () => {
+  it("matches brute force, including ties and infinite values", () => {
     const value = fc.oneof(fc.integer({ min: 0, max: 5 }), fc.constant(Infinity));
     const sample = fc.array(value, { minLength: 1, maxLength: 5 });
     fc.assert(
@@ -41,7 +41,7 @@ describe("the rank-sum test", () => {
     );
   });
 
-  it("sees only the order of the values", () => {
+  it("depends only on the order of the values", () => {
     const sample = fc.array(fc.integer({ min: 1, max: 1_000 }), { minLength: 1, maxLength: 12 });
     fc.assert(
       fc.property(sample, sample, (now, before) => {
@@ -53,7 +53,7 @@ describe("the rank-sum test", () => {
 });
 
 describe("Holm's correction", () => {
-  it("asks the least p-value for most, and stops at the first that is not enough", () => {
+  it("is strictest with the smallest p-value, and stops at the first that fails", () => {
     assert.deepEqual(holm([0.004, 0.02, 0.003], 0.01), [true, false, true]);
     assert.deepEqual(holm([0.006, 0.001, 0.006], 0.01), [false, true, false]);
     assert.deepEqual(holm([0.01], 0.01), [true]);

@@ -15,7 +15,7 @@ import { SimulatedSender, type Answering } from "./simulated-sender.ts";
 const traffic = { hosts: ["pay"], maxRate: "1000/s", maxRequests: 1_000_000 };
 const url = "http://pay/health";
 
-/** Runs a drill whose fault lasts from 2 s to 5 s, with 100 requests a second, and judges it from its journal alone. */
+/** Runs a drill with a fault from 2 s to 5 s and 100 requests a second, and judges its journal. */
 async function drilled(
   answer: (sinceFaultMs: number) => ReturnType<Answering>,
   slos: readonly Record<string, unknown>[],
@@ -73,7 +73,7 @@ describe("a drill with a probe that sends requests", () => {
     );
   });
 
-  it("counts requests, and fails an objective that is about them", async () => {
+  it("counts requests, and breaks an SLO on them", async () => {
     const { run } = await drilled(
       (ms) => (broken(ms) ? ["5xx", 1] : ["ok", 2]),
       [{ availability: "50%" }, { availability: "99.9%" }],
@@ -89,7 +89,7 @@ describe("a drill with a probe that sends requests", () => {
     assert.match(run.slos[1]!.reason, /^150 of \d+ requests failed/);
   });
 
-  it("judges the fault and the recovery on their own", async () => {
+  it("judges the fault and the recovery separately", async () => {
     const { run } = await drilled(
       (ms) => (broken(ms) ? ["reset", 1] : ["ok", 2]),
       [
@@ -107,29 +107,29 @@ describe("a drill with a probe that sends requests", () => {
     says(run.slos[4], { verdict: "held" });
   });
 
-  it("tells latency from when requests were due, to the 99.9th percentile", async () => {
+  it("measures latency from when requests were due, up to the 99.9th percentile", async () => {
     const { run } = await drilled(
       (ms) => ["ok", broken(ms) ? 400 : 2],
       [{ latency: { p50: "3ms", "p99.9": "450ms" } }, { latency: { "p99.9": "100ms" } }, { longestOutage: "1s" }],
     );
     says(run.slos[0], { verdict: "held" });
     says(run.slos[1], { verdict: "broken" });
-    // Slow is not down: latency tells it.
+    // Slow is not down: it shows as latency.
     says(run.slos[2], { verdict: "held" });
     assert.ok(run.probes[0]!.streams[0]!.latency.some(({ max }) => max >= 400 && max < 401));
   });
 
-  it("spends an error budget by requests: a half that fails spends half of the time", async () => {
+  it("spends an error budget per request: half failing costs half the time", async () => {
     let odd = false;
     const half = (ms: number): boolean => broken(ms) && (odd = !odd);
     const budget = (spend: string) => ({ errorBudget: { slo: "99.9%", window: "1h", spend } });
-    // 0.1% of an hour are 3.6 s; 75 requests of 10 ms each are 750 ms.
+    // 0.1% of an hour is 3.6 s; 75 requests of 10 ms each are 750 ms.
     const { run } = await drilled((ms) => (half(ms) ? ["5xx", 1] : ["ok", 2]), [budget("50%"), budget("10%")]);
     says(run.slos[0], { verdict: "held", measured: "750 ms" });
     says(run.slos[1], { verdict: "broken" });
   });
 
-  it("takes a few failures for good where the drill says so", async () => {
+  it("tolerates a few failures if the drill says so", async () => {
     let count = 0;
     const one = (ms: number): boolean => broken(ms) && ++count % 20 === 0;
     const slos = [{ always: true }, { longestOutage: "50ms" }];
@@ -141,18 +141,18 @@ describe("a drill with a probe that sends requests", () => {
     says(lenient.run.slos[1], { verdict: "held" });
   });
 
-  it("is inconclusive where nothing is known", async () => {
+  it("is inconclusive without data", async () => {
     const { run, outcome } = await drilled(() => ["unknown", 1], [{ availability: "1%" }]);
     assert.equal(outcome, "no-baseline");
     says(run.slos[0], { verdict: "inconclusive" });
   });
 
-  it("says where it stands", async () => {
+  it("says where the probe is located", async () => {
     const { run } = await drilled(() => ["ok", 1], [{ always: true }], { from: { zone: "eu-west-1a" } });
     assert.equal(run.probes[0]!.stands, "in zone eu-west-1a");
   });
 
-  it("sends its background load the whole time, mixed by weight, and tells what came of it", async () => {
+  it("sends its background load throughout, mixed by weight, and reports the results", async () => {
     const load = loadSchema.parse({
       rate: "40/s",
       ramp: "1s",
@@ -189,7 +189,7 @@ describe("a drill with a probe that sends requests", () => {
     assert.equal(buy!.latency, null);
   });
 
-  it("is refused where the environment allows nothing", async () => {
+  it("is refused if the environment allows no requests", async () => {
     const load = loadSchema.parse({ rate: "40/s", endpoints: { read: { url: "http://shop/items" } } });
     const scenario = sampleScenario({
       probes: { p: { kind: "ping" } },

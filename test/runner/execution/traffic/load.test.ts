@@ -28,10 +28,7 @@ describe("a load with a shadow", () => {
     for (const server of servers.splice(0)) await server.close();
   });
 
-  /**
-   * Sends a load to one server, and copies to another, until so many copies were asked for; then tells what the journal
-   * says of it.
-   */
+  /** Sends a load to one server and a number of copies to another, and returns what the journal recorded. */
   async function ran(
     first: TestServer,
     copy: TestServer,
@@ -73,7 +70,7 @@ describe("a load with a shadow", () => {
       blind: () => {},
     });
     while (copy.requests.length < copies) await realClock.sleep(10);
-    // What is under way is to be answered.
+    // Let requests in flight finish.
     await realClock.sleep(100);
     await stop();
     await world.close();
@@ -84,7 +81,7 @@ describe("a load with a shadow", () => {
   const named = (loads: readonly JudgedLoad[], endpoint: string, copied: boolean): JudgedLoad =>
     loads.find((one) => one.endpoint === endpoint && (one.copiedTo !== undefined) === copied)!;
 
-  it("asks a second target the same, and finds that the answers are the same", async () => {
+  it("sends the same requests to a second target, and finds the answers equal", async () => {
     const answer: Answering = (_, response) => void response.end("[1,2]");
     const [first, copy] = [await serve(answer), await serve(answer)];
     const loads = await ran(first, copy);
@@ -102,7 +99,7 @@ describe("a load with a shadow", () => {
       ],
     );
     const { shadow, ok } = named(loads, "read", false);
-    // Of what a busy machine has not heard nobody can tell.
+    // On a busy machine, some answers may be unknown.
     const { unknown } = named(loads, "read", true);
     assert.ok(
       shadow && shadow.same >= 20 && shadow.different === 0 && shadow.same + shadow.unanswered + unknown >= ok,
@@ -112,7 +109,7 @@ describe("a load with a shadow", () => {
     assert.equal(named(loads, "buy", false).shadow, undefined);
   });
 
-  it("tells what differs, also between answers that are both as expected", async () => {
+  it("reports differences, even between answers that both pass", async () => {
     const first = await serve((_, response) => void response.end('{"at":1,"price":3}'));
     let asked = 0;
     const copy = await serve(
@@ -132,12 +129,12 @@ describe("a load with a shadow", () => {
     );
   });
 
-  it("never slows the first: a second target that hangs is compared with nothing", async () => {
+  it("never slows the first target when the second hangs", async () => {
     const first = await serve((_, response) => void response.end("ok"));
     const copy = await serve(() => {});
     const loads = await ran(first, copy, { copies: 60 });
     const read = named(loads, "read", false);
-    // A machine that stands still for a moment may lose one or two of them.
+    // A short stall may lose one or two.
     assert.ok(Object.values(read.failed).reduce((sum, count) => sum + count, 0) <= 3, JSON.stringify(read.failed));
     assert.ok(read.latency!.p50 < 100, `half of them took ${read.latency!.p50} ms`);
     assert.ok(named(loads, "read", true).failed["timeout"]! > 0);
@@ -157,7 +154,7 @@ const patterns = async () => own;
 
 type Pair = readonly [first: HeardAnswer | undefined, copy: HeardAnswer | undefined];
 
-/** What comes of these pairs, the copy heard first in every second one. */
+/** Compares these pairs; in every other one, the copy is answered first. */
 async function compared(pairs: readonly Pair[], normalise: readonly string[] = []): Promise<Compared> {
   const comparison = new Comparison({ normalise, mask, patterns, words });
   for (const [n, [first, copy]] of pairs.entries()) {
@@ -171,7 +168,7 @@ async function compared(pairs: readonly Pair[], normalise: readonly string[] = [
 
 const says = (body: string, status = 200): HeardAnswer => ({ status, body });
 
-describe("answers compared with those to copies", () => {
+describe("answers compared with their shadow's", () => {
   it("are the same when status and body are", async () => {
     assert.deepEqual(
       await compared([
@@ -182,7 +179,7 @@ describe("answers compared with those to copies", () => {
     );
   });
 
-  it("tell which status differs, or from where on the body does", async () => {
+  it("show the differing status, or where the bodies diverge", async () => {
     const { different, told } = await compared([
       [says("x", 200), says("x", 503)],
       [says('{"id":7,"price":3}'), says('{"id":7,"price":4}')],
@@ -196,7 +193,7 @@ describe("answers compared with those to copies", () => {
     ]);
   });
 
-  it("are not compared when one of the two is missing", async () => {
+  it("are not compared if one is missing", async () => {
     assert.deepEqual(
       await compared([
         [says("a"), undefined],
@@ -207,13 +204,13 @@ describe("answers compared with those to copies", () => {
     );
   });
 
-  it("leave out what the drill says", async () => {
+  it("are normalised as the drill says", async () => {
     const pair: Pair = [says('{"at":"10:21:33","price":3}'), says('{"at":"10:21:34","price":3}')];
     assert.equal((await compared([pair])).different, 1);
     assert.equal((await compared([pair], ["\\d+:\\d+:\\d+"])).same, 1);
   });
 
-  it("tell the first five of a run, and count the rest", async () => {
+  it("are listed for the first five differences, and counted after that", async () => {
     const comparison = new Comparison({ normalise: [], mask, patterns, words });
     const differ = (n: number): void => {
       comparison.settled("first", n, says("a"));
@@ -231,7 +228,7 @@ describe("answers compared with those to copies", () => {
     assert.deepEqual([different, told.map(({ n }) => n)], [6, [3, 4]]);
   });
 
-  it("show little of a long body, and no secret, in whole or in part", async () => {
+  it("show only part of a long body, and no part of a secret", async () => {
     const long = "x".repeat(200);
     const [cut, hidden, other, half] = (
       await compared([

@@ -51,7 +51,7 @@ function quantile(window: RequestWindow | undefined, q: number): number {
 }
 
 describe("an open loop of requests", () => {
-  it("sends at times fixed in advance, however slow the answers are", async () => {
+  it("sends on a fixed schedule, however slow the answers are", async () => {
     const { service } = await ran(() => ["ok", 200], forMs(995));
     assert.deepEqual(
       service.sentMs,
@@ -59,7 +59,7 @@ describe("an open loop of requests", () => {
     );
   });
 
-  it("sends those that are due within a millisecond of each other together, and none earlier or later than that", async () => {
+  it("batches only requests that are due within a millisecond of each other", async () => {
     const latenessMs: number[] = [];
     const { service, windows } = await ran(() => ["ok", 3], forMs(1_000), {
       arrivals: arrivalsAt(5_000),
@@ -70,7 +70,7 @@ describe("an open loop of requests", () => {
       String(latenessMs.slice(0, 20)),
     );
     assert.ok(new Set(service.sentMs).size <= 502, String(new Set(service.sentMs).size));
-    // From when it was sent, or from when it was due where that was before.
+    // From when it was sent or due, whichever was earlier.
     const latencies = new Latencies();
     for (const window of windows) latencies.add(window.latencies!);
     assert.deepEqual(
@@ -90,7 +90,7 @@ describe("an open loop of requests", () => {
     assert.equal(windows.length, 11);
   });
 
-  it("has a request in each window where one is due as each begins, though timers run a little early", async () => {
+  it("keeps a request that is due at a window's start in that window, even if timers fire early", async () => {
     const early = simulatedClock(0);
     const windows: RequestWindow[] = [];
     const clock = {
@@ -116,14 +116,14 @@ describe("an open loop of requests", () => {
     );
   });
 
-  it("counts a request that has no answer by its deadline as a timeout, and cancels it", async () => {
+  it("counts an unanswered request as a timeout at its deadline, and cancels it", async () => {
     const { windows, service } = await ran((at) => (at >= 200 && at < 300 ? undefined : ["ok", 1]), forMs(1_000));
     assert.deepEqual(windows[2]!.failed, { timeout: 10 });
     assert.equal(windows[2]!.endMs, 540);
     assert.equal(service.cancelled, 10 + windows.at(-1)!.unknown);
   });
 
-  it("tells kinds of failure apart", async () => {
+  it("distinguishes kinds of failure", async () => {
     const kinds: Outcome[] = ["refused", "reset", "5xx", "wrong answer", "dns", "tls", "unreachable", "ok", "ok", "ok"];
     const { windows } = await ran((at) => [kinds[(at / 10) % 10]!, 1], forMs(300));
     assert.deepEqual(windows[1]!.failed, {
@@ -138,7 +138,7 @@ describe("an open loop of requests", () => {
     assert.equal(windows[1]!.ok, 3);
   });
 
-  it("says when the good requests around those that failed were due", async () => {
+  it("records when the good requests around the failures were due", async () => {
     const { windows } = await ran((at) => [at >= 130 && at < 160 ? "refused" : "ok", at === 160 ? 9 : 2], forMs(300));
     assert.deepEqual(windows[1]!.bad, {
       firstMs: 130,
@@ -152,7 +152,7 @@ describe("an open loop of requests", () => {
     assert.equal(windows[2]!.bad, undefined);
   });
 
-  it("counts latency from when a request was due: a harness that is late makes it no shorter", async () => {
+  it("counts latency from when a request was due, so a late harness can't shorten it", async () => {
     const { windows } = await ran(
       () => ["ok", 1],
       async (clock) => {
@@ -167,7 +167,7 @@ describe("an open loop of requests", () => {
     assert.equal(windows[1]!.ok, 10);
   });
 
-  it("does not make up for what fell due while the harness stalled for long: that is unknown, and blind", async () => {
+  it("doesn't catch up after a long stall, and records it as unknown and blind", async () => {
     const { windows, blind, service } = await ran(
       () => ["ok", 1],
       async (clock) => {
@@ -189,7 +189,7 @@ describe("an open loop of requests", () => {
     });
   });
 
-  it("takes no answer that lay unread for a timeout", async () => {
+  it("doesn't count an unread answer as a timeout", async () => {
     const { windows } = await ran(
       () => ["ok", 245],
       async (clock) => {
@@ -204,7 +204,7 @@ describe("an open loop of requests", () => {
     );
   });
 
-  it("counts as unknown what the end of the run cut off", async () => {
+  it("counts requests cut off by the end of the run as unknown", async () => {
     const { windows, service } = await ran(() => undefined, forMs(195));
     assert.deepEqual(
       windows.map(({ unknown, failed }) => [unknown, failed]),
@@ -217,7 +217,7 @@ describe("an open loop of requests", () => {
     assert.equal(service.closed, true);
   });
 
-  it("holds no more than what is under way within a deadline, however long it runs", async () => {
+  it("keeps only the requests in flight, however long it runs", async () => {
     let most = 0;
     let open = 0;
     const clock = simulatedClock(0);
@@ -250,7 +250,7 @@ describe("the arrival rate", () => {
     assert.deepEqual([0, 1, 2, 200].map(arrivals), [0, 5, 10, 1_000]);
   });
 
-  it("grows evenly on a ramp: half as many requests as without one, and a quarter of them in its first half", () => {
+  it("grows linearly on a ramp: half the requests in all, a quarter of them in its first half", () => {
     const arrivals = arrivalsAt(100, 10_000);
     const until = (ms: number): number =>
       Array.from({ length: 2_000 }, (_, n) => arrivals(n)).filter((at) => at < ms).length;
@@ -259,7 +259,7 @@ describe("the arrival rate", () => {
     assert.equal(until(11_000), 600);
   });
 
-  it("never goes back in time, and is never faster than its rate", () => {
+  it("never goes back in time or exceeds its rate", () => {
     fc.assert(
       fc.property(
         fc.double({ min: 0.1, max: 10_000, noNaN: true }),

@@ -13,14 +13,14 @@ import { startServer } from "../../platform/http/server.ts";
 
 const spacingMs = 4;
 const downForMs = 300;
-/** A request may be sent so much before it is due, and counts from then on. */
+/** A request may be sent this much before it is due, and counts from then. */
 const earlyMs = 1;
-/** So many requests reach the server at least before, during and after. */
+/** At least this many requests reach the server before, during and after. */
 const fewest = 40;
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** What the server knows to be true. Times are those of the clock. */
+/** What the server saw, in clock time. */
 interface Truth {
   downMs: number;
   upMs: number;
@@ -31,10 +31,9 @@ interface Truth {
 
 interface Lived {
   readonly truth: Truth;
-  /** How many requests were due. */
   readonly due: number;
   readonly windows: readonly RequestWindow[];
-  /** From when each request was due until its good answer was there, as a bystander sees it; ascending. */
+  /** Independently measured times from due to good answer, ascending. */
   readonly seenMs: readonly number[];
 }
 
@@ -121,7 +120,7 @@ describe("requests to a real server", () => {
     });
   }
 
-  it("take as long as it held them, counted from when they were due", async () => {
+  it("take as long as the server held them, counted from when they were due", async () => {
     const waiting: { readonly response: ServerResponse; readonly sinceMs: number }[] = [];
     let heldMs: number[] = [];
     const { truth, windows, seenMs } = await live(

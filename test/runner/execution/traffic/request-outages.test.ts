@@ -9,22 +9,20 @@ import { simulatedClock } from "../../simulated-clock.ts";
 interface World {
   readonly fromMs: number;
   readonly forMs: number;
-  /** What becomes of requests meanwhile; those that wait are answered when it is back. */
+  /** What happens to requests meanwhile; waiting ones are answered when it is back. */
   readonly requests: "are refused" | "are lost" | "wait";
   readonly rate: number;
   readonly latenciesMs: readonly number[];
-  /**
-   * The harness stands still so long before the service comes to be down: requests that were due before meet that, too.
-   */
+  /** The harness stalls this long just before the outage, so requests that were due earlier hit it too. */
   readonly stillMs?: number;
-  /** Then again, for so long, so long before the service is back. */
+  /** A second stall, shortly before the service is back. */
   readonly stillAgain?: { readonly forMs: number; readonly beforeMs: number };
 }
 
 const timeoutMs = 250;
 const runsMs = 2_600;
 
-/** A service that is down for a while, as its requests reach it: half of a latency after they were sent. */
+/** A service with one outage. Requests reach it half a latency after they are sent. */
 async function windowsOf({
   fromMs,
   forMs,
@@ -85,10 +83,10 @@ function find(windows: readonly RequestWindow[], rate = 100): readonly Outage[] 
 }
 
 describe("an outage in windows of requests", () => {
-  it("is found, once, and the truth lies within its error bars", async () => {
+  it("is found once, with the truth inside its error bars", async () => {
     await fc.assert(
       fc.asyncProperty(worlds, async (world) => {
-        // What is kept waiting for less than its deadline does not fail.
+        // A request that waits less than its timeout doesn't fail.
         fc.pre(world.requests !== "wait" || world.forMs > timeoutMs + 3_000 / world.rate);
         const windows = await windowsOf(world);
         const outages = find(windows, world.rate);
@@ -99,8 +97,8 @@ describe("an outage in windows of requests", () => {
         assert.ok(start.min <= world.fromMs && world.fromMs <= start.max, `began at ${world.fromMs}: ${says}`);
         assert.ok(end && end.min <= endMs && endMs <= end.max, `ended at ${endMs}: ${says}`);
         assert.ok(length.min <= world.forMs && world.forMs <= length.max);
-        // Two distances, one more where requests wait, a latency, and where nothing is heard what makes a silence
-        // certain.
+        // Two request intervals, a third if requests wait, a latency, and for lost requests the time that proves a
+        // silence.
         const distances = world.requests === "wait" ? 3 : 2;
         assert.ok(length.max - length.min <= distances * (1_000 / world.rate) + 40, `for ${world.forMs}: ${says}`);
         assert.ok(Math.abs(lengthMs - world.forMs) <= 1_000 / world.rate + 8, `${lengthMs} for ${world.forMs}`);
@@ -109,7 +107,7 @@ describe("an outage in windows of requests", () => {
     );
   });
 
-  it("is over within its error bar, however the harness stalls just then", async () => {
+  it("ends within its error bar, even if the harness stalls just then", async () => {
     const stalls = fc.record({
       forMs: fc.double({ min: 1, max: 150, noNaN: true }),
       beforeMs: fc.double({ min: -20, max: 170, noNaN: true }),
@@ -125,7 +123,7 @@ describe("an outage in windows of requests", () => {
     );
   });
 
-  it("may have begun when a late harness sent its requests, and not when they were due", async () => {
+  it("may have begun when a late harness sent its requests, not when they were due", async () => {
     const windows = await windowsOf({
       fromMs: 1_045,
       forMs: 300,
@@ -138,7 +136,7 @@ describe("an outage in windows of requests", () => {
     assert.ok(outage!.start.min <= 1_045 && 1_045 <= outage!.start.max, JSON.stringify(outage));
   });
 
-  it("is none where a single request failed, and two where failures are far apart", async () => {
+  it("needs more than one failed request, and failures far apart make two", async () => {
     const base = { rate: 100, latenciesMs: [2], requests: "are refused" } as const;
     assert.deepEqual(find(await windowsOf({ ...base, fromMs: 1_005, forMs: 10 })), []);
     const first = await windowsOf({ ...base, fromMs: 1_000, forMs: 40 });
@@ -150,7 +148,7 @@ describe("an outage in windows of requests", () => {
     );
   });
 
-  it("is not over when the run ends before it", async () => {
+  it("has no end if the run ends first", async () => {
     const windows = await windowsOf({
       fromMs: 1_000,
       forMs: 10_000,

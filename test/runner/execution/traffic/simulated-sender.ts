@@ -1,10 +1,10 @@
 import type { Outcome, Sender } from "../../../../runner/platform/http/request.ts";
 import type { SimulatedClock } from "../../simulated-clock.ts";
 
-/** What becomes of a request that is sent at a moment, and after how long; undefined: no answer ever. */
+/** The outcome of a request sent at this time, and its latency; undefined if it is never answered. */
 export type Answering = (atMs: number) => [outcome: Outcome, afterMs: number] | undefined;
 
-/** A service of which a test says what becomes of each request, and after how long; undefined: no answer ever. */
+/** A service whose answers the test decides. */
 export class SimulatedSender implements Sender {
   readonly sentMs: number[] = [];
   cancelled = 0;

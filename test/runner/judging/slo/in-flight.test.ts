@@ -20,8 +20,8 @@ function verdictOf(slo: object, rows: readonly RawObservation[]): string {
 }
 
 /**
- * Windows of 100 ms with ten requests, which take 300 ms; the one that begins at `oddMs` differs. The fault falls into
- * the middle of one.
+ * Windows of 100 ms with ten requests of 300 ms each, except the one at `oddMs`. The fault falls in the middle of a
+ * window.
  */
 function windows(oddMs: number, odd: "fails" | "slow"): RawObservation[] {
   const encoder = latencyEncoder();

@@ -11,7 +11,7 @@ const cut = { acl: "acl-1" };
 
 type Change = (journal: JournalBuilder) => JournalBuilder;
 
-/** Judges one SLO during the fault and one during recovery, of a probe that was refused for the first ten seconds. */
+/** Judges one SLO during the fault and one during recovery, for a probe that was refused for the first ten seconds. */
 function parts(change: Change, recoverMs = 1_000): { fault: JudgedSlo; recovery: JudgedSlo } {
   const slos = (["fault", "recovery"] as const).map((during) => ({
     name: during,
@@ -34,7 +34,7 @@ function backAt(atMs: number, name = killed.name): Change {
 
 const noTimeLeft = "the run ended before the fault was seen to be over";
 
-describe("the part of a run that is the fault", () => {
+describe("the fault phase of a run", () => {
   it("ends with the undo, not with the injection", () => {
     const { fault, recovery } = parts(
       (journal) =>
@@ -46,7 +46,7 @@ describe("the part of a run that is the fault", () => {
     assert.deepEqual([fault.verdict, recovery.verdict], ["broken", "held"]);
   });
 
-  it("lasts, of a kill, until the last of its targets is back, and its error bar is over", () => {
+  it("of a kill lasts until the last target is back, including its error bar", () => {
     const other = instance(5);
     const { fault, recovery } = parts((journal) =>
       backAt(10_100, other.name)(backAt(4_000)(journal.fault(0, "kill", [killed, other]))),
@@ -56,13 +56,13 @@ describe("the part of a run that is the fault", () => {
     assert.deepEqual([fault.verdict, recovery.verdict], ["broken", "held"]);
   });
 
-  it("lasts until the end where a target was not seen to come back", () => {
+  it("lasts until the end if a target wasn't seen to come back", () => {
     const { fault, recovery } = parts((journal) => backAt(4_000)(journal.fault(0, "kill", [killed, instance(5)])));
     assert.deepEqual(fault.part, { fromMs: 0, toMs: endMs });
     assert.deepEqual([recovery.part, recovery.verdict, recovery.reason], [undefined, "inconclusive", noTimeLeft]);
   });
 
-  it("lasts until the end where nobody can tell what came back, and where an undo wasn't verified", () => {
+  it("lasts until the end if returns can't be observed, or an undo wasn't verified", () => {
     const rollout = { ...killed, kind: "workload" as const };
     for (const change of [
       (journal: JournalBuilder) => journal.fault(0, "rollout", [rollout]),
@@ -76,7 +76,7 @@ describe("the part of a run that is the fault", () => {
     }
   });
 
-  it("is from the first of several faults to the end of the last, with what lies between", () => {
+  it("runs from the first fault to the end of the last, including pauses", () => {
     const undone = { verified: true, said: "" };
     const { fault, recovery } = parts(
       (journal) =>
@@ -91,7 +91,7 @@ describe("the part of a run that is the fault", () => {
     assert.deepEqual(recovery.part, { fromMs: 12_000, toMs: endMs });
   });
 
-  it("goes no further than the recovery phase when what was left is undone only after it", () => {
+  it("doesn't extend past the recovery phase if leftovers are undone later", () => {
     const { fault, recovery } = parts((journal) =>
       journal.fault(0, "cut", [], cut).add(endMs + 2, "fault.undone", { fault: "cut", verified: true, said: "" }),
     );
@@ -100,7 +100,7 @@ describe("the part of a run that is the fault", () => {
   });
 });
 
-describe("an SLO on what the recovery table is about", () => {
+describe("an SLO on a subject of the recovery table", () => {
   const endMs = 40_000;
   const pods = [1, 2].map((n): Target => ({
     kind: "pod",
@@ -115,7 +115,7 @@ describe("an SLO on what the recovery table is about", () => {
     survives: true,
   }));
 
-  /** All pods of a workload are stopped. Kubernetes hears of it 3.4 s later, and that they answer again after 22.3 s. */
+  /** All pods of a workload are stopped. Kubernetes notices after 3.4 s, and sees them answer again after 22.3 s. */
   function judged(longestOutage: string, probe: object = {}): JudgedSlo {
     const journal = new JournalBuilder(
       drill({
@@ -155,20 +155,19 @@ describe("an SLO on what the recovery table is about", () => {
     return judge(journal.end(23_000, endMs).entries).slos[0]!;
   }
 
-  it("says no better than the table", () => {
+  it("is no better than the table", () => {
     const { verdict, measured, reason } = judged("20s");
     assert.equal(verdict, "inconclusive");
     assert.match(measured, /22\.3 s/);
     assert.match(reason, /^probe pods measured 18\.\d+ s.*, but web-1 took 22\.\d+ s/);
   });
 
-  it("is held where the table agrees that it is", () => assert.equal(judged("23s").verdict, "held"));
+  it("is held if the table agrees", () => assert.equal(judged("23s").verdict, "held"));
 
-  it("may be better where fewer than all are enough", () =>
-    assert.equal(judged("20s", { atLeast: 1 }).verdict, "held"));
+  it("may be better if not all targets are needed", () => assert.equal(judged("20s", { atLeast: 1 }).verdict, "held"));
 });
 
-describe("what was expected of a run", () => {
+describe("a run's expected result", () => {
   const endMs = 10_000;
   const outage = [...answers(-5_800, 100), ...answers(100, 1_340, "b"), ...answers(1_340, endMs)];
   const slo = "writes are back within 5 s";
@@ -193,13 +192,13 @@ describe("what was expected of a run", () => {
 
   const six = { runs: 6, says: "held in all 6 runs here", verdict: "held" as const };
 
-  it("stands beside what came, and is no surprise where both agree", () => {
+  it("is shown next to the actual one, and is no surprise if they agree", () => {
     const { expected, surprise } = judged({ ...six, times: [{ of: "longest outage", minMs: 900, maxMs: 1_300 }] });
     assert.equal(expected, "longest outage 900 ms to 1.3 s; held in all 6 runs here");
     assert.equal(surprise, undefined);
   });
 
-  it("is a surprise where the verdict is another one, or a length of time lies outside", () => {
+  it("is a surprise if the verdict differs, or a duration is out of range", () => {
     assert.equal(judged(six, "1s").surprise, "unexpectedly broken; expected: held in all 6 runs here");
     assert.equal(
       judged({ ...six, times: [{ of: "longest outage", minMs: 100, maxMs: 900 }] }).surprise,
@@ -211,7 +210,7 @@ describe("what was expected of a run", () => {
     );
   });
 
-  it("by the plan alone, an outage is a surprise where nothing was to be hit", () => {
+  it("from the plan alone makes an outage a surprise if nothing was to be hit", () => {
     const stays = {
       runs: 0,
       verdict: "held" as const,
@@ -223,7 +222,7 @@ describe("what was expected of a run", () => {
     assert.equal(surprise, "1.24 s ± 0.03 s, longer than expected: 8 of 9 voters are left, and 5 are needed");
   });
 
-  it("is left out where nothing was", () => {
+  it("is omitted if there was none", () => {
     const { entries } = new JournalBuilder(drill())
       .fault(0, "zone", [instance(1)])
       .observe("writes", outage)

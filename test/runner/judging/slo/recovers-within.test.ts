@@ -7,7 +7,7 @@ import { answers, drill, faultAtMs, instance, JournalBuilder } from "../../journ
 
 type Part = readonly [lengthMs: number, letter: "g" | "b" | "u" | "-"];
 
-/** What `writes` (every 20 ms) said from the first fault on; a dash is where nobody asked. */
+/** The answers of `writes` (every 20 ms) from the first fault on; a dash means no check. */
 function rowsOf(parts: readonly Part[]): { rows: RawObservation[]; endMs: number } {
   const rows: RawObservation[] = [];
   let atMs = 0;
@@ -35,7 +35,7 @@ function judged(
 }
 
 describe("a recovery", () => {
-  it("is the return that lasted: what was good for a while during the fault, and bad when the run ended, is not back", () => {
+  it("has to last: good for a while during the fault and bad at the end is not back", () => {
     const [slo] = judged(
       [
         [1_000, "b"],
@@ -52,19 +52,19 @@ describe("a recovery", () => {
     );
   });
 
-  it("is there when good answers lasted for just as long as they had to, whatever fractions the times have", () => {
+  it("counts when good answers lasted exactly long enough, despite rounding", () => {
     const slos = [{ name: "writes are back", probe: "writes", recoversWithin: "20s" }];
     const journal = new JournalBuilder(drill({ slos, recovery: { timeout: "10m", stableFor: "1s" } })).fault(
       84.255,
       "zone",
     );
-    // From the arrival of the first good answer to that of the last: 1 s, and in binary fractions a trifle less.
+    // From the first good answer to the last is 1 s, and slightly less in floating point.
     journal.observe("writes", [...answers(-5_800, 80), ...answers(90, 1_190, "b"), ...answers(1_191.265, 2_191.266)]);
     const [slo] = judge(journal.end(95, 2_194).entries).slos;
     assert.equal(slo!.verdict, "held", slo!.reason);
   });
 
-  it("begins with the first good answer that arrives, also when one that was asked before it comes later", () => {
+  it("begins with the first good answer to arrive, even if an earlier check is answered later", () => {
     const slos = [{ name: "writes are back", probe: "writes", recoversWithin: "20s" }];
     const journal = new JournalBuilder(drill({ slos, recovery: { timeout: "10m", stableFor: "1s" } })).fault(0, "zone");
     journal.observe("writes", [
@@ -77,7 +77,7 @@ describe("a recovery", () => {
     assert.equal(slo!.verdict, "held", slo!.reason);
   });
 
-  it("may have come before the last bad answer, where what is watched tells of its turn later", () => {
+  it("may precede the last bad answer, if the source reports changes late", () => {
     const slos = [{ name: "writes are back", probe: "writes", recoversWithin: "600ms" }];
     const journal = new JournalBuilder(drill({ slos, recovery: { timeout: "10m", stableFor: "1s" } })).fault(0, "zone");
     journal.observe(
@@ -95,7 +95,7 @@ describe("a recovery", () => {
     assert.deepEqual([slo!.verdict, slo!.measured], ["inconclusive", "746 ms ± 254 ms"]);
   });
 
-  it("counts up to the last return when there was an outage after the first", () => {
+  it("counts to the last return if there was a second outage", () => {
     const parts: Part[] = [
       [1_000, "b"],
       [8_000, "g"],
@@ -109,7 +109,7 @@ describe("a recovery", () => {
     assert.match(ten!.reason, /it was good from 1 s to 9 s, but that didn't last$/);
   });
 
-  it("is not undone by a single bad answer between good ones, which is no outage, but by several", () => {
+  it("is reset by several bad answers, but not by a single one", () => {
     const single: Part[] = [
       [1_000, "b"],
       [8_000, "g"],
@@ -134,13 +134,13 @@ describe("a recovery", () => {
     assert.equal(judged(atTheEnd, [{ recoversWithin: "5s" }])[0]!.verdict, "inconclusive");
   });
 
-  it("is broken when it has not come by the end of a run that waited just as long as was allowed", () => {
+  it("is broken if missing at the end of a run that waited exactly the limit", () => {
     const [slo] = judged([[20_010, "b"]], [{ recoversWithin: "20s" }]);
     assert.equal(slo!.verdict, "broken");
     assert.equal(slo!.measured, "not recovered after 20.01 s");
   });
 
-  it("may have been later where nobody looked: the service may have been down again", () => {
+  it("may have been later if there is a gap, as the service may have been down again", () => {
     const [slo] = judged(
       [
         [1_000, "b"],
@@ -164,8 +164,8 @@ describe("a recovery", () => {
   });
 });
 
-describe("a probe that asks an API about what it watches", () => {
-  it("never went bad where its answers were late for a while, which says nothing of what it watches", () => {
+describe("an indirect probe", () => {
+  it("doesn't go bad because the API was slow for a while", () => {
     const late = answers(8_000, 9_600).map(([start]): RawObservation => [start, 9_610, "g"]);
     const rows = [...answers(-5_800, 8_000), ...late, ...answers(9_620, 15_000)];
     const measuredBy = (indirect: boolean): string => {
@@ -180,8 +180,8 @@ describe("a probe that asks an API about what it watches", () => {
   });
 });
 
-describe("a question that was under way as the fault began", () => {
-  it("tells of the fault where it came back bad, though all after it were good", () => {
+describe("a check in flight when the fault began", () => {
+  it("shows the fault if it came back bad, though all later ones were good", () => {
     const rows: RawObservation[] = [...answers(-5_800, -100), [-90, 120, "b", "web: 2 of 3"], ...answers(200, 6_000)];
     const journal = new JournalBuilder(drill({ slos: [{ name: "back", probe: "writes", recoversWithin: "5s" }] }))
       .fault(0, "zone")
@@ -203,7 +203,7 @@ describe("a recovery from one of several faults", () => {
     [5_000, "g"],
   ];
 
-  it("has as much time after each, and the worst counts", () => {
+  it("gets the same time after each, and the worst counts", () => {
     const [three, five] = judged(parts, [{ recoversWithin: "3s" }, { recoversWithin: "5s" }], faults);
     assert.equal(three!.verdict, "broken");
     assert.match(three!.reason, /^the worst of 2 was extra: /);
@@ -211,7 +211,7 @@ describe("a recovery from one of several faults", () => {
     assert.equal(five!.measured, "3.99 s ± 0.02 s");
   });
 
-  it("was there until the next fault began, whatever one answer before that did not tell", () => {
+  it("lasts until the next fault, despite one unknown answer before it", () => {
     const unknown: Part[] = [
       [1_000, "b"],
       [8_900, "g"],
@@ -241,13 +241,13 @@ describe("a recovery from one of several faults", () => {
     );
   });
 
-  it("is about the fault that it names, or about those that no other SLO names", () => {
+  it("applies to the fault that it names, or to those that no other SLO names", () => {
     const [zone, extra] = judged(parts, [{ recoversWithin: "3s" }, { recoversWithin: "5s", from: "extra" }], faults);
     assert.deepEqual([zone!.verdict, zone!.measured], ["held", "987 ms ± 15 ms"]);
     assert.deepEqual([extra!.verdict, extra!.measured], ["held", "3.99 s ± 0.02 s"]);
   });
 
-  it("is not there when the run ends with it bad, whichever fault did that", () => {
+  it("is missing when the run ends bad, whichever fault caused that", () => {
     const [named, open] = judged(
       [
         [1_000, "b"],
@@ -265,7 +265,7 @@ describe("a recovery from one of several faults", () => {
     assert.equal(open!.verdict, "inconclusive");
   });
 
-  it("is asked of each part of a rolling fault, also where the SLO names none", () => {
+  it("is required after each step of a rolling fault, even if the SLO names none", () => {
     const [slo] = judged(
       parts,
       [{ recoversWithin: "3s" }],
@@ -279,7 +279,7 @@ describe("a recovery from one of several faults", () => {
   });
 });
 
-describe("a recovery from a fault that takes its targets one by one", () => {
+describe("a recovery from a fault that hits its targets one by one", () => {
   const pods = [1, 2, 3].map((index) => ({ ...instance(index), kind: "pod" as const, name: `web-${index}` }));
   const judgedWith = (hits: Readonly<Record<string, readonly [number, number]>>, recoversWithin: string): JudgedSlo => {
     const { rows, endMs } = rowsOf([
@@ -324,7 +324,7 @@ describe("a recovery from a fault that takes its targets one by one", () => {
     assert.equal(judgedWith(hits, "1s").verdict, "broken");
   });
 
-  it("counts from the whole injection where a journal has no strikes", () => {
+  it("counts from the whole injection if the journal has no strikes", () => {
     assert.equal(judgedWith({}, "3s").verdict, "inconclusive");
   });
 });
@@ -338,10 +338,10 @@ describe("the error bar of a recovery", () => {
     ),
     { minLength: 1, maxLength: 8 },
   );
-  /** The longest that may go by unseen. */
+  /** The longest tolerated gap. */
   const toleratedMs = 1_000;
 
-  it("holds the last return, be what nobody saw good or bad", () => {
+  it("contains the last return, whatever happened in the gaps", () => {
     fc.assert(
       fc.property(someParts, fc.boolean(), (some, isHiddenGood) => {
         const parts: Part[] = [[500, "b"], ...some];

@@ -9,7 +9,7 @@ import { judge } from "../../../judged.ts";
 import { answers, drill, JournalBuilder } from "../../journal-builder.ts";
 import { probeSimulated, type TrueOutage } from "../../simulated-service.ts";
 
-/** Of each form one that is as easily held as can be. */
+/** The most lenient SLO of each form. */
 const mild: Record<SloForm, unknown> = {
   always: true,
   never: true,
@@ -25,7 +25,7 @@ const mild: Record<SloForm, unknown> = {
 };
 
 const endMs = 20_000;
-/** Of one key, sent 2 and 3 s after the fault; both have arrived. */
+/** Two events of one key, sent 2 and 3 s after the fault; both arrived. */
 const twoEvents = {
   probe: "writes",
   keys: 1,
@@ -51,7 +51,7 @@ function judged(form: SloForm, streams: readonly (readonly RawObservation[])[], 
   return judge(journal.end(1_000, endMs).entries, { recorded: new Map([["writes", history]]) });
 }
 
-describe("an SLO of which nobody saw anything after the fault is never held", () => {
+describe("an SLO without data after the fault is never held", () => {
   for (const form of sloForms) {
     const known = answers(0, endMs, form === "never" ? "b" : "g");
     it(form, () => {
@@ -74,14 +74,14 @@ for (const [when, hiccupMs] of [
   ["long after", 9_000],
 ] as const) {
   describe(`a harness that stood still for 4 s as the fault struck, and saw a hiccup of two answers ${when}`, () => {
-    // In truth writes were down for 1.2 s of those 4.
+    // Writes were really down for 1.2 s of those 4.
     const rows = [
       ...answers(4_000, hiccupMs),
       ...answers(hiccupMs, hiccupMs + 40, "b"),
       ...answers(hiccupMs + 40, endMs),
     ];
 
-    it("says so in figure, interval, reason and headline", () => {
+    it("says so in the figure, interval, reason and headline", () => {
       const {
         slos: [slo],
         verdict,
@@ -96,7 +96,7 @@ for (const [when, hiccupMs] of [
       assert.match(verdict.headline, /^Held: .* for 4.1 s at most/);
     });
 
-    it("can tell no shorter outage, nor how much of an error budget was spent", () => {
+    it("can't rule out a shorter outage, or say how much error budget was spent", () => {
       assert.equal(judged("longestOutage", [rows], "2s").verdict.value, "inconclusive");
       assert.equal(judged("latency", [rows], { p99: "100ms" }).verdict.value, "inconclusive");
       assert.equal(judged("errorBudget", [rows], budgetOf(2_000)).verdict.value, "inconclusive");
@@ -105,7 +105,7 @@ for (const [when, hiccupMs] of [
   });
 }
 
-it("an outage that is too long may not have been the longest, where the harness stood still for longer", () => {
+it("an outage over the limit may not be the longest, if the harness stalled for longer", () => {
   const rows = [...answers(4_000, 9_000), ...answers(9_000, 10_000, "b"), ...answers(10_000, endMs)];
   const {
     slos: [slo],
@@ -119,8 +119,8 @@ it("an outage that is too long may not have been the longest, where the harness 
   );
 });
 
-it("a harness that stood still for longer than the objective can tell no recovery or latency within it", () => {
-  // No question may take that long, but the harness asked none.
+it("a stall longer than the limit makes recovery and latency inconclusive", () => {
+  // No check may take that long, but the harness sent none.
   const rows = answers(950, endMs);
   for (const [form, short, long] of [
     ["recoversWithin", "500ms", "2s"],
@@ -131,20 +131,19 @@ it("a harness that stood still for longer than the objective can tell no recover
   }
 });
 
-/** An error budget of so many milliseconds. */
 function budgetOf(ms: number): unknown {
   return { slo: "99.95%", window: "30d", spend: `${(ms / 12_960).toFixed(6)}%` };
 }
 
 describe("an error budget", () => {
-  it("may be spent after a single bad answer that was the last", () => {
+  it("may be spent if the last answer was a lone bad one", () => {
     assert.equal(
       judged("errorBudget", [[...answers(0, 8_000), ...answers(8_000, 8_020, "b")]], budgetOf(2_000)).verdict.value,
       "inconclusive",
     );
   });
 
-  it("is not spent by answers that take longer than the interval, and come as often as they are asked for", () => {
+  it("is not spent by answers that are slower than the interval but keep up", () => {
     const {
       slos: [slo],
     } = judged("errorBudget", [answers(0, endMs, "g", { latencyMs: 100 })], budgetOf(200));
@@ -152,7 +151,7 @@ describe("an error budget", () => {
   });
 });
 
-/** What happens one after another, with pauses between: outages, stalls of the harness, and outages that those hide. */
+/** A sequence with pauses: outages, stalls of the harness, and outages hidden by stalls. */
 const happenings = fc.array(
   fc.record({
     what: fc.constantFrom("refuse", "error", "hang", "hold", "stall", "hidden"),
@@ -162,7 +161,7 @@ const happenings = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-it("the true outages lie within what is told, wherever the harness stood still", () => {
+it("covers the true outages, wherever the harness stalled", () => {
   const faultMs = 4_000;
   fc.assert(
     fc.property(happenings, fc.double({ min: 0.05, max: 3, noNaN: true }), fc.nat(), (all, legMs, seed) => {

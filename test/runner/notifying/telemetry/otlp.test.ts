@@ -73,7 +73,7 @@ function sampleRun(verified = true): JudgedRun {
 const originMs = Date.UTC(2026, 10, 23, 10, 21, 33, 0) + 6_000;
 const nanos = (atMs: number): string => `${BigInt(originMs + atMs) * 1_000_000n}`;
 
-describe("a run as OpenTelemetry sees it", () => {
+describe("a run in OpenTelemetry", () => {
   let receiver: Receiver;
   beforeEach(async () => {
     receiver = new Receiver();
@@ -82,7 +82,7 @@ describe("a run as OpenTelemetry sees it", () => {
   afterEach(() => receiver.close());
   const inFile = (headers: object = {}) => sampleEnvironment({ opentelemetry: { endpoint: receiver.url, headers } });
 
-  it("is a trace: the run, in it phases and faults, in these their undo, with the times of the journal", async () => {
+  it("is a trace with spans for the run, its phases, faults and undos, timed by the journal", async () => {
     assert.equal(await exportTelemetry(inFile({ "x-token": "a-token-of-ours" }), sampleRun(), by({})), "delivered");
     const { resource, spans } = spansIn(receiver.body("/v1/traces"));
     assert.equal(resource["service.name"], "firedrill");
@@ -114,7 +114,7 @@ describe("a run as OpenTelemetry sees it", () => {
     );
   });
 
-  it("has its verdicts as events at its end, and fails where one is broken", async () => {
+  it("has its verdicts as final events, and fails if one is broken", async () => {
     await exportTelemetry(inFile(), sampleRun(), by({}));
     const run = spansIn(receiver.body("/v1/traces")).spans.find(({ parentSpanId }) => !parentSpanId)!;
     assert.equal(run.status?.code, 2);
@@ -130,7 +130,7 @@ describe("a run as OpenTelemetry sees it", () => {
     assert.equal(plain(run.attributes)["firedrill.exit_code"], 1);
   });
 
-  it("tells by a failed span of what could not be undone", async () => {
+  it("shows a failed undo as a failed span", async () => {
     await exportTelemetry(inFile(), sampleRun(false), by({}));
     const { spans } = spansIn(receiver.body("/v1/traces"));
     assert.deepEqual(
@@ -142,7 +142,7 @@ describe("a run as OpenTelemetry sees it", () => {
     );
   });
 
-  it("has what was done about a fault as a response", async () => {
+  it("includes the response to a fault", async () => {
     const respond = [{ id: "shift", kind: "zonal-shift", after: "zone", select: { zone: "any" } }];
     const journal = new JournalBuilder(drill({ respond }))
       .observe("writes", answers(-5_000, 8_000))
@@ -165,7 +165,7 @@ describe("a run as OpenTelemetry sees it", () => {
     assert.ok(!spans.some(({ name }) => name === "fault shift"));
   });
 
-  it("has what its probes saw as metrics", async () => {
+  it("has its probes' results as metrics", async () => {
     await exportTelemetry(inFile(), sampleRun(), by({}));
     const metrics = metricsIn(receiver.body("/v1/metrics"));
     const { sum } = metrics.find(({ name }) => name === "firedrill.probe.answers")!;
@@ -198,7 +198,7 @@ describe("a run as OpenTelemetry sees it", () => {
     }
   };
 
-  it("is of the service, and has the attributes, that the standard variables name", async () => {
+  it("takes its service name and attributes from the standard variables", async () => {
     await sentWith({
       OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
       OTEL_SERVICE_NAME: "drills",
@@ -212,7 +212,7 @@ describe("a run as OpenTelemetry sees it", () => {
     assert.ok(resource["service.version"]);
   });
 
-  it("is sent as JSON where the standard variable says so", async () => {
+  it("is sent as JSON if the standard variable says so", async () => {
     assert.equal(
       await sentWith({ OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url, OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: "http/json" }),
       "delivered",
@@ -225,7 +225,7 @@ describe("a run as OpenTelemetry sees it", () => {
     assert.ok(resourceSpans[0]!.scopeSpans[0]!.spans.some(({ name }) => name === "fault zone"));
   });
 
-  it("is sent over gRPC where the standard variable says so", async () => {
+  it("is sent over gRPC if the standard variable says so", async () => {
     const received: Received[] = [];
     const answer = {
       requestStream: false,
@@ -281,7 +281,7 @@ describe("a run as OpenTelemetry sees it", () => {
     );
   });
 
-  it("goes where the standard variable says when the environment file says nothing", async () => {
+  it("goes to the standard variable's endpoint if the environment file has none", async () => {
     const name = "OTEL_EXPORTER_OTLP_ENDPOINT";
     process.env[name] = receiver.url;
     try {
@@ -296,7 +296,7 @@ describe("a run as OpenTelemetry sees it", () => {
     }
   });
 
-  it("that is not taken is told, and nothing else", async () => {
+  it("only gives a message if it is rejected", async () => {
     receiver.status = 400;
     assert.match((await exportTelemetry(inFile(), sampleRun(), by({})))!, /\S/);
     assert.notEqual(await exportTelemetry(inFile(), sampleRun(), by({})), "delivered");

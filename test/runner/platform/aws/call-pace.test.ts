@@ -3,7 +3,7 @@ import { callPace } from "../../../../runner/platform/aws/call-pace.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
 describe("the pace of AWS calls", () => {
-  it("lets a few pass at once, and counts them by action", async () => {
+  it("allows a small burst, and counts calls by action", async () => {
     const pace = callPace(simulatedClock());
     for (let n = 0; n < 5; n += 1) await pace.turn(n < 3 ? "DescribeInstances" : "StopInstances");
     assert.deepEqual(
@@ -16,7 +16,7 @@ describe("the pace of AWS calls", () => {
     assert.equal(pace.mostInASecond(), 5);
   });
 
-  it("never lets ten pass within a second, however many want to", async () => {
+  it("stays under ten a second, however many are waiting", async () => {
     const clock = simulatedClock();
     const pace = callPace(clock);
     const times: number[] = [];
@@ -34,7 +34,7 @@ describe("the pace of AWS calls", () => {
     assert.equal(pace.mostInASecond(), 9);
   });
 
-  it("lets no more than two look-ups of CloudTrail pass within a second, and keeps nobody else waiting for them", async () => {
+  it("allows two CloudTrail look-ups a second, without delaying other calls", async () => {
     const clock = simulatedClock();
     const pace = callPace(clock);
     const times: number[] = [];
@@ -54,7 +54,7 @@ describe("the pace of AWS calls", () => {
     assert.ok(times.at(-1)! - times[0]! < 3_000, times.join());
   });
 
-  it("lets what changes something go first", async () => {
+  it("lets changes go first", async () => {
     const clock = simulatedClock();
     const pace = callPace(clock);
     const order: string[] = [];

@@ -9,7 +9,7 @@ import { ownAwsHome } from "./own-home.ts";
 
 const account = "123456789012";
 
-// What is expected here is what the aws command does with the same files.
+// The expectations are what the aws command does with the same files.
 describe("AWS's configuration files", () => {
   const home = ownAwsHome();
   let server: Server;
@@ -43,7 +43,7 @@ describe("AWS's configuration files", () => {
     await once(server.close(), "close");
   });
 
-  /** Asks STS who we are. */
+  /** Calls GetCallerIdentity. */
   const ask = async (
     profile: string | undefined,
     { config = "", credentials = "" },
@@ -71,7 +71,7 @@ describe("AWS's configuration files", () => {
   };
   const keys = (id: string): string => `aws_access_key_id = ${id}\naws_secret_access_key = a-secret\n`;
 
-  it("take profiles by any name, and keys as people write them", async () => {
+  it("accept any profile name, and keys as people write them", async () => {
     const profiles: [name: string, files: { config?: string; credentials?: string }][] = [
       ["my team", { config: `[profile "my team"]\n${keys("one")}` }],
       ["kim's", { config: `[profile "kim's"]\n${keys("one")}` }],
@@ -104,7 +104,7 @@ describe("AWS's configuration files", () => {
     }
   });
 
-  it("name addresses for the profile that is used, whatever AWS_PROFILE is", async () => {
+  it("use the endpoints of the chosen profile, whatever AWS_PROFILE is", async () => {
     const config = `[default]\nendpoint_url = ${url}/default\n${keys("usual")}
 [profile one]\nendpoint_url = ${url}/one\n${keys("one")}
 [profile parts]\nservices = my own\nendpoint_url = ${url}/rest\n${keys("parts")}
@@ -123,7 +123,7 @@ describe("AWS's configuration files", () => {
     ];
     for (const [profile, variables, request] of cases)
       assert.deepEqual(await ask(profile, { config }, variables), [request], `${profile} ${JSON.stringify(variables)}`);
-    // AWS's own address is asked for there, and none of those above.
+    // The proxy is asked for AWS's own endpoint, not for any of those above.
     const proxy = { HTTPS_PROXY: url };
     await assert.rejects(ask("ignoring", { config }, proxy), /the proxy 127\.0\.0\.1:\d+ /);
     await assert.rejects(
@@ -132,7 +132,7 @@ describe("AWS's configuration files", () => {
     );
   });
 
-  it("that name what is not there say so", async () => {
+  it("report references to what doesn't exist", async () => {
     const sso = `sso_account_id = ${account}\nsso_role_name = drills\n`;
     await assert.rejects(
       ask("a", { config: `[profile a]\nsso_session = my corp\n${sso}` }, {}, url),
@@ -157,7 +157,7 @@ describe("AWS's configuration files", () => {
     );
   });
 
-  it("that are broken in any way are used, or refused in words", async () => {
+  it("are either used or rejected with a message, however damaged", async () => {
     const whole = `[default]\nregion = eu-west-1\n[profile "my team"]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\nendpoint_url = §
 [profile own]\n${keys("one")}s3 =\n  max_concurrent_requests = 20\n[profile sso]\nsso_session = corp\nsso_account_id = ${account}\nsso_role_name = drills\n[sso-session corp]\nsso_region = eu-west-1\nsso_start_url = https://sso.test/start\n[services all]\nsts =\n  endpoint_url = §\n`;
     const { next: rng } = seeded(7);
@@ -190,7 +190,7 @@ describe("AWS's configuration files", () => {
         const from = Math.floor(rng() * config.length);
         config = `${config.slice(0, from)}${rng() < 0.6 ? pick(bits) : ""}${config.slice(from + Math.floor(rng() ** 3 * 30))}`;
       }
-      // Addresses stay whole, so that nobody else is asked.
+      // Endpoints are never damaged, so that no other host is contacted.
       config = config.replaceAll("§", `${url}/`);
       const profile = pick(["default", "my team", "own", "sso", "constructor", "__proto__"]);
       await ask(profile, { config }, { HTTPS_PROXY: url }, rng() < 0.8 ? url : undefined).catch((error: unknown) => {

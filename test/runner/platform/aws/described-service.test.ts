@@ -12,11 +12,11 @@ import { worldAt } from "../worlds.ts";
 interface Said {
   readonly status?: number;
   readonly type?: string;
-  /** A text is a web page. */
+  /** A string is sent as a web page. */
   readonly body: object | string;
 }
 
-describe("services of AWS that are asked without a client of their own", () => {
+describe("AWS services without a dedicated client", () => {
   let server: Server;
   let world: World;
   let asked: {
@@ -89,7 +89,7 @@ describe("services of AWS that are asked without a client of their own", () => {
     },
   };
 
-  it("says so where a web page answers in place of a service, and a sweep looks for nothing in what is not served", async () => {
+  it("reports a web page in place of a service, and a sweep skips services that aren't served", async () => {
     say = () => ({ status: 404, body: "<!doctype html><title>Not Found</title>" });
     await assert.rejects(
       (await world.zonalShift()).active(),
@@ -129,7 +129,7 @@ describe("services of AWS that are asked without a client of their own", () => {
     );
   });
 
-  it("FIS: reads every page of experiments, and of what one has chosen", async () => {
+  it("FIS: reads every page of experiments and of resolved targets", async () => {
     const fis = await world.fis();
     const chosen = (id: string) => ({
       resourceType: "aws:ec2:instance",
@@ -182,7 +182,7 @@ describe("services of AWS that are asked without a client of their own", () => {
     );
   });
 
-  it("S3: reads the settings that a public access block has, as booleans", async () => {
+  it("S3: reads a public access block's settings as booleans", async () => {
     const xml =
       "<PublicAccessBlockConfiguration><BlockPublicAcls>false</BlockPublicAcls></PublicAccessBlockConfiguration>";
     say = (what) => ({ body: what.includes("policy") ? {} : xml });
@@ -218,7 +218,7 @@ describe("services of AWS that are asked without a client of their own", () => {
     const refused = (type: string) => ({ status: 400, type, body: { message: "Rate exceeded" } });
     const calls = (): string[] => asked.map(({ target }) => target!.replace("AmazonSSM.", ""));
 
-    it("runs a script, and waits for what it says", async () => {
+    it("runs a script, and waits for its output", async () => {
       say = () =>
         asked.length === 1 ? sent : { body: { Status: "Success", ResponseCode: 0, StandardOutputContent: "hello\n" } };
       assert.deepEqual(await ssm.run("i-1", "echo hello"), { exitCode: 0, output: "hello" });
@@ -233,7 +233,7 @@ describe("services of AWS that are asked without a client of their own", () => {
       assert.equal((asked[1]!.body as { CommandId: string }).CommandId, "c-1");
     });
 
-    it("sends a command again that was refused as one too many, and goes on asking for one that runs", async () => {
+    it("resends a throttled command, and keeps polling a running one", async () => {
       const answers = [
         refused("ThrottlingException"),
         sent,
@@ -246,13 +246,13 @@ describe("services of AWS that are asked without a client of their own", () => {
       assert.deepEqual(calls().filter((call) => call === "SendCommand").length, 2);
     }).timeout(30_000);
 
-    it("never sends a command again that may have begun", async () => {
+    it("never resends a command that may have started", async () => {
       say = () => ({ status: 500, type: "InternalServerError", body: {} });
       await assert.rejects(ssm.run("i-1", "true"));
       assert.deepEqual(calls(), ["SendCommand"]);
     });
 
-    it("takes neither a machine without an agent nor half an output for an answer", async () => {
+    it("rejects a machine without an agent, and truncated output", async () => {
       say = () => refused("InvalidInstanceId");
       assert.deepEqual(await ssm.run("i-1", "true"), { why: "Systems Manager has no running agent on that instance" });
       asked = [];

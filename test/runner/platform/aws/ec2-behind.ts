@@ -3,7 +3,7 @@ import { ec2On, type Ec2Client } from "../../../../runner/platform/aws/ec2.ts";
 import type { AwsEnvironment } from "../../../../runner/platform/aws/link.ts";
 import { serviceOn } from "../../../../runner/platform/aws/sdk.ts";
 
-/** Our EC2 client, with its commands going to this one. */
+/** Our EC2 client on top of this SDK client. */
 export function ec2Behind(client: { send(command: never): Promise<unknown> }): Ec2Client {
   return ec2On(sdk, serviceOn(client as never, { region: "eu-west-1" } as AwsEnvironment));
 }

@@ -7,7 +7,7 @@ import { ec2Behind } from "./ec2-behind.ts";
 
 const lacksTheRole = { lacks: "iam:PassRole on arn:aws:iam::123456789012:role/machine" };
 
-describe("a dry run of EC2", () => {
+describe("an EC2 dry run", () => {
   let aws: AwsUnderTest;
   let ec2: Ec2Client;
   beforeEach(async () => {
@@ -25,14 +25,14 @@ describe("a dry run of EC2", () => {
     return Instances;
   }
 
-  /** All that a fault, broken and put back, may need of EC2. */
+  /** Every EC2 action that a fault or its undo may need. */
   async function needed(): Promise<string[]> {
     const { faults } = await loadKinds();
     const iam = Object.values(faults).flatMap(({ permissions }) => permissions.iam);
     return [...new Set(iam)].filter((action) => action.startsWith("ec2:")).map((action) => action.slice("ec2:".length));
   }
 
-  it("can be asked about each call that a fault makes, and touches nothing", async () => {
+  it("exists for every call of a fault, and touches nothing", async () => {
     const VolumeId = await aws.aws.createVolume({ name: "data", zone: zones[0] });
     await aws.ec2.send(
       new sdk.CreateLaunchTemplateCommand({
@@ -56,7 +56,7 @@ describe("a dry run of EC2", () => {
     assert.deepEqual(await state(), before);
   });
 
-  it("asks about attaching each data volume where it is", async () => {
+  it("checks attaching each data volume to its current instance", async () => {
     const asked: unknown[] = [];
     const client = {
       async send({ input }: { input: object }) {
@@ -83,7 +83,7 @@ describe("a dry run of EC2", () => {
     );
   });
 
-  it("tells whether a group could be given its own template back, where that has an instance profile", async () => {
+  it("checks restoring a group's launch template that has an instance profile", async () => {
     aws.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
     await eventually("an instance in service", () => aws.aws.status().groups[0]!.inService === 1);
     const examples = await ec2.examples(["PassRole"], []);
@@ -92,7 +92,7 @@ describe("a dry run of EC2", () => {
     assert.deepEqual(await ec2.mayWe("PassRole", examples), lacksTheRole);
   });
 
-  it("tells the same of a group that has no machine, by what it launches and not by the machines of others", async () => {
+  it("checks an empty group by its template, not by other groups' machines", async () => {
     const Instances = await running(1);
     const template = async (LaunchTemplateName: string, more: object) => {
       const { LaunchTemplate } = await aws.ec2.send(
@@ -117,7 +117,7 @@ describe("a dry run of EC2", () => {
     assert.equal(await mayPass(withProfile), "allowed");
   });
 
-  it("says when a look was carried out, and of any other call that was takes back what it did", async () => {
+  it("reports a read that was executed, and reverts any other call that was", async () => {
     await running(1);
     const examples = await ec2.examples(["CreateNetworkAcl", "CreateSecurityGroup"], []);
     const said: Record<string, string> = {
@@ -148,7 +148,7 @@ describe("a dry run of EC2", () => {
     );
   });
 
-  it("is about more targets than EC2 takes in one question", async () => {
+  it("handles more targets than fit in one request", async () => {
     const Instances = await running(2);
     const [first = "", last = ""] = Instances.map(({ InstanceId }) => InstanceId!);
     const gone = Array.from({ length: 400 }, (_, index) => `i-${String(index).padStart(17, "0")}`);
@@ -159,14 +159,14 @@ describe("a dry run of EC2", () => {
     );
   });
 
-  it("tells nothing about what there is none of to ask about", async () => {
+  it("is unknown if there is nothing to check it on", async () => {
     const examples = await ec2.examples(["AttachVolume", "StopInstances"], []);
     assert.equal(await ec2.mayWe("StopInstances", examples), "unknown");
     assert.equal(await ec2.mayWe("AttachVolume", examples), "unknown");
     assert.equal(await ec2.mayWe("DescribeInstances", examples), "allowed");
   });
 
-  it("is about the targets, since what is allowed may depend on their tags", async () => {
+  it("names the targets, as permissions may depend on their tags", async () => {
     const Instances = await running(3);
     const [protectedOne = "", ...targets] = Instances.map(({ InstanceId }) => InstanceId!);
     const asked: string[][] = [];

@@ -15,11 +15,11 @@ import { ownAwsHome } from "./own-home.ts";
 
 const account = "123456789012";
 
-describe("the way to AWS", () => {
+describe("the connection to AWS", () => {
   let folder: string;
   let aws: Server;
   let proxy: Server;
-  /** Whom the proxy was asked for. */
+  /** The hosts that the proxy was asked for. */
   const asked: string[] = [];
   let letsThrough = true;
   const port = (server: Server): number => (server.address() as AddressInfo).port;
@@ -75,7 +75,7 @@ describe("the way to AWS", () => {
   };
   const bundle = (): string => join(folder, "ca.pem");
 
-  it("leads through the proxy of HTTPS_PROXY, and trusts the authorities of AWS_CA_BUNDLE", async () => {
+  it("uses HTTPS_PROXY, and trusts AWS_CA_BUNDLE", async () => {
     assert.equal(await ask({ HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}`, AWS_CA_BUNDLE: bundle() }), account);
     assert.deepEqual(asked, [`localhost:${port(aws)}`]);
   });
@@ -125,7 +125,7 @@ describe("the way to AWS", () => {
     }
   });
 
-  it("leads to where a service is in each partition of AWS", async () => {
+  it("finds a service in each AWS partition", async () => {
     letsThrough = false;
     const hosts: string[] = [];
     for (const region of ["eu-west-1", "cn-northwest-1", "us-gov-east-1", "us-isob-east-1", "eusc-de-east-1"]) {
@@ -149,7 +149,7 @@ describe("the way to AWS", () => {
     ]);
   }).timeout(60_000);
 
-  it("is the direct one where there is no proxy, and for what NO_PROXY names", async () => {
+  it("is direct without a proxy, and for hosts in NO_PROXY", async () => {
     assert.equal(await ask({ AWS_CA_BUNDLE: bundle() }), account);
     assert.equal(
       await ask({
@@ -162,7 +162,7 @@ describe("the way to AWS", () => {
     assert.deepEqual(asked, []);
   });
 
-  it("says who does not let it through", async () => {
+  it("names the proxy that refuses it", async () => {
     letsThrough = false;
     const variables = { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}`, AWS_CA_BUNDLE: bundle() };
     await assert.rejects(ask(variables), {
@@ -170,7 +170,7 @@ describe("the way to AWS", () => {
     });
   });
 
-  it("is refused by name where a variable cannot be used", async () => {
+  it("names a variable that is invalid", async () => {
     await assert.rejects(ask({ HTTPS_PROXY: "socks5://root:canary@127.0.0.1:1" }), {
       message:
         "the variable HTTPS_PROXY is not a usable proxy; give an HTTP proxy, such as http://proxy.example.com:3128",
@@ -181,7 +181,7 @@ describe("the way to AWS", () => {
     );
   });
 
-  it("leaves out what NO_PROXY means: names, their domains, one port of them, everything", () => {
+  it("understands NO_PROXY: hosts, domains, ports and *", () => {
     const cases: [noProxy: string, host: string, isDirect: boolean][] = [
       ["amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
       [".amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
@@ -202,7 +202,7 @@ describe("the way to AWS", () => {
 describe("the credentials of a profile", () => {
   const home = ownAwsHome();
   const hourMs = 3_600_000;
-  /** What is said of a drill of an hour. */
+  /** The messages for a one-hour drill. */
   const said = async (profile: string | undefined, variables: Record<string, string> = {}): Promise<string[]> =>
     (await end({ profile }, variables)).shortcomings;
   const end = async (own: object, variables: Record<string, string> = {}) => {
@@ -216,7 +216,7 @@ describe("the credentials of a profile", () => {
   };
   const inMs = (ms: number): string => new Date(Date.now() + ms).toISOString();
 
-  it("that were copied into variables and end before the drill could are refused", async () => {
+  it("are refused if they come from variables and may expire during the drill", async () => {
     Object.assign(process.env, {
       AWS_ACCESS_KEY_ID: "id",
       AWS_SECRET_ACCESS_KEY: "secret",
@@ -231,7 +231,7 @@ describe("the credentials of a profile", () => {
     assert.deepEqual(await said(undefined), []);
   });
 
-  it("that are a session of which nobody says when it ends are warned of", async () => {
+  it("get a warning if they are a session with an unknown expiry", async () => {
     const warning = (whose = "") =>
       new RegExp(
         `^the AWS credentials${whose} are a session with no known expiry, and this may take until [-\\d]+ [\\d:]+ UTC: if it expires earlier, what is broken stays broken`,
@@ -259,7 +259,7 @@ describe("the credentials of a profile", () => {
     assert.equal(await warned({}), "");
   });
 
-  it("that a program gives are renewed by it, and those that never end are fine", async () => {
+  it("are fine if a program renews them, or they never expire", async () => {
     const credentials = {
       Version: 1,
       AccessKeyId: "id",
@@ -278,7 +278,7 @@ describe("the credentials of a profile", () => {
     await assert.rejects(said("broken"), /AWS credentials: none found in profile broken; .*Command failed/);
   });
 
-  it("that need a login, a code or a profile that is not there say what to do", async () => {
+  it("say what to do if they need a login, a code or a missing profile", async () => {
     home.write(
       "config",
       `[profile sso]\nsso_start_url = https://sso.test/start\nsso_region = eu-west-1\nsso_account_id = ${account}\nsso_role_name = drills\n[profile code]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\nmfa_serial = arn:aws:iam::${account}:mfa/me\n`,

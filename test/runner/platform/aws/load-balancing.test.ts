@@ -11,7 +11,7 @@ const httpsCheck =
   "<HealthCheckProtocol>HTTPS</HealthCheckProtocol><HealthCheckPath>/up</HealthCheckPath><HealthCheckIntervalSeconds>10</HealthCheckIntervalSeconds>" +
   "<HealthCheckTimeoutSeconds>6</HealthCheckTimeoutSeconds><UnhealthyThresholdCount>3</UnhealthyThresholdCount><Matcher><HttpCode>200,204</HttpCode></Matcher>";
 
-describe("the client for load balancers", () => {
+describe("the load balancer client", () => {
   let server: QueryServer;
   let world: World;
   let say: (request: Record<string, string>) => Said;
@@ -20,7 +20,7 @@ describe("the client for load balancers", () => {
   afterEach(() => world.close());
   after(() => server.close());
 
-  it("reads target groups page by page, their targets, and what is set", async () => {
+  it("reads every page of target groups, with targets and attributes", async () => {
     const member = (text: string): string => `<member>${text}</member>`;
     say = ({ Action, Marker }) => {
       switch (Action) {
@@ -69,7 +69,7 @@ describe("the client for load balancers", () => {
     );
   });
 
-  it("takes a group that was deleted meanwhile for one without targets, and names a right that is missing", async () => {
+  it("treats a group that was just deleted as empty, and names a missing permission", async () => {
     say = () => ({ error: "TargetGroupNotFound", status: 400 });
     assert.deepEqual(await (await world.loadBalancing()).targets(group), []);
     say = () => ({ error: "AccessDenied", status: 403 });
@@ -79,7 +79,7 @@ describe("the client for load balancers", () => {
     );
   });
 
-  it("says in the words of the endpoint that it has no such service", async () => {
+  it("quotes an endpoint that lacks the service", async () => {
     say = () => ({ error: "InvalidAction", status: 400, message: "there are no load balancers here" });
     await assert.rejects((await world.loadBalancing()).targetGroups(), {
       name: "ExpectedError",

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 
-/** What the server says to one request: a status and the XML inside of the answer's root, or an error code. */
+/** The answer to one request: a status and the XML inside the root element, or an error code. */
 export type Said =
   | { readonly xml: string }
   | { readonly raw: string }
@@ -15,9 +15,9 @@ export interface QueryServer {
 }
 
 /**
- * A server that speaks just enough of the AWS query protocol to be asked by the SDK.
+ * A server that speaks just enough of the AWS query protocol for the SDK.
  *
- * @param answer what to say; never settles for a server that hangs
+ * @param answer never settles for a server that hangs
  */
 export async function startQueryServer(
   answer: (request: Record<string, string>) => Said | Promise<Said>,

@@ -36,7 +36,7 @@ describe("the AWS clients", () => {
     });
   }
 
-  it("ask again when an answer to a question is none, and not when it was to do something", async () => {
+  it("retry a read after a malformed answer, but not a change", async () => {
     let asked = 0;
     say = () => ((asked += 1) < 3 ? { raw: "" } : nothing);
     assert.deepEqual(await (await world.ec2()).instances(), []);
@@ -94,11 +94,11 @@ describe("the AWS clients", () => {
         ],
       },
     ]);
-    // By a filter: an id that EC2 has forgotten must not turn the answer into an error.
+    // By filter, so that an id that EC2 has forgotten doesn't cause an error.
     assert.equal(server.requests[0]?.["Filter.1.Name"], "instance-id");
   });
 
-  it("know an instance by the first address of each interface, and not by the others, which are those of pods", async () => {
+  it("use only each interface's primary address, as the others belong to pods", async () => {
     const addresses = (first: string, pod: string): string =>
       `<item><privateIpAddressesSet><item><privateIpAddress>${first}</privateIpAddress><primary>true</primary></item>` +
       `<item><privateIpAddress>${pod}</privateIpAddress><primary>false</primary></item></privateIpAddressesSet></item>`;
@@ -110,7 +110,7 @@ describe("the AWS clients", () => {
     assert.deepEqual(instance!.addresses, ["10.200.0.7", "10.200.0.9"]);
   });
 
-  it("call an instance without a name by its group, and one without a group by its id", async () => {
+  it("name an unnamed instance after its group, or else its id", async () => {
     const item = (id: string, tags: string) => `<item><instanceId>${id}</instanceId><tagSet>${tags}</tagSet></item>`;
     const tag = (key: string, value: string) => `<item><key>${key}</key><value>${value}</value></item>`;
     const all = [
@@ -153,7 +153,7 @@ describe("the AWS clients", () => {
     );
   });
 
-  it("end a machine as a crash unless its system is to shut down first", async () => {
+  it("terminate a machine as a crash, unless asked to shut it down first", async () => {
     say = () => nothing;
     const ec2 = await world.ec2();
     await ec2.terminate(["i-1"]);
@@ -164,7 +164,7 @@ describe("the AWS clients", () => {
     );
   });
 
-  it("read from what a machine is protected", async () => {
+  it("read a machine's protections", async () => {
     say = ({ Attribute }) => ({ xml: `<${Attribute}><value>${Attribute === "disableApiStop"}</value></${Attribute}>` });
     const ec2 = await world.ec2();
     assert.deepEqual(
@@ -173,7 +173,7 @@ describe("the AWS clients", () => {
     );
   });
 
-  it("ask about many things in as many requests as AWS takes for them", async () => {
+  it("split large queries into as many requests as AWS needs", async () => {
     say = () => nothing;
     const many = Array.from({ length: 250 }, (_, index) => `x-${index}`);
     const [ec2, autoScaling] = [await world.ec2(), await world.autoScaling()];
@@ -190,7 +190,7 @@ describe("the AWS clients", () => {
     assert.deepEqual(await asked(autoScaling.groups(), /^AutoScalingGroupNames\./), [0]);
   });
 
-  it("make a launch template that no bid can win with, whatever small machine the group launches", async () => {
+  it("create a launch template whose bid can't win, however small the instance type", async () => {
     say = () => ({ xml: "<launchTemplate><launchTemplateId>lt-1</launchTemplateId></launchTemplate>" });
     const ec2 = await world.ec2();
     const types = {
@@ -211,7 +211,7 @@ describe("the AWS clients", () => {
       assert.equal(request["LaunchTemplateData.InstanceMarketOptions.SpotOptions.MaxPrice"], "0.002");
   });
 
-  it("read the region that answers from its zones, in one request", async () => {
+  it("derive the answering region from its zones, in one request", async () => {
     const zone = (name: string, region: string) =>
       `<item><zoneName>${name}</zoneName><regionName>${region}</regionName></item>`;
     say = () => ({
@@ -226,13 +226,13 @@ describe("the AWS clients", () => {
     assert.deepEqual(await (await world.ec2()).regions(), []);
   });
 
-  it("say in audit logs which version and which run it was", async () => {
+  it("name the version and the run in audit logs", async () => {
     say = () => ({ xml: "<Account>123456789012</Account>" });
     assert.equal(await (await world.sts()).accountId(), "123456789012");
     assert.match(server.requests[0]?.["agent"] ?? "", /firedrill\/1\.2\.3 run\/run-1/);
   });
 
-  it("say only which version it was where there is no run", async () => {
+  it("name only the version outside a run", async () => {
     say = () => ({ xml: "<Account>123456789012</Account>" });
     const doctor = worldAt(server.endpoint, { run: undefined });
     await (await doctor.sts()).accountId();
@@ -242,7 +242,7 @@ describe("the AWS clients", () => {
     assert.doesNotMatch(agent, /run\//);
   });
 
-  it("try again when they are throttled, and tell it once", async () => {
+  it("retry when throttled, and report it once", async () => {
     let left = 2;
     say = () => ((left -= 1) >= 0 ? { error: "RequestLimitExceeded", status: 503 } : nothing);
     const told: string[] = [];
@@ -253,7 +253,7 @@ describe("the AWS clients", () => {
     assert.match(told[0]!, /throttling DescribeInstances \(RequestLimitExceeded\)/);
   });
 
-  describe("tell of each call that changes something", () => {
+  describe("record each call that changes something", () => {
     let told: Change[];
     beforeEach(() => {
       told = [];
@@ -262,7 +262,7 @@ describe("the AWS clients", () => {
     });
     const inShort = () => told.map(({ action, target, requestId, outcome }) => [action, target, requestId, outcome]);
 
-    it("with what it names, its request id and the fault that it was made for; and not of those that look", async () => {
+    it("with its resources, request id and fault, but no reads", async () => {
       say = () => nothing;
       const [ec2, groups] = await Promise.all([world.ec2(), world.autoScaling()]);
       await ec2.instances();
@@ -282,7 +282,7 @@ describe("the AWS clients", () => {
       assert.ok(told.every(({ sentMs, endedMs }) => sentMs <= endedMs));
     });
 
-    it("each attempt for itself, and why it was refused", async () => {
+    it("each attempt separately, with the reason for a refusal", async () => {
       let left = 1;
       say = () =>
         (left -= 1) >= 0
@@ -302,7 +302,7 @@ describe("the AWS clients", () => {
       assert.deepEqual(inShort(), [["StopInstances", "i-1", null, "no answer (AbortError)"]]);
     });
 
-    it("but not of dry runs", async () => {
+    it("but no dry runs", async () => {
       say = () => ({ error: "DryRunOperation", status: 412 });
       assert.equal(await (await world.ec2()).mayWe("StopInstances", { instances: [{ InstanceId: "i-1" }] }), "allowed");
       assert.deepEqual(told, []);
@@ -310,13 +310,13 @@ describe("the AWS clients", () => {
     });
   });
 
-  it("stop waiting at once when the question is given up", async () => {
+  it("stop waiting at once when aborted", async () => {
     say = () => new Promise<Said>(() => {});
     const ec2 = await world.ec2();
     await assert.rejects(ec2.instances({ signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
   });
 
-  it("take a machine that its group ends already for killed by them only where they have asked before", async () => {
+  it("count an already terminating machine as their kill only if they asked before", async () => {
     const groups = await world.autoScaling();
     let left = 1;
     say = () =>
@@ -325,7 +325,7 @@ describe("the AWS clients", () => {
     await assert.rejects(groups.terminate("i-1"), { name: "ValidationError" });
   });
 
-  it("ask for nothing when there is nothing to kill", async () => {
+  it("send nothing when there is nothing to kill", async () => {
     say = () => assert.fail("asked");
     await (await world.ec2()).terminate([]);
   });
@@ -350,7 +350,7 @@ describe("the AWS clients", () => {
     });
   }
 
-  it("explain it when nobody is at the endpoint", async () => {
+  it("explain an unreachable endpoint", async () => {
     const placeholder = createServer().listen(0, "127.0.0.1");
     await once(placeholder, "listening");
     const { port } = placeholder.address() as { port: number };
@@ -364,6 +364,6 @@ describe("the AWS clients", () => {
     await lost.close();
   });
 
-  it("cannot be had on an environment without AWS", () =>
+  it("are unavailable in an environment without AWS", () =>
     assert.rejects(worldOf({}).ec2(), /^ExpectedError: environment x has no aws section/));
 });

@@ -8,12 +8,12 @@ import { ownAwsHome } from "./own-home.ts";
 
 const minuteMs = 60_000;
 
-describe("the end of a login to AWS", () => {
+describe("the expiry of an AWS login", () => {
   const home = ownAwsHome();
   beforeEach(() => void mkdirSync(join(home.folder, ".aws/sso/cache"), { recursive: true }));
 
   const inMs = (ms: number): string => new Date(Date.now() + ms).toISOString();
-  /** Of a role's credentials that last for half an hour, for a drill of an hour. */
+  /** For role credentials that last 30 minutes, and a one-hour drill. */
   const endOf = (profile: string, token: object): ReturnType<typeof endOfCredentials> => {
     home.write("config", `[profile p]\n${profile}\n[sso-session work]\nsso_start_url = https://sso.test/start\n`);
     for (const login of ["work", "https://sso.test/start"])
@@ -35,19 +35,19 @@ describe("the end of a login to AWS", () => {
     );
   };
 
-  it("is told by the login where that does not renew itself", async () => {
+  it("is that of the login if it doesn't renew itself", async () => {
     const early = inMs(45 * minuteMs);
     assert.equal(await endOf("sso_start_url = https://sso.test/start", { expiresAt: early }), Date.parse(early));
     assert.equal(await endOf("sso_start_url = https://sso.test/start", { expiresAt: inMs(90 * minuteMs) }), undefined);
   });
 
-  it("is not known of one that does, whose client may be registered for weeks", async () => {
+  it("is unknown if it does, as its client may be registered for weeks", async () => {
     const renewed = { refreshToken: "r", registrationExpiresAt: inMs(90 * 24 * 60 * minuteMs) };
     assert.equal(await endOf("sso_session = work", { ...renewed, expiresAt: inMs(45 * minuteMs) }), "unknown");
     assert.equal(await endOf("sso_session = work", { ...renewed, expiresAt: inMs(90 * minuteMs) }), undefined);
   });
 
-  it("is not known of one by aws login", async () => {
+  it("is unknown for aws login", async () => {
     assert.equal(await endOf("login_session = arn:aws:iam::123456789012:user/kim", {}), "unknown");
   });
 });

@@ -4,8 +4,8 @@ import { labelsOf, tagsIn } from "../../../../runner/platform/aws/waf.ts";
 import { callWaf, region, startAws } from "../../../lab/aws/aws-under-test.ts";
 import { worldAt } from "../worlds.ts";
 
-describe("the client for web ACLs", () => {
-  it("has labels say what tags would, within what AWS takes", () => {
+describe("the web ACL client", () => {
+  it("encodes ownership tags as labels, within AWS's limits", () => {
     fc.assert(
       fc.property(
         fc.string({ minLength: 1, maxLength: 400 }),
@@ -24,7 +24,7 @@ describe("the client for web ACLs", () => {
     );
   });
 
-  it("adds a rule and takes it out again, and leaves all else as it is", async () => {
+  it("adds and removes a rule, and leaves everything else unchanged", async () => {
     const lab = await startAws();
     await lab.aws.createBalancer({
       name: "web",
@@ -42,7 +42,7 @@ describe("the client for web ACLs", () => {
       assert.equal(acl?.name, "web");
       const named = { Name: acl.name, Id: acl.id, Scope: "REGIONAL" };
       const { LockToken } = await callWaf<{ LockToken: string }>(lab.endpoint, "GetWebACL", named);
-      // The last of them is one that nobody has heard of yet.
+      // The last is a field that doesn't exist yet.
       const others = {
         CustomResponseBodies: { sorry: { ContentType: "TEXT_PLAIN", Content: "sorry" } },
         CaptchaConfig: { ImmunityTimeProperty: { ImmunityTime: 60 } },
@@ -51,7 +51,7 @@ describe("the client for web ACLs", () => {
       await callWaf(lab.endpoint, "UpdateWebACL", { ...named, LockToken, DefaultAction: { Block: {} }, ...others });
       const before = lab.aws.normalForm();
       const rule = (name: string) => ({ name, header: "x-mark", value: "yes", tags: { "firedrill:run": name } });
-      // Each has to see what the others have changed.
+      // Each has to see the others' changes.
       await Promise.all(["one", "two", "three"].map((name) => waf.addRule(acl, rule(name))));
       await waf.addRule(acl, rule("one"));
       assert.deepEqual(

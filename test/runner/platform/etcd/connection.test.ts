@@ -6,7 +6,7 @@ import { createMask } from "../../../../runner/core/mask.ts";
 import { etcdDialler, tokensOf, type Login, type Tokens } from "../../../../runner/platform/etcd/connection.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
-/** A cluster that checks a password for so long, and whose members take each other's tokens. */
+/** A cluster whose logins take `loginMs`, and whose members accept each other's tokens. */
 function cluster({ loginMs = 100 } = {}) {
   const clock = simulatedClock();
   const login: Login = {};
@@ -29,8 +29,8 @@ function cluster({ loginMs = 100 } = {}) {
   return { clock, good, member, ask, logins: () => logins };
 }
 
-describe("the tokens of etcd", () => {
-  it("are asked for once, for all members and for each connection that comes later", async () => {
+describe("etcd tokens", () => {
+  it("are fetched once, for all members and later connections", async () => {
     const { clock, member, ask, logins } = cluster();
     const all = Array.from({ length: 9 }, () => member());
     assert.deepEqual(new Set(await clock.until(Promise.all(all.map(ask)))), new Set(["token-1"]));
@@ -38,7 +38,7 @@ describe("the tokens of etcd", () => {
     assert.equal(logins(), 1);
   });
 
-  it("are not waited for where the first who asked gets no answer", async () => {
+  it("are not held up by a first login that hangs", async () => {
     const { clock, member, ask } = cluster();
     const [dead, alive] = [member({ isDead: true }), member()];
     const silent = ask(dead).catch((error: Error) => error.message);
@@ -48,7 +48,7 @@ describe("the tokens of etcd", () => {
     assert.equal(await clock.until(silent), "no answer");
   });
 
-  it("are renewed once they are refused, and the question is put again", async () => {
+  it("are renewed when rejected, and the request is retried", async () => {
     const { clock, good, member, ask, logins } = cluster();
     const all = [member(), member()];
     await clock.until(Promise.all(all.map(ask)));
@@ -58,7 +58,7 @@ describe("the tokens of etcd", () => {
   });
 });
 
-describe("a question to etcd", () => {
+describe("a request to etcd", () => {
   let server: Http2Server;
   const sessions = new Set<ServerHttp2Session>();
   const asked: { path: string; agent: string }[] = [];
@@ -85,7 +85,7 @@ describe("a question to etcd", () => {
     await closed;
   });
 
-  it("says which run asks, over its bare session and through the library", async () => {
+  it("names the run, over a bare session and through the library", async () => {
     const { port } = server.address() as { port: number };
     const endpoint = new URL(`http://127.0.0.1:${port}`);
     const dial = await etcdDialler(

@@ -4,10 +4,10 @@ import type { EtcdFleet } from "../../../../runner/platform/etcd/client.ts";
 import { discoverEtcd } from "../../../../runner/platform/etcd/discovery.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 
-/** An endpoint: the cluster that answers there, or why nobody does, and whom it lists. */
+/** An endpoint: its cluster or its failure, and the members that it lists. */
 type Endpoint = readonly [cluster: string | EtcdFailure, lists?: string];
 
-/** Each endpoint is the member of its own letter, and they answer in this order. */
+/** Each endpoint is the member with its letter, and they answer in this order. */
 async function seen(endpoints: readonly Endpoint[], first: number): Promise<unknown> {
   const letter = (index: number): string => "abcdefghi"[index]!;
   const members = endpoints.map(([cluster, lists = ""], index) => ({
@@ -32,7 +32,7 @@ async function seen(endpoints: readonly Endpoint[], first: number): Promise<unkn
   };
 }
 
-describe("the members of etcd, whoever answers first", () => {
+describe("etcd's members, whichever answers first", () => {
   const down = new EtcdFailure("refused", "connection refused");
   const cases: readonly [what: string, endpoints: readonly Endpoint[], seen: object][] = [
     [
@@ -88,7 +88,7 @@ describe("the members of etcd, whoever answers first", () => {
     });
   }
 
-  it("are nobody where as many answer for one cluster as for another: both are named", () =>
+  it("are an error naming both clusters if the answers are tied", () =>
     assert.rejects(
       seen(
         [
@@ -103,13 +103,13 @@ describe("the members of etcd, whoever answers first", () => {
           "the endpoints belong to different clusters: a:1 of etcd cluster cafe; b:1 of etcd cluster beef; list the endpoints of just one",
       },
     ));
-  it("are nobody where all answer for others than the environment names", () =>
+  it("are an error if no answer is from the environment's cluster", () =>
     assert.rejects(seen([[otherCluster("cafe")], [otherCluster("cafe")]], 0), {
       exitCode: 3,
       message:
         /^refused: the endpoints are those of etcd cluster cafe, the environment file names beef; check etcd\.endpoints$/,
     }));
-  it("are not known where one is down, and another one answers for another cluster", () =>
+  it("are unknown if one is down and another belongs to a different cluster", () =>
     assert.rejects(seen([[down], [otherCluster("cafe")]], 0), {
       exitCode: 4,
       message: /^no etcd member answers at a:1, b:1 \(connection refused; answers for another etcd cluster, cafe\)/,

@@ -42,7 +42,7 @@ describe("why an etcd member did not answer", () => {
     });
   }
 
-  it("counts our own deadline as silence", () => {
+  it("counts our own timeout as silence", () => {
     assert.equal(failureOf(new DeadlineExceeded("knock", 1000)).kind, "silent");
   });
 });

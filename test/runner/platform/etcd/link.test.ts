@@ -7,7 +7,7 @@ import { EtcdFailure, TlsFailure } from "../../../../runner/platform/etcd/failur
 import { EtcdLink } from "../../../../runner/platform/etcd/link.ts";
 
 describe("a link to an etcd member", () => {
-  it("never calls a write unsent that was lost while new connections failed their handshake", async () => {
+  it("never calls a lost write unsent because new connections fail their handshake", async () => {
     const port = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
     await once(port, "listening");
     const redialled = Promise.withResolvers<void>();

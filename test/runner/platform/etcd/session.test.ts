@@ -35,13 +35,13 @@ describe("etcd's messages", () => {
     });
   });
 
-  it("a member without a leader says nothing of one", () => {
+  it("a member without a leader omits it", () => {
     const status = decodeStatus(Buffer.from("3003", "hex"));
     assert.equal(status.leader, undefined);
     assert.equal(status.term, 3);
   });
 
-  it("alarms are told apart from the other errors of a member", () => {
+  it("alarms are separated from a member's other errors", () => {
     const errors = ["etcdserver: no leader", "memberID:9813 alarm:NOSPACE ", "memberID:9814 alarm:CORRUPT "];
     const message = Buffer.concat(errors.flatMap((error) => [Buffer.of(0x42, error.length), Buffer.from(error)]));
     assert.deepEqual(decodeStatus(message).alarms, [
@@ -50,12 +50,12 @@ describe("etcd's messages", () => {
     ]);
   });
 
-  it("fields of later versions are passed over", () => {
+  it("fields of later versions are skipped", () => {
     // A text in field 20, a fixed64 in field 21, then the term.
     assert.equal(decodeStatus(Buffer.from("a20102" + "6162" + "a901" + "0102030405060708" + "3007", "hex")).term, 7);
   });
 
-  it("whatever comes, it is read or refused", () => {
+  it("any input is either read or rejected", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {

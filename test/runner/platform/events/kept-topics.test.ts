@@ -4,7 +4,7 @@ import type { Admin } from "@platformatic/kafka";
 import { keptTopics } from "../../../../runner/platform/events/kafka.ts";
 import { keptStreams } from "../../../../runner/platform/events/nats.ts";
 
-describe("who keeps the topics of an event log", () => {
+describe("the brokers of a topic", () => {
   const peer = (name: string, change: object = {}): object => ({ name, current: true, offline: false, ...change });
   const streams: Readonly<Record<string, object>> = {
     payments: {
@@ -28,7 +28,7 @@ describe("who keeps the topics of an event log", () => {
   const keptBy = (patterns?: readonly string[]) =>
     keptStreams({ manager, addresses: ["n1.events.svc:4222", "other:4222"], connectedTo: "n9", patterns });
 
-  it("is told by each stream of NATS: its leader, and those that are there and follow it", async () => {
+  it("come from each NATS stream: its leader and its current followers", async () => {
     const { topics, brokers } = await keptBy();
     assert.deepEqual(
       topics.map(({ name, copies, needs, inSync, subject, silence }) => [
@@ -48,7 +48,7 @@ describe("who keeps the topics of an event log", () => {
     assert.deepEqual(brokers.find(({ name }) => name === "n1")!.hosts, ["n1.events.svc", "n1"]);
   });
 
-  it("is told of those streams that keep what drills may use", async () => {
+  it("are read for the streams that drills may use", async () => {
     const named = async (...patterns: string[]) =>
       (await keptBy(patterns)).topics
         .filter(({ silence }) => silence === undefined)
@@ -88,7 +88,7 @@ describe("who keeps the topics of an event log", () => {
       describeConfigs: async () => [{ resourceName: "orders", configs: settings }],
     }) as unknown as Admin;
 
-  it("is told by the partitions of Kafka, alike ones once, and by min.insync.replicas", async () => {
+  it("come from Kafka's distinct partitions and min.insync.replicas", async () => {
     const { topics, brokers } = await keptTopics(admin([{ name: "min.insync.replicas", value: "1" }]), ["ord*"]);
     assert.deepEqual(topics, [
       {
@@ -111,7 +111,7 @@ describe("who keeps the topics of an event log", () => {
     );
   });
 
-  it("is left open where nobody may see how many copies a topic needs", async () => {
+  it("leave the required replicas open if that can't be read", async () => {
     const closed = {
       ...admin([]),
       describeConfigs: async () => Promise.reject(new Error("not authorized")),
@@ -128,7 +128,7 @@ describe("who keeps the topics of an event log", () => {
     ]);
   });
 
-  it("is an expected error where the brokers do not tell", async () => {
+  it("are an expected error if they don't answer", async () => {
     const refusing = {
       ...admin([]),
       listTopics: async () => Promise.reject(new Error("not authorized")),

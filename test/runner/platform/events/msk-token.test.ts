@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mskToken } from "../../../../runner/platform/events/msk-token.ts";
 
-it("a token for MSK is the address of a signed request, good for a quarter of an hour", async () => {
+it("an MSK token is a signed URL that is valid for 15 minutes", async () => {
   const credentials = { accessKeyId: "AKIDEXAMPLE", secretAccessKey: "secret", sessionToken: "session" };
   const token = await mskToken({ region: "eu-west-1", credentials, userAgent: "firedrill/0" });
   assert.match(token, /^[\w-]+$/);

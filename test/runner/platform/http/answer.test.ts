@@ -4,13 +4,13 @@ import { Duplex } from "node:stream";
 import fc from "fast-check";
 import { AnswerReader, NoHttp } from "../../../../runner/platform/http/answer.ts";
 
-/** What becomes of an answer: its status and body, or how it fails. */
+/** An answer's status and body, or how it failed. */
 type Read = string;
 
 /** Reads an answer whose connection ends after it. */
 function read(parts: readonly string[]): { is: Read; reusableMs: number } {
   const reader = new AnswerReader(Infinity);
-  // As connections do, which all read into the same memory.
+  // Real connections also share one buffer.
   const memory = Buffer.alloc(65_536);
   try {
     for (const part of [...parts, undefined]) {
@@ -25,7 +25,7 @@ function read(parts: readonly string[]): { is: Read; reusableMs: number } {
   }
 }
 
-/** The same by Node's own client, without a network. */
+/** The same with Node's own client, without a network. */
 async function readByNode(parts: readonly string[]): Promise<Read> {
   const { promise, resolve } = Promise.withResolvers<Read>();
   const socket = new Duplex({ read: () => {}, write: (_chunk, _encoding, done) => done(), allowHalfOpen: false });
@@ -95,7 +95,7 @@ const answers = fc
     };
   });
 
-/** Where a text is cut, as parts of its length. */
+/** Where a text is cut, as fractions of its length. */
 const cuts = fc.oneof(
   fc.constant("everywhere" as const),
   fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 6 }),
@@ -152,12 +152,12 @@ function damaged(
 }
 
 /**
- * Node's client takes HTTP/0.9 and 2.0 and a status below 100, which are refused here; it refuses a length after the
- * last chunk, which means nothing.
+ * Node's client accepts HTTP/0.9, 2.0 and a status below 100, which we reject. It rejects a length after the last
+ * chunk, which is meaningless.
  */
 const isOtherwise = /HTTP\/(?!1\.[01] [1-9]|1\.?\d?$)|\r\n0+\r\n[^]*content-length/i;
 
-describe("the reader of HTTP answers", () => {
+describe("the HTTP response parser", () => {
   it("reads what a server has written, wherever it is cut", () => {
     fc.assert(
       fc.property(answers, cuts, ({ bytes, is }, where) => assert.equal(read(cut(bytes, where)).is, is)),
@@ -189,7 +189,7 @@ describe("the reader of HTTP answers", () => {
       void assert.throws(() => new AnswerReader(0).read(Buffer.from(text)), NoHttp));
   }
 
-  it("takes and refuses damaged answers as Node's own client does", async () => {
+  it("accepts and rejects damaged responses as Node's client does", async () => {
     await fc.assert(
       fc.asyncProperty(
         answers,
@@ -201,7 +201,7 @@ describe("the reader of HTTP answers", () => {
           const parts = cut(text, where);
           const { is } = read(parts);
           const byNode = await readByNode(parts);
-          // Of a line that never ends Node may say sooner that it is wrong.
+          // Node may reject an endless line sooner.
           if (is !== "reset" || byNode !== "wrong answer") assert.equal(is, byNode);
         },
       ),

@@ -31,7 +31,7 @@ const senderTo = ({ port }: TestServer, options: Partial<SenderOptions> = {}): S
   });
 const told = (sender: Sender): Promise<Outcome> => new Promise((resolve) => void sender.send(resolve));
 
-/** What becomes of one request after another. */
+/** The outcomes of requests sent one after another. */
 async function ask(spec: Record<string, unknown>, times = 1, options: Partial<SenderOptions> = {}): Promise<Outcome[]> {
   const sender = httpSender(requestSchema.parse(spec), { ...own, ...options });
   const outcomes: Outcome[] = [];
@@ -40,7 +40,7 @@ async function ask(spec: Record<string, unknown>, times = 1, options: Partial<Se
   return outcomes;
 }
 
-describe("a sender of requests", () => {
+describe("the HTTP sender", () => {
   const servers: TestServer[] = [];
   const serve = async (...given: Parameters<typeof startServer>): Promise<TestServer> => {
     const server = await startServer(...given);
@@ -51,7 +51,7 @@ describe("a sender of requests", () => {
     for (const server of servers) await server.close();
   });
 
-  it("sends what the drill says, and takes an answer that is as expected", async () => {
+  it("sends the drill's request, and accepts the expected response", async () => {
     const server = await serve((_, response) => void response.writeHead(201).end('{"paid":true}'));
     const url = `http://pay.here.test:${server.port}/pay?now=1`;
     const spec = {
@@ -70,7 +70,7 @@ describe("a sender of requests", () => {
     assert.equal(request.headers["user-agent"], "firedrill/0 run/r");
   });
 
-  it("uses a connection again, or makes one for each request", async () => {
+  it("reuses a connection, or opens one per request", async () => {
     const server = await serve((_, response) => void response.end("ok"));
     const url = `http://127.0.0.1:${server.port}/`;
     assert.deepEqual(await ask({ url, connection: "keep-alive" }, 5), Array(5).fill("ok"));
@@ -80,7 +80,7 @@ describe("a sender of requests", () => {
     assert.equal(server.requests.at(-1)?.headers.connection, "close");
   });
 
-  it("asks a proxy with the whole address, as linkerd 1.x routes by it", async () => {
+  it("sends a proxy the absolute URL, which linkerd 1.x routes by", async () => {
     const proxy = await serve((_, response) => void response.end("ok"));
     assert.deepEqual(await ask({ url: "http://payments/health?x=1", proxy: `127.0.0.1:${proxy.port}` }), ["ok"]);
     assert.equal(proxy.requests[0]?.line, "GET http://payments/health?x=1 HTTP/1.1");
@@ -103,7 +103,7 @@ describe("a sender of requests", () => {
     });
   }
 
-  it("tells a refused connection, one that is cut, and one that speaks something else", async () => {
+  it("distinguishes a refused connection, a reset, and another protocol", async () => {
     const gone = await startServer(() => {});
     await gone.close();
     assert.deepEqual(await ask({ url: `http://127.0.0.1:${gone.port}/` }), ["refused"]);
@@ -124,12 +124,12 @@ describe("a sender of requests", () => {
     other.close();
   });
 
-  it("tells a name without an address, and one that no name server tells", async () => {
+  it("distinguishes a name without an address from a DNS failure", async () => {
     assert.deepEqual(await ask({ url: "http://nobody.test/" }), ["dns"]);
     assert.deepEqual(await ask({ url: "http://silent.test/" }), ["dns"]);
   });
 
-  it("speaks TLS, and takes only a certificate that it trusts, for the right name", async () => {
+  it("speaks TLS, and accepts only a trusted certificate for the right name", async () => {
     const { ca, key, cert } = await createClusterCertificates(["pay.here.test"]);
     const server = await serve((_, response) => void response.end("ok"), { key, cert });
     const url = `https://pay.here.test:${server.port}/`;
@@ -141,7 +141,7 @@ describe("a sender of requests", () => {
     ]);
   });
 
-  it("keeps no request waiting for the answer to another", async () => {
+  it("never queues a request behind another", async () => {
     const held: ServerResponse[] = [];
     const server = await serve((_, response) => (held.length === 0 ? held.push(response) : response.end("ok")));
     const sender = senderTo(server);
@@ -154,7 +154,7 @@ describe("a sender of requests", () => {
     sender.close();
   });
 
-  it("takes a new connection when the server has closed the last, or may be about to", async () => {
+  it("reconnects when the server has closed the connection, or may be about to", async () => {
     const server = await serve((_, response) => void response.setHeader("keep-alive", "timeout=5").end("ok"));
     let laterMs = 0;
     const sender = senderTo(server, { clock: { ...realClock, now: () => realClock.now() + laterMs } });
@@ -223,7 +223,7 @@ describe("a sender of requests", () => {
     });
   });
 
-  it("takes no answer for that to the next request", async () => {
+  it("doesn't mistake a stray response for that of the next request", async () => {
     const server = await serve((_, response) => void response.end("ok"));
     const sender = senderTo(server);
     assert.equal(await told(sender), "ok");
@@ -234,7 +234,7 @@ describe("a sender of requests", () => {
     sender.close();
   });
 
-  it("sends no request after one that the server has answered before it was sent as a whole", async () => {
+  it("doesn't reuse a connection that was answered before the request was fully sent", async () => {
     const large = "x".repeat(20_000_000);
     const hasty = createServer(
       (socket) =>
@@ -249,7 +249,7 @@ describe("a sender of requests", () => {
     hasty.close();
   });
 
-  it("sends a body in chunks where the drill says so", async () => {
+  it("sends a chunked body if the drill says so", async () => {
     const server = await serve((_, response) => void response.end("ok"));
     const spec = {
       url: `http://127.0.0.1:${server.port}/`,
@@ -264,7 +264,7 @@ describe("a sender of requests", () => {
     );
   });
 
-  it("closes the connection of a request that is cancelled, and says no more of it", async () => {
+  it("closes a cancelled request's connection, and reports nothing more", async () => {
     const server = await serve(() => {});
     const sender = senderTo(server);
     const said: (Outcome | Promise<Outcome>)[] = [];

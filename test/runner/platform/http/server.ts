@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 
-/** A server on loopback that keeps what was asked. */
+/** A loopback server that records its requests. */
 export interface TestServer {
   readonly port: number;
   /** `GET /x HTTP/1.1` and the headers, as they came. */

@@ -28,7 +28,7 @@ describe("the Kubernetes client", () => {
 
   const pod = { namespace: "shop", name: "web-1", uid: "u-1" };
 
-  it("speaks as the environment's context, not the kubeconfig's current one, and says who it is", async () => {
+  it("uses the environment's context, not the current one, and identifies itself", async () => {
     answer = () => ({ status: 200, body: { metadata: { name: "kube-system", uid: "cluster-1" } } });
     assert.equal(await client.clusterUid(), "cluster-1");
     assert.deepEqual(server.asked[0], {
@@ -42,11 +42,11 @@ describe("the Kubernetes client", () => {
     });
   });
 
-  describe("tells of each call that changes something", () => {
+  describe("records each call that changes something", () => {
     const inShort = () =>
       told.map(({ service, action, target, outcome }) => [service, action, target, outcome].join(" | "));
 
-    it("under the id that it gave to it, and not of those that look", async () => {
+    it("under the audit id that it sent, but no reads", async () => {
       answer = () => ({ status: 200, body: { kind: "Pod" } });
       await client.podUid(pod);
       await client.deletePod(pod);
@@ -66,7 +66,7 @@ describe("the Kubernetes client", () => {
       assert.equal(server.asked[0]!.auditId, "");
     });
 
-    it("under the id that the answer names, where something on the way gave it another", async () => {
+    it("under the response's id, if a proxy changed it", async () => {
       answer = () => (response) => response.writeHead(200, { "audit-id": "another" }).end('{"kind":"Pod"}');
       await client.deletePod(pod);
       assert.equal(told[0]!.requestId, "another");
@@ -81,14 +81,14 @@ describe("the Kubernetes client", () => {
       assert.deepEqual(inShort(), ["kubernetes | create pods/eviction | shop/web-1 | 429 DisruptionBudget"]);
     });
 
-    it("also when no answer came: it may have been done all the same", async () => {
+    it("even without an answer, as it may have been applied", async () => {
       answer = () => undefined;
       await assert.rejects(client.deletePod(pod, { deadlineMs: 100 }));
       assert.deepEqual(inShort(), ["kubernetes | delete pods | shop/web-1 | no answer"]);
       assert.equal(told[0]!.requestId, server.asked[0]!.auditId);
     });
 
-    it("of commands in containers too, whose answer comes from the kubelet and names no id", async () => {
+    it("including execs, whose answer comes from the kubelet without an id", async () => {
       answer = () => ({ status: 403, body: "" });
       await assert.rejects(client.exec({ namespace: "shop", pod: "web-1", container: "app", command: ["true"] }));
       assert.deepEqual(inShort(), ["kubernetes | create pods/exec | shop/web-1 | 403"]);
@@ -99,7 +99,7 @@ describe("the Kubernetes client", () => {
       assert.equal(told[0]!.requestId, server.asked[0]!.auditId);
     });
 
-    it("but not of questions about rights, nor of what probes write to ask", async () => {
+    it("but no access reviews, and no writes of probes", async () => {
       answer = () => ({ status: 201, body: { status: { allowed: true } } });
       await mayWe({ apiGroup: "", resource: "pods", verb: "delete", namespace: "shop" }, client.connection);
       await client.connection.request({
@@ -114,7 +114,7 @@ describe("the Kubernetes client", () => {
     });
   });
 
-  it("ends what is still asked when it is closed, which is no defect", async () => {
+  it("cancels pending requests when closed, which is not a defect", async () => {
     answer = () => undefined;
     const connection = await connectTo(server.kubeconfig);
     const asked = [1, 2].map(() => connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" }));
@@ -128,7 +128,7 @@ describe("the Kubernetes client", () => {
     });
   });
 
-  it("keeps its connections", async () => {
+  it("reuses its connections", async () => {
     answer = () => ({ status: 200, body: { metadata: { uid: "u" } } });
     await client.clusterUid();
     const before = server.connections.count;
@@ -139,7 +139,7 @@ describe("the Kubernetes client", () => {
     );
   });
 
-  it("puts grace and precondition of a deletion into its body: beside one, the server forgets the query", async () => {
+  it("puts a deletion's grace and precondition in the body, as the server then ignores the query", async () => {
     answer = () => ({ status: 200, body: { kind: "Pod" } });
     await client.deletePod(pod, { graceSeconds: 0 });
     const [asked] = server.asked;
@@ -152,7 +152,7 @@ describe("the Kubernetes client", () => {
     });
   });
 
-  it("resizes one container of one very pod by a strategic patch, which leaves the others as they are", async () => {
+  it("resizes one container of exactly that pod with a strategic patch, leaving the others alone", async () => {
     answer = () => ({ status: 200, body: { kind: "Pod", metadata: { generation: 2 } } });
     assert.equal(
       (await client.resizePod({ ...pod, resourceVersion: "7" }, "app", { limit: "100m", request: "50m" })).metadata
@@ -181,7 +181,7 @@ describe("the Kubernetes client", () => {
     );
   });
 
-  it("lists page by page, and begins again when the pages have expired", async () => {
+  it("lists page by page, and starts over when the continue token expires", async () => {
     let expired = false;
     answer = ({ path }) => {
       const asked = new URL(path, "http://x").searchParams;
@@ -204,7 +204,7 @@ describe("the Kubernetes client", () => {
     assert.equal(server.asked.length, 5);
   });
 
-  it("gives up on a list whose pages are forgotten each time, which is nobody's bad input", async () => {
+  it("gives up on a list whose token keeps expiring, without calling it bad input", async () => {
     answer = ({ path }) =>
       path.includes("continue=")
         ? failure(410, "Expired", "The provided continue parameter is too old")
@@ -215,7 +215,7 @@ describe("the Kubernetes client", () => {
     });
   });
 
-  it("asks for the next page while one is still arriving, and keeps their order", async () => {
+  it("requests the next page while one is still arriving, and keeps their order", async () => {
     const rest = Promise.withResolvers<void>();
     answer = ({ path }) => {
       const second = path.includes("continue=2");
@@ -236,7 +236,7 @@ describe("the Kubernetes client", () => {
     );
   });
 
-  it("says what was wrong with a page, whichever it was", async () => {
+  it("reports an error on any page", async () => {
     answer = ({ path }) =>
       path.includes("continue=2")
         ? failure(403, "Forbidden", "not you")
@@ -263,7 +263,7 @@ describe("the Kubernetes client", () => {
     });
   }
 
-  it("reads an empty list that is null", async () => {
+  it("reads null as an empty list", async () => {
     answer = () => ({ status: 200, body: { metadata: {}, items: null } });
     assert.deepEqual(await client.namespaces(), []);
   });
@@ -398,16 +398,16 @@ describe("the Kubernetes client", () => {
     });
   }
 
-  it("gives up on a server that says nothing, at the deadline", async () => {
+  it("times out on a silent server", async () => {
     answer = () => undefined;
     await assert.rejects(client.clusterUid({ deadlineMs: 50 }), /no answer from http:\/\/127.0.0.1:\d+ in time/);
   });
 
-  it("tells a server that is not there", async () => {
+  it("reports an unreachable server", async () => {
     const gone = await startKubernetesServer(() => undefined);
     const lost = await connectTo(gone.kubeconfig);
     await gone.close();
-    // The kubeconfig was read before its folder went with the server.
+    // The kubeconfig was read before its folder was removed with the server.
     await assert.rejects(
       clientOn(lost).clusterUid(),
       /can't be reached \(ECONNREFUSED\); check the kubeconfig and the network/,
@@ -426,6 +426,6 @@ describe("the Kubernetes client", () => {
     it(`refuses ${name}`, () => assert.rejects(connectTo(server.kubeconfig, context), says));
   }
 
-  it("refuses a kubeconfig that is not there", () =>
+  it("rejects a missing kubeconfig", () =>
     assert.rejects(connectTo("/nowhere/config"), /kubeconfig \/nowhere\/config can't be read/));
 });

@@ -17,7 +17,7 @@ describe("the API server's clock", () => {
     it(`is ${what}`, () => assert.equal(clockAhead(header, askedMs, seenMs), aheadMs));
   }
 
-  it("is worth a word from two seconds on", () => {
+  it("is mentioned from a skew of two seconds", () => {
     assert.equal(skewInWords(1_999), undefined);
     assert.equal(skewInWords(-120_300), "its clock is 2m behind this machine's");
   });

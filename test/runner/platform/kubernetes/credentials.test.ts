@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { renewed, type Given } from "../../../../runner/platform/kubernetes/credentials.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 
-describe("credentials that are renewed", () => {
+describe("renewable credentials", () => {
   let clock: SimulatedClock;
   let fetched: number;
   let lastsMs: number | undefined;
@@ -23,7 +23,7 @@ describe("credentials that are renewed", () => {
   const tokenOf = async (source: ReturnType<typeof renewed>): Promise<string | undefined> =>
     (await clock.until(source.get())).token;
 
-  it("are fetched once for all who wait", async () => {
+  it("are fetched once for all waiters", async () => {
     const source = renewed(fetch, clock);
     assert.deepEqual(
       (await clock.until(Promise.all([source.get(), source.get()]))).map(({ token }) => token),
@@ -32,7 +32,7 @@ describe("credentials that are renewed", () => {
     assert.equal(fetched, 1);
   });
 
-  it("are fetched before the old ones end, which are used meanwhile, also when that fails", async () => {
+  it("are fetched before the old ones expire, which stay in use meanwhile and on failure", async () => {
     const source = renewed(fetch, clock);
     assert.equal(await tokenOf(source), "token-1");
     await clock.advance(545_000);
@@ -45,14 +45,14 @@ describe("credentials that are renewed", () => {
     assert.equal(await tokenOf(source), "token-3");
   });
 
-  it("are waited for when the old ones have ended", async () => {
+  it("are awaited once the old ones have expired", async () => {
     const source = renewed(fetch, clock);
     await tokenOf(source);
     await clock.advance(700_000);
     assert.equal(await tokenOf(source), "token-2");
   });
 
-  it("are not asked for all the time from somebody who fails, or whose credentials end at once", async () => {
+  it("aren't fetched in a loop if that fails, or they expire at once", async () => {
     fails = true;
     const source = renewed(fetch, clock);
     await assert.rejects(clock.until(source.get()), /no login 1/);
@@ -63,7 +63,7 @@ describe("credentials that are renewed", () => {
     assert.deepEqual([await tokenOf(source), await tokenOf(source)], ["token-2", "token-2"]);
   });
 
-  it("are fetched anew when the server refuses them, but not each time", async () => {
+  it("are refetched when the server rejects them, but not every time", async () => {
     const source = renewed(fetch, clock);
     await tokenOf(source);
     assert.equal(source.refused(source.generation()), true);

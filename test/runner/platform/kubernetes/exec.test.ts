@@ -11,7 +11,7 @@ import { connects } from "../../../../runner/faults/shared/kubernetes/network-po
 import { lookInto } from "../../../../runner/faults/shared/kubernetes/container-processes.ts";
 import { connectTo, kubeconfigFor } from "./server.ts";
 
-/** The channel on which the server says how a command ended. */
+/** The channel that carries a command's exit status. */
 const errorChannel = 3;
 const outputChannel = 1;
 const container = { namespace: "shop", pod: "web-1", container: "app" };
@@ -36,7 +36,7 @@ describe("a command in a container", () => {
         socket.close(1000);
       };
       if (!url!.includes("stdin=true")) return end();
-      // Like a command that takes a while: it echoes its input once everything else that the client has sent is here.
+      // Like a slow command: it echoes its input after everything else from the client has arrived.
       socket.once("message", (data: Buffer) => {
         socket.ping();
         socket.once("pong", () => {
@@ -82,7 +82,7 @@ describe("a command in a container", () => {
     });
   }
 
-  it("blames the image when the runtime misses the program", async () => {
+  it("blames the image when the runtime can't find the program", async () => {
     status = failed(
       'Internal error occurred: error executing command in container: failed to exec in container: failed to start exec "dedf5d38": ' +
         'OCI runtime exec failed: exec failed: unable to start container process: exec: "/bin/sh": stat /bin/sh: no such file or directory',
@@ -103,7 +103,7 @@ describe("a command in a container", () => {
     });
   }
 
-  it("has its exit code where it was started", async () => {
+  it("has its exit code if it started", async () => {
     status = {
       metadata: {},
       status: "Failure",

@@ -18,7 +18,7 @@ async function read(
 }
 
 describe("the items of a list", () => {
-  it("come one at a time, and what is around them is the rest", async () => {
+  it("come one at a time, separately from the rest of the response", async () => {
     const text =
       '{"kind":"PodList","metadata":{"continue":"x","items":[1]},"items": [{"a":"}]\\",{"},{"b":[{}]}],"more":{"items":[{"c":1}]}}\n';
     assert.deepEqual(await read(text), {
@@ -27,7 +27,7 @@ describe("the items of a list", () => {
     });
   });
 
-  it("begin with what stands before them, before any of them is there", async () => {
+  it("are preceded by the fields before them, without waiting for an item", async () => {
     const seen: unknown[] = [];
     async function* chunks() {
       for (const text of ['{"metadata":{"cont', 'inue":"x"},"items": [{"a', '":1},', '{"a":2}]}']) {
@@ -47,13 +47,13 @@ describe("the items of a list", () => {
     ]);
   });
 
-  it("are none where the answer has none", async () => {
+  it("are empty if the response has none", async () => {
     for (const rest of [{ items: [] }, { items: null }, { metadata: {} }, "items", null]) {
       assert.deepEqual(await read(JSON.stringify(rest)), { items: [], rest });
     }
   });
 
-  it("are those that a parser of the whole finds, wherever the answer is cut, whatever is in it", async () => {
+  it("match those of a full parse, for any content and any chunking", async () => {
     const list = fc.record({
       kind: fc.string({ unit: "binary" }),
       before: fc.jsonValue(),
@@ -75,7 +75,7 @@ describe("the items of a list", () => {
     );
   });
 
-  it("leave lists and objects empty that nobody reads, and no text of that name", async () => {
+  it("have unused lists and objects emptied, but not strings of that name", async () => {
     const item = (env: unknown) => ({
       metadata: { labels: { env: "test", '"env': "[" }, managedFields: [{ of: { "f:[": ['"]', {}] } }] },
       env,
@@ -94,7 +94,7 @@ describe("the items of a list", () => {
     assert.deepEqual(rest, { env: [1], items: [], more: { env: [2] } });
   });
 
-  it("are the same but for those, wherever the answer is cut", async () => {
+  it("are otherwise unchanged, for any chunking", async () => {
     const name = fc.constantFrom("a", "b");
     const { tree } = fc.letrec((tie) => ({
       tree: fc.oneof(
@@ -121,7 +121,7 @@ describe("the items of a list", () => {
         fc.array(fc.nat(), { maxLength: 20 }),
         async (items, cuts) => {
           const seen = await read(JSON.stringify({ items }), cuts, ["a"]);
-          // Where its name was cut off, it is read.
+          // A field whose name was split is still read.
           assert.deepEqual(seen.items.map(without), items.map(without));
           if (cuts.length === 0) assert.deepEqual(seen.items, items.map(without));
         },
@@ -130,7 +130,7 @@ describe("the items of a list", () => {
     );
   });
 
-  it("of an answer that breaks off or is not JSON are an error", async () => {
+  it("fail on a truncated or non-JSON response", async () => {
     for (const text of ["", '{"items":[{"a":1},', '{"items":[{"a":', "page not found", '{"items":[{a}]}']) {
       await assert.rejects(read(text), SyntaxError, text);
     }

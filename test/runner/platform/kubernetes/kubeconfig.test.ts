@@ -9,7 +9,7 @@ import { readKubeconfig } from "../../../../runner/platform/kubernetes/kubeconfi
 import { kubectl } from "../../../../runner/undoing/by-hand.ts";
 import { connectTo, failure, startKubernetesServer, type Asked, type KubernetesServer, type Said } from "./server.ts";
 
-/** Everything goes to a server that answers, and tells whom it was asked by. */
+/** All requests go to a server that records their credentials. */
 describe("a kubeconfig", () => {
   let server: KubernetesServer;
   let folder: string;
@@ -39,7 +39,7 @@ describe("a kubeconfig", () => {
     contexts: [{ name: "lab", context: { cluster: "c", user: "u" } }],
   });
   const write = (user: object, cluster?: object): Promise<string> => file("config", stringify(configOf(user, cluster)));
-  /** Asks `times` times, and tells which tokens the server was shown. */
+  /** Sends `times` requests, and returns the tokens that the server saw. */
   const tokensShown = async (kubeconfig: string, times = 1): Promise<string[]> => {
     const connection = await connectTo(kubeconfig);
     try {
@@ -51,7 +51,7 @@ describe("a kubeconfig", () => {
     return server.asked.map(({ token }) => token.replace("Bearer ", ""));
   };
 
-  it("has the current context of the first file that names one, however it is written", async () => {
+  it("takes the current context from the first file that has one, however it is written", async () => {
     const none = await file(
       "none",
       'current-context: ""\nusers:\n- name: u\n  user: { token: "current-context: theirs" }\n',
@@ -74,7 +74,7 @@ describe("a kubeconfig", () => {
     ]);
   });
 
-  describe("that cannot be taken is refused by file, line and key", () => {
+  describe("that is invalid is rejected with file, line and key", () => {
     const certificate = { "client-certificate-data": Buffer.from("-----BEGIN CERTIFICATE-----").toString("base64") };
     const users: [name: string, user: object, says: RegExp][] = [
       [
@@ -162,7 +162,7 @@ describe("a kubeconfig", () => {
     });
   });
 
-  describe("of OpenID Connect", () => {
+  describe("with OpenID Connect", () => {
     const tokenUntil = (second: number): string =>
       ["{}", JSON.stringify({ exp: second }), "s"].map((part) => Buffer.from(part).toString("base64url")).join(".");
     const provider = (config: object): object => ({
@@ -172,12 +172,12 @@ describe("a kubeconfig", () => {
       },
     });
 
-    it("shows its id-token", async () => {
+    it("sends its id-token", async () => {
       const token = tokenUntil(32_503_680_000);
       assert.deepEqual(await tokensShown(await write(provider({ "id-token": token }))), [token]);
     });
 
-    it("leaves it to kubectl to renew one, which keeps what it gets", async () => {
+    it("leaves renewal to kubectl, which stores the new token", async () => {
       await assert.rejects(connectTo(await write(provider({ "id-token": tokenUntil(1) }))), {
         exitCode: 2,
         message:
@@ -191,12 +191,12 @@ describe("a kubeconfig", () => {
     });
   });
 
-  it("of an old provider is asked for its token, though kubectl takes none any more", async () => {
+  it("uses a legacy provider's token, though kubectl no longer does", async () => {
     const provider = { name: "gcp", config: { "access-token": "token-of-gcp", expiry: "2999-01-01T00:00:00Z" } };
     assert.deepEqual(await tokensShown(await write({ "auth-provider": provider })), ["token-of-gcp"]);
   });
 
-  it("of an old provider whose token is over names the plugin that does its work now", async () => {
+  it("names the replacement plugin when a legacy provider's token has expired", async () => {
     const cases: [name: string, config: object | undefined, plugin: RegExp][] = [
       ["gcp", { "access-token": "token-of-gcp", expiry: "2020-01-01T00:00:00Z" }, /gke-gcloud-auth-plugin/],
       ["gcp", undefined, /gke-gcloud-auth-plugin/],
@@ -214,37 +214,37 @@ describe("a kubeconfig", () => {
   });
 
   describe("in several files, as KUBECONFIG lists them", () => {
-    it("is merged: the first file that has a name counts for it, and one that is not there is passed over", async () => {
+    it("is merged: the first file with a name wins, and missing files are skipped", async () => {
       const first = await file("first", stringify({ users: [{ name: "u", user: { token: "token-of-first" } }] }));
       const second = await file("second", stringify(configOf({ token: "token-of-second", as: "nobody" })));
       assert.deepEqual(await tokensShown([first, join(folder, "gone"), second].join(delimiter)), ["token-of-first"]);
     });
 
-    it("is named to kubectl by the variable, as its option takes one file", () => {
+    it("is passed to kubectl in the variable, as its option takes only one file", () => {
       const environment = (kubeconfig: string) => ({ kubernetes: { kubeconfig, context: "c" } }) as Environment;
       assert.equal(kubectl(environment("/a"), "get", "pods"), "kubectl --kubeconfig /a --context c get pods");
       assert.equal(kubectl(environment("/a:/b"), "get", "pods"), "KUBECONFIG=/a:/b kubectl --context c get pods");
     });
 
-    it("is refused when none is there", () =>
+    it("is rejected if none exists", () =>
       assert.rejects(connectTo(["/nowhere/a", "/nowhere/b"].join(delimiter)), /none of the kubeconfigs .* exists/));
   });
 
   describe("with a token in a file", () => {
-    it("shows that one, from the folder of the kubeconfig, rather than the one that is written out", async () => {
+    it("prefers that file, relative to the kubeconfig, to the inline token", async () => {
       await file("tokens/now", "token-in-file\n");
       assert.deepEqual(await tokensShown(await write({ token: "written-token", tokenFile: "tokens/now" })), [
         "token-in-file",
       ]);
     });
 
-    it("shows the written one while the file is missing", async () => {
+    it("uses the inline token while the file is missing", async () => {
       assert.deepEqual(await tokensShown(await write({ token: "written-token", tokenFile: "tokens/gone" })), [
         "written-token",
       ]);
     });
 
-    it("reads the file again when the server refuses what was in it", async () => {
+    it("rereads the file when the server rejects the token", async () => {
       await file("token", "first-token");
       const kubeconfig = await write({ tokenFile: "token" });
       answer = ({ token }) => {
@@ -257,7 +257,7 @@ describe("a kubeconfig", () => {
   });
 
   describe("with a plugin", () => {
-    /** A plugin that gives `token-1`, `token-2` and so on, and writes down what it was told. */
+    /** A plugin that returns `token-1`, `token-2` and so on, and records its input. */
     const plugin = async (name: string, status = ""): Promise<void> => {
       const answered = `{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":{"token":"token-'$(wc -l < ${folder}/runs | tr -d ' ')'"${status}}}`;
       await chmod(
@@ -274,7 +274,7 @@ describe("a kubeconfig", () => {
     };
     const runs = async (): Promise<string[]> => (await readFile(join(folder, "runs"), "utf8")).trim().split("\n");
 
-    it("runs it once, from the folder of the kubeconfig, and tells it what it wants to know", async () => {
+    it("runs it once, in the kubeconfig's folder, with the input that it asks for", async () => {
       await plugin("bin/plugin");
       const extensions = [{ name: "client.authentication.k8s.io/exec", extension: { audience: "drills" } }];
       assert.deepEqual(
@@ -295,13 +295,13 @@ describe("a kubeconfig", () => {
       });
     });
 
-    it("asks it again when the server refuses the token, and asks the server once more", async () => {
+    it("runs it again when the server rejects the token, and retries once", async () => {
       await plugin("bin/plugin");
       answer = ({ token }) => (token === "Bearer token-1" ? failure(401, "Unauthorized", "Unauthorized") : yes());
       assert.deepEqual(await tokensShown(await write({ exec }), 2), ["token-1", "token-2", "token-2"]);
     });
 
-    it("does not ask it for ever when the server refuses every token", async () => {
+    it("gives up when the server rejects every token", async () => {
       await plugin("bin/plugin");
       answer = () => failure(401, "Unauthorized", "Unauthorized");
       const connection = await connectTo(await write({ exec }));
@@ -313,11 +313,11 @@ describe("a kubeconfig", () => {
       assert.equal((await runs()).length, 2);
     });
 
-    it("does not run it where there is a token", async () => {
+    it("doesn't run it if there is a token", async () => {
       assert.deepEqual(await tokensShown(await write({ exec, token: "written-token" })), ["written-token"]);
     });
 
-    it("says where to get one that is missing", async () => {
+    it("says where to get a missing plugin", async () => {
       const connection = await connectTo(await write({ exec: { ...exec, installHint: "get it from example.com" } }));
       await assert.rejects(
         connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" }),
@@ -327,7 +327,7 @@ describe("a kubeconfig", () => {
     });
   });
 
-  it("acts as another user with all that belongs to it", async () => {
+  it("impersonates another user with all its attributes", async () => {
     let headers: Record<string, unknown> = {};
     answer = () => (response) => {
       ({ headers } = response.req);
@@ -348,7 +348,7 @@ describe("a kubeconfig", () => {
     );
   });
 
-  it("takes a context without a user, and YAML that refers to itself", async () => {
+  it("accepts a context without a user, and self-referencing YAML", async () => {
     const text = `base: &base { server: '${server.url}' }\nclusters: [{ name: c, cluster: { <<: *base, insecure-skip-tls-verify: true } }]\ncontexts: [{ name: lab, context: { cluster: c } }]\n`;
     assert.deepEqual(await tokensShown(await file("config", text)), [""]);
   });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 const library = join(import.meta.dirname, "../../../../runner/platform/kubernetes/library.ts");
 
-/** Loads it in a process of its own, and tells which of the library's files came along. */
+/** Loads it in a new process, and returns which of the library's files were loaded. */
 function loadedFiles(): string[] {
   const script = `
     import { registerHooks } from 'node:module';
@@ -20,8 +20,8 @@ function loadedFiles(): string[] {
   ) as string[];
 }
 
-describe("the library for Kubernetes", () => {
-  it("is loaded without its classes for kinds of objects, its code for proxies and exec, and most of undici", () => {
+describe("the Kubernetes library", () => {
+  it("is loaded without its model classes, its proxy and exec code, and most of undici", () => {
     const files = loadedFiles();
     assert.ok(files.some((url) => url.endsWith("/@kubernetes/client-node/dist/config.js")));
     assert.deepEqual(
@@ -35,7 +35,7 @@ describe("the library for Kubernetes", () => {
     );
   });
 
-  it("is whole for whoever loads all of it afterwards", async () => {
+  it("is complete for anyone who imports all of it later", async () => {
     const { loadKubernetesLibrary } = await import("../../../../runner/platform/kubernetes/library.ts");
     const part = await loadKubernetesLibrary();
     const whole = await import("@kubernetes/client-node");

@@ -21,7 +21,7 @@ const unavailable = (why: string) =>
     "c",
   );
 
-/** A client whose API server answers so. */
+/** A client whose API server gives this answer. */
 function behind(answer: () => Promise<AsyncIterable<Uint8Array>>) {
   return connectPods({
     clock: realClock,
@@ -34,8 +34,8 @@ function behind(answer: () => Promise<AsyncIterable<Uint8Array>>) {
 
 const pod = { namespace: "shop", name: "web-1", address: "127.0.0.1", question: { port: 1, timeoutMs: 300 } };
 
-describe("a pod that is asked", () => {
-  it("itself answers with what its kubelet takes for well, and is silent when it refuses, fails or hangs", async () => {
+describe("a pod's health check", () => {
+  it("passes when the kubelet's would, and is silent when the pod refuses, fails or hangs", async () => {
     const server = createServer((request, response) => {
       if (request.url !== "/hangs") response.writeHead(Number(request.url!.slice(1))).end(request.headers.host);
     });
@@ -105,7 +105,7 @@ describe("a pod that is asked", () => {
   }
 });
 
-describe("how a pod is asked", () => {
+describe("how a pod is checked", () => {
   const ports = [
     { containerPort: 53, protocol: "UDP" },
     { containerPort: 8080, name: "http" },
@@ -138,6 +138,5 @@ describe("how a pod is asked", () => {
     });
   }
 
-  it("is not known where it declares no port", () =>
-    assert.equal(questionOf({ containers: [{ name: "app" }] }), undefined));
+  it("is unknown if it declares no port", () => assert.equal(questionOf({ containers: [{ name: "app" }] }), undefined));
 });

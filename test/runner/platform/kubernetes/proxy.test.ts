@@ -3,7 +3,7 @@ import { proxyByVariables } from "../../../../runner/platform/kubernetes/proxy.t
 
 const proxy = "http://proxy:3128";
 
-describe("the proxy to an API server, by variables", () => {
+describe("the API server's proxy, from variables", () => {
   const cases: [server: string, variables: Record<string, string>, expected: string | undefined][] = [
     ["https://api.example.com", { HTTPS_PROXY: proxy }, proxy],
     ["https://api.example.com", { https_proxy: "proxy:3128" }, proxy],
@@ -48,7 +48,7 @@ describe("the proxy to an API server, by variables", () => {
     });
   }
 
-  it("is refused when it is none, without showing what may be a password", () => {
+  it("is rejected if invalid, without showing a possible password", () => {
     assert.throws(
       () => proxyByVariables(new URL("https://api.example.com"), { HTTPS_PROXY: "ftp://me:secret@proxy" }),
       (error: Error) =>

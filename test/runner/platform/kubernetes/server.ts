@@ -15,17 +15,13 @@ export interface Asked {
   readonly agent: string;
   readonly token: string;
   readonly contentType: string;
-  /** The id that it is to have in the audit log. */
   readonly auditId: string;
   // Whatever was sent.
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly body: any;
 }
 
-/**
- * A status and a body that is JSON, or a text as it is; `undefined` for no answer at all; or whatever the function
- * does.
- */
+/** A status with a JSON or text body, `undefined` for no answer, or a handler. */
 export type Said =
   | { readonly status: number; readonly body: unknown }
   | undefined
@@ -39,7 +35,7 @@ export interface KubernetesServer {
   close(): Promise<void>;
 }
 
-/** An HTTP server that answers as it is told, with a kubeconfig that leads to it. */
+/** An HTTP server with scripted answers, and a kubeconfig that points to it. */
 export async function startKubernetesServer(answer: (asked: Asked) => Said | Promise<Said>): Promise<KubernetesServer> {
   const asked: Asked[] = [];
   const connections = { count: 0 };

@@ -31,7 +31,7 @@ async function setUp(pods = 3) {
 }
 
 describe("a watch of a Kubernetes collection", () => {
-  it("lists once, and tells each change with the time at which it arrived", async () => {
+  it("lists once, and reports each change with its arrival time", async () => {
     const { clock, api, collection, changes, close } = await setUp();
     assert.equal(collection.items.size, 3);
     assert.equal(collection.doubt(), undefined);
@@ -47,7 +47,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("tells what has come and gone", async () => {
+  it("reports additions and deletions", async () => {
     const { clock, api, collection, changes, close } = await setUp();
     api.remove("uid-web-1");
     api.put("pods", rawPod("web-4", { ready: false, node: "" }));
@@ -63,7 +63,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("is shared by all who ask for the same", async () => {
+  it("is shared by all who watch the same collection", async () => {
     const { watches, collection, close } = await setUp();
     assert.equal(await watches.open({ collection: "pods", namespace: "shop" }), collection);
     await close();
@@ -76,7 +76,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("goes on where it was when the server ends it every second, and is blind for no longer than that takes", async () => {
+  it("resumes when the server ends it every second, and is blind only while reconnecting", async () => {
     const { clock, api, collection, changes, close, settles } = await setUp();
     for (let second = 0; second < 20; second += 1) {
       await clock.advance(990);
@@ -91,7 +91,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("gives a change that it missed an error bar that covers the gap", async () => {
+  it("gives a missed change an error bar that covers the gap", async () => {
     const { clock, api, changes, close } = await setUp();
     api.down = refused();
     api.endStreams(new Error("reset"));
@@ -121,7 +121,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("is in doubt when the stream stays open and the API does not answer, as while etcd is down", async () => {
+  it("is in doubt when the stream stays open but the API hangs, as when etcd is down", async () => {
     const { clock, api, collection, close, settles } = await setUp();
     api.down = new Error("504");
     await clock.advance(5_000);
@@ -132,7 +132,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("lists again when its position is too old, which comes as an event in a stream that was opened", async () => {
+  it("relists when the stream says that its resource version is too old", async () => {
     const { clock, api, changes, collection, close } = await setUp();
     await clock.advance(2_000);
     api.down = refused();
@@ -175,7 +175,7 @@ describe("a watch of a Kubernetes collection", () => {
     });
   }
 
-  it("does not take a watch that is a little late for a stalled one", async () => {
+  it("doesn't mistake a slightly late watch for a stalled one", async () => {
     const { clock, api, notes, close } = await setUp();
     for (let round = 0; round < 30; round += 1) {
       api.stalled = true;
@@ -194,7 +194,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("does not believe a large watch that tells nothing, not even bookmarks, and lists a large collection again only then", async () => {
+  it("relists a large collection only when its watch sends nothing, not even bookmarks", async () => {
     const { clock, api, collection, close, notes } = await setUp(1_200);
     const lists = (): number =>
       api.lists().filter(({ query, accept }) => accept === undefined && query?.["limit"] === 500).length;
@@ -216,7 +216,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("believes a large watch that is silent as nothing changes, and finds out when it stalls afterwards", async () => {
+  it("trusts a large watch that is quiet because nothing changes, and notices a later stall", async () => {
     const { clock, api, collection, close, notes } = await setUp(1_200);
     await clock.advance(10_000);
     api.bookmarks = false;
@@ -251,7 +251,7 @@ describe("a watch of a Kubernetes collection", () => {
     });
   }
 
-  it("opens a watch again with patience when the server ends it at once", async () => {
+  it("backs off when the server ends a watch at once", async () => {
     const { clock, api, close } = await setUp();
     const before = api.requests.length;
     for (let step = 0; step < 1_000; step += 1) {
@@ -263,7 +263,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("dates what arrived while the process stood still to before that", async () => {
+  it("dates events that arrived during a stall to before it", async () => {
     const { clock, api, changes, close } = await setUp();
     await clock.advance(700);
     const stoodMs = clock.now();
@@ -274,7 +274,7 @@ describe("a watch of a Kubernetes collection", () => {
     await close();
   });
 
-  it("says once that the clocks differ, and dates nothing by what the API dates", async () => {
+  it("reports clock skew once, and never uses the API's timestamps", async () => {
     const clock = simulatedClock();
     const api = new FakeKubernetesApi(clock);
     api.aheadMs = 185_000;
@@ -300,7 +300,7 @@ describe("a watch of a Kubernetes collection", () => {
     await clock.until(watches.close());
   });
 
-  it("passes on what the API says when it cannot be listed at all", async () => {
+  it("passes on the API's error if the first list fails", async () => {
     const clock = simulatedClock();
     const api = new FakeKubernetesApi(clock);
     api.down = refused();

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { clientOf } from "../../../../runner/platform/machines/client.ts";
 
-describe("what a machine says of a change", () => {
+describe("the state of a change on a machine", () => {
   const saying = (output: string) =>
     clientOf({ run: async () => ({ exitCode: 0, output }) }).see(
       { id: "i-1", name: "web-a" },
       { key: "k", seen: "true" },
     );
 
-  it("is what the look at it prints", async () => {
+  it("is what its check prints", async () => {
     assert.deepEqual(await saying("took it is slow"), { took: true, inForce: true, says: "it is slow" });
   });
 
-  it("is unknown where nothing comes back, or something else", async () => {
+  it("is unknown for no output, or unexpected output", async () => {
     await assert.rejects(
       saying(""),
       new Error(

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { connectCommands } from "../../../../runner/platform/machines/commands.ts";
 
-describe("a command of this machine", () => {
+describe("a local command", () => {
   let folder: string;
   before(async () => (folder = await realpath(await mkdtemp(join(tmpdir(), "firedrill-commands-")))));
   after(() => rm(folder, { recursive: true }));
@@ -24,7 +24,7 @@ describe("a command of this machine", () => {
     while (!isSo()) await realClock.sleep(20);
   };
 
-  it("gets its arguments as they are, and tells its lines and its exit code", async () => {
+  it("gets its arguments unchanged, and reports its output and exit code", async () => {
     const lines: string[] = [];
     const { exitCode, said } = await client().run(
       sh('pwd; echo "$1"; echo "\\033[31mred\\033[0m" >&2; exit 3', "a 'b' $(id)"),
@@ -35,12 +35,12 @@ describe("a command of this machine", () => {
     assert.match(said, /a 'b' \$\(id\)/);
   });
 
-  it("does not keep anybody waiting for what it leaves running", async () => {
+  it("doesn't wait for its background processes", async () => {
     const { said } = await client().run(sh("sleep 30 & echo $!"));
     process.kill(Number(said));
   });
 
-  it("that is stopped is ended with all that it has started, also what does not listen", async () => {
+  it("is stopped with all its children, even those that ignore the signal", async () => {
     const stop = new AbortController();
     const file = join(folder, "alive");
     const running = client().run(sh(`(trap '' TERM; while :; do echo >> ${file}; sleep 0.05; done) & wait`), {
@@ -62,7 +62,7 @@ describe("a command of this machine", () => {
     assert.deepEqual(await client().marks(), []);
   });
 
-  it("that takes too long is ended, and one that cannot be started says why", async () => {
+  it("is killed at its timeout, and says why if it can't start", async () => {
     await assert.rejects(
       client().run({ ...sh("echo so far; sleep 30"), timeoutMs: 2_000 }),
       /sleep 30' sh did not finish within 2 s, and was stopped; it said: so far/,

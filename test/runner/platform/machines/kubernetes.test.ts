@@ -4,8 +4,8 @@ import type { Node } from "../../../../runner/core/index.ts";
 import type { KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
 import { reachByKubernetes } from "../../../../runner/platform/machines/kubernetes.ts";
 
-describe("nodes by pods of firedrill", () => {
-  it("says what to do where their namespace allows no privileged ones", async () => {
+describe("node access through pods", () => {
+  it("says what to do if the namespace forbids privileged pods", async () => {
     const refusal =
       'pods "firedrill-way-1" is forbidden: violates PodSecurity "restricted:latest": host namespaces (hostPID=true), privileged (container "way" must not set securityContext.privileged=true)';
     const client: Partial<KubernetesClient> = {

@@ -8,12 +8,12 @@ import type { MachineWay } from "../../../../runner/platform/machines/way.ts";
 
 const machine = { id: "i-1", name: "peer-1", address: "192.0.2.1" };
 
-describe("machines by ssh that do not let us work", () => {
+describe("ssh failures", () => {
   let folder: string;
   beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "firedrill-ssh-"))));
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  /** With a script in the place of `ssh`. */
+  /** With a script in place of `ssh`. */
   const wayBy = (does: string, patienceMs?: number): MachineWay => {
     writeFileSync(join(folder, "ssh"), `#!/bin/sh\n${does}\n`, { mode: 0o755 });
     return reachBySsh(
@@ -26,7 +26,6 @@ describe("machines by ssh that do not let us work", () => {
     );
   };
 
-  /** What it makes of a command. */
   const whenSsh = async (does: string, patienceMs?: number): Promise<unknown> => {
     const way = wayBy(does, patienceMs);
     try {
@@ -36,28 +35,28 @@ describe("machines by ssh that do not let us work", () => {
     }
   };
 
-  it("tells of a login shell that starts no command", async () => {
+  it("report a login shell that runs no commands", async () => {
     await assert.rejects(
       whenSsh('echo "loading your tools" >&2; exec sleep 60', 300),
       /192\.0\.2\.1 did not start a command over ssh within 300 ms, and said: loading your tools; this command must finish by itself: ssh -l admin 192\.0\.2\.1 true$/,
     );
   });
 
-  it("tells what to do about an unknown host key", async () => {
+  it("say what to do about an unknown host key", async () => {
     await assert.rejects(
       whenSsh('echo "Host key verification failed." >&2; exit 255'),
       /can't be reached by ssh: Host key verification failed; connect once by hand, and compare the host key: ssh -l admin 192\.0\.2\.1$/,
     );
   });
 
-  it("tells what has to work when nobody lets us in", async () => {
+  it("say what has to work when the login is denied", async () => {
     await assert.rejects(
       whenSsh('echo "admin@192.0.2.1: Permission denied (publickey)." >&2; exit 255'),
       /this must work without a prompt: ssh -l admin 192\.0\.2\.1$/,
     );
   });
 
-  it("keeps the connection that took the place of one which was given up, also when that ends late", async () => {
+  it("don't close the connection that replaced an abandoned one, even if that ends late", async () => {
     const [connections, begun, ends] = ["connections", "begun", "ends"].map((name) => join(folder, name)) as [
       string,
       string,
@@ -71,7 +70,7 @@ describe("machines by ssh that do not let us work", () => {
         `exec sh -c 'echo $$ > ${begun}; until [ -e ${ends} ]; do sleep 0.01; done'`,
         stopping.signal,
       );
-      // By a session of its own, as the shell of the connection is busy.
+      // In its own session, as the connection's shell is busy.
       await way.run(machine, `until [ -s ${begun} ]; do sleep 0.01; done`);
       stopping.abort(new Error("enough"));
       await assert.rejects(givenUp, /enough/);

@@ -7,7 +7,7 @@ import { startServer, type TestServer } from "../http/server.ts";
 const lookup: LookupFunction = (_, __, tell) => tell(null, "127.0.0.1", 4);
 const token = "a-token-of-ours";
 
-describe("a client of Prometheus", () => {
+describe("the Prometheus client", () => {
   let server: TestServer;
   before(async () => {
     server = await startServer((request, response) => {
@@ -31,7 +31,7 @@ describe("a client of Prometheus", () => {
     }
   }
 
-  it("shows its token with each question", async () => {
+  it("sends its token with each query", async () => {
     assert.deepEqual(await asked(token), [{ labels: "", value: 7 }]);
     const { line, headers } = server.requests.at(-1)!;
     assert.deepEqual(
@@ -40,7 +40,7 @@ describe("a client of Prometheus", () => {
     );
   });
 
-  it("says what to do where Prometheus wants a token, or does not take ours, and never shows it", async () => {
+  it("says what to do if the token is missing or rejected, and never prints it", async () => {
     await assert.rejects(
       asked(),
       new QueryRefused("Prometheus answers 401; give prometheus.token in the environment file"),

@@ -1,11 +1,10 @@
 import { chownSync, lutimesSync, renameSync, symlinkSync } from "node:fs";
 
-/** Everybody's "nobody". */
 export const nobody = 65_534;
 
 /**
- * Makes a file what this user may not believe: another user's, where the tests are run by root; else, as only root can
- * give files away, a link.
+ * Makes a file untrustworthy: another user's if the tests run as root, otherwise a link, as only root can give files
+ * away.
  *
  * @param changedAgoMs how old it seems
  */
@@ -19,5 +18,5 @@ export function handOver(path: string, changedAgoMs = 0): void {
   lutimesSync(path, changed, changed);
 }
 
-/** What is said of it. */
+/** The message for such a file. */
 export const notBelieved = /belongs to another user \(uid 65534\)|is a link, and links are not followed/;

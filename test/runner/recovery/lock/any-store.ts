@@ -19,7 +19,7 @@ import { writeDeadRun } from "../dead-run.ts";
 
 const deadPid = (): number => spawnSync(process.execPath, ["-e", "0"]).pid;
 
-/** Real time, and a wall clock that can be ahead. */
+/** Real time, with a wall clock that can be ahead. */
 export function shifted(aheadMs: number): Clock {
   return { ...realClock, wall: () => realClock.wall() + aheadMs };
 }
@@ -30,7 +30,7 @@ export function takeIn(store: LockStore, run: string, more?: More): Promise<Lock
   return takeLock({ environment: sampleEnvironment(), store, run, folder: `/runs/${run}`, clock: realClock, ...more });
 }
 
-/** What is true of a lock wherever it is kept. */
+/** The tests that every lock store must pass. */
 export function describeLocks(name: string, open: () => Promise<{ store: LockStore; end: () => Promise<void> }>): void {
   describe(`the lock of an environment, ${name}`, () => {
     let store: LockStore;
@@ -59,7 +59,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     });
     afterEach(() => end());
 
-    it("on hold, ends the run that is under way, lets none start, and never keeps an undo out", async () => {
+    it("on hold, stops the current run and blocks new ones, but never an undo", async () => {
       const hold = { reason: "incident 42", by: "ada@ops-1", since: "2026-12-01T10:00:00.000Z" };
       const lock = await take("run-1");
       await store.setHold(hold);
@@ -81,7 +81,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       await (await take("run-2")).release();
     });
 
-    it("is given back when a hold is set just as it is taken", async () => {
+    it("is released if a hold is set just as it is taken", async () => {
       const change: LockStore["change"] = async (decide) => (
         await store.setHold({ reason: "just now", by: "ada" }),
         store.change(decide)
@@ -90,13 +90,13 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal(await store.read(), undefined);
     });
 
-    it("lets nothing start where its hold can not be read, but an undo", async () => {
+    it("allows only an undo if the hold can't be read", async () => {
       const blind = { ...store, readHold: () => Promise.reject(new Error("no answer")) };
       await assert.rejects(takeIn(blind, "run-1"), /no answer/);
       await (await takeIn(blind, "run-1", { restoring: true })).release();
     });
 
-    it("keeps a second run out, says who holds it, and is free again after", async () => {
+    it("blocks a second run, names its holder, and is free afterwards", async () => {
       const lock = await take("run-1");
       await assert.rejects(take("run-2"), {
         exitCode: 3,
@@ -110,14 +110,14 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.deepEqual(notes, []);
     });
 
-    it("is got by one of many that want it at once", async () => {
+    it("goes to exactly one of many contenders", async () => {
       const wishes = await Promise.allSettled(Array.from({ length: 8 }, (_, index) => take(`run-${index}`)));
       const got = wishes.filter((wish) => wish.status === "fulfilled");
       assert.equal(got.length, 1);
       await got[0]!.value.release();
     });
 
-    it("outlives a run that died, says how to put back what it left, and ends by itself", async () => {
+    it("outlives a dead run, says how to recover it, and expires", async () => {
       await leftBy({});
       await assert.rejects(
         take("run-2"),
@@ -133,7 +133,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       await (await take("run-2", { clock: shifted(61_000) })).release();
     });
 
-    it("of a dead run is not taken over, however late, while something is left that it broke, wherever its journal is", async () => {
+    it("of a dead run is never taken over while it left something broken, wherever its journal is", async () => {
       const out = await mkdtemp(join(tmpdir(), "firedrill-runs-"));
       try {
         await leftBy({ folder: await writeDeadRun(join(out, "run-1"), { faults: ["f"] }), renewed: longAgo });
@@ -170,7 +170,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       });
     }
 
-    it("says from when on its run may leave something", async () => {
+    it("records from when its run may leave something broken", async () => {
       const lock = await take("run-1");
       assert.equal((await store.read())?.leavesNothing, true);
       await lock.mayBreak();
@@ -180,7 +180,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       await lock.release();
     });
 
-    it("says what a sweep of the platform may not find, also while that is recovered, until it is undone", async () => {
+    it("lists what a sweep may not find, during recovery too, until it is undone", async () => {
       const untagged = [{ fault: "power", byHand: "./power.sh on" }];
       const lock = await take("run-1");
       await lock.mayBreak(untagged);
@@ -198,7 +198,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal(await store.read(), undefined);
     });
 
-    it("says who holds it to whom only wants to see, and stays with them", async () => {
+    it("can be inspected without being taken", async () => {
       assert.deepEqual(await lockStanding(store, realClock), { left: [] });
       assert.equal(await store.read(), undefined);
       await take("run-1");
@@ -208,7 +208,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal((await store.read())!.run, "run-1");
     });
 
-    it("names the runs that came to breaking something, also while one is recovered", async () => {
+    it("names the runs that broke something, during recovery too", async () => {
       const dead = async (): Promise<string[]> => brokenBy((await store.read())!).map(({ run }) => run);
       const lock = await take("run-1");
       assert.deepEqual(await dead(), []);
@@ -219,7 +219,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.deepEqual(await dead(), ["run-2", "run-1"]);
     });
 
-    it("goes back to the dead run from which it was taken over for another, unless all was undone", async () => {
+    it("returns to the dead run that it was taken from, unless everything was undone", async () => {
       await leftBy({});
       const dead = await store.read();
       await (await take("run-0", { restoring: true })).release();
@@ -228,13 +228,13 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal(await store.read(), undefined);
     });
 
-    it("of a dead run is taken over to put that back", async () => {
+    it("of a dead run is taken over for its recovery", async () => {
       await leftBy({});
       await (await take("run-1", { restoring: true })).release();
       assert.equal(await store.read(), undefined);
     });
 
-    it("of a run that lives is not taken over, whatever for and however old", async () => {
+    it("of a live run is never taken over, for any purpose or at any age", async () => {
       await leftBy({ pid: process.pid, renewed: longAgo });
       await assert.rejects(take("run-1", { restoring: true }), /is in progress/);
       await assert.rejects(breakLock(store, "run-1", realClock), /is in progress/);
@@ -242,7 +242,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal((await store.read())?.run, "run-1");
     });
 
-    it("of another machine holds until it is over, and then only if nobody renews it", async () => {
+    it("of another machine is free only once it expires without renewal", async () => {
       await leftBy({ host: "elsewhere" });
       await assert.rejects(take("run-2"), /run run-1 \(process \d+ on elsewhere/);
       await leftBy({ host: "elsewhere", renewed: longAgo });
@@ -255,7 +255,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       }
     });
 
-    it("tells its holder that somebody wants the run to end", async () => {
+    it("passes a stop request to its holder", async () => {
       const lock = await take("run-1");
       assert.equal((await askToStop(store, "kim@desk", realClock))?.run, "run-1");
       await aborted(lock);
@@ -264,7 +264,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal(await askToStop(store, "kim@desk", realClock), undefined, "nobody holds it");
     });
 
-    it("that is removed ends the run, and stays with whom it is now", async () => {
+    it("stops the run if it is removed, and stays with its new holder", async () => {
       const lock = await take("run-1");
       await leftBy({ run: "run-2", pid: process.pid });
       await aborted(lock);
@@ -273,7 +273,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal((await store.read())?.run, "run-2");
     });
 
-    it("is broken for the run that is named, when that is dead", async () => {
+    it("is broken for the named run, if that is dead", async () => {
       await assert.rejects(breakLock(store, "run-1", realClock), /nobody holds/);
       await leftBy({});
       await assert.rejects(breakLock(store, "run-2", realClock), /held by run run-1, not by run-2/);
@@ -281,7 +281,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       assert.equal(await store.read(), undefined);
     });
 
-    it("of a dead run that left nothing is given back", async () => {
+    it("of a dead run that left nothing is released", async () => {
       await leftBy({});
       await freeDeadLock(store, "run-2", realClock);
       assert.equal((await store.read())?.run, "run-1");

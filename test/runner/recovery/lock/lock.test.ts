@@ -29,7 +29,7 @@ describeLocks("in a file", async () => {
 });
 
 describe("the lock of an environment", () => {
-  it("is renewed while it is held, and not lost while it cannot be looked at", async () => {
+  it("is renewed while held, and not lost while it can't be read", async () => {
     const memory = memoryStore();
     const store = { ...memory };
     const notes: string[] = [];
@@ -59,7 +59,7 @@ describe("the lock of an environment", () => {
     });
   }
 
-  it("keeps other runs out between two attempts to undo, and lets whoever undoes take over", async () => {
+  it("blocks other runs between undo attempts, but can be taken over for an undo", async () => {
     const store = memoryStore();
     const undo = () => takeIn(store, "broken", { restoring: true, undoing: true });
     await (await takeIn(store, "broken")).leave();
@@ -75,7 +75,7 @@ describe("the lock of an environment", () => {
     assert.equal(await store.read(), undefined);
   });
 
-  it("that a crash left half-written is taken over; a change that never ended, too", async () => {
+  it("is taken over if a crash left it half-written or mid-update", async () => {
     const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
     const path = join(folder, "lock");
     await writeFile(path, '{"run":"de');
@@ -104,12 +104,12 @@ describe("the lock of an environment", () => {
     });
   }
 
-  it("that cannot be made is an error, not a go-ahead", async () => {
+  it("fails closed if it can't be created", async () => {
     const store = fileStore("/no/such/folder/lock", realClock);
     await assert.rejects(takeIn(store, "run-1"), /the lock .* can't be taken: ENOENT/);
   });
 
-  it("is another one for another platform", () => {
+  it("is separate for each platform", () => {
     const [one, other] = ["a", "b"].map(
       (name) => lockStore(sampleEnvironment({ name }), { variables: process.env } as World, realClock).where,
     );

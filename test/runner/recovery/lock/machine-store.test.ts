@@ -19,7 +19,7 @@ import { describeLocks, takeIn, until } from "./any-store.ts";
 
 const name = lockName("0123456789abcdef");
 
-/** A machine of its own: a temporary folder that all share, and the folder that comes with a login. */
+/** A fake machine: a shared temporary folder, and the login's runtime folder. */
 function machine(): { shared: string; login: string; store: LockStore; end(): void } {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-machine-"));
   const [shared, login] = [join(folder, "tmp"), join(folder, "login")];
@@ -40,14 +40,14 @@ describeLocks("on a machine", async () => {
   return { store, end: async () => end() };
 });
 
-describe("the lock of an environment, on a machine with others", () => {
+describe("the lock of an environment, on a shared machine", () => {
   let here: ReturnType<typeof machine>;
   beforeEach(() => void (here = machine()));
   afterEach(() => here.end());
-  /** As version 0.1 has it. */
+  /** As in version 0.1. */
   const released = (): LockStore => fileStore(join(here.shared, name), realClock);
 
-  it("is in a folder that nobody else can look into", async () => {
+  it("is in a private folder", async () => {
     const lock = await takeIn(here.store, "run-1");
     assert.equal(here.store.where, `lock ${join(here.login, "firedrill/.locks", name)}`);
     for (const path of ["firedrill", "firedrill/.locks"])
@@ -56,7 +56,7 @@ describe("the lock of an environment, on a machine with others", () => {
     assert.deepEqual([...readdirSync(join(here.login, "firedrill/.locks")), ...readdirSync(here.shared)], []);
   });
 
-  it("is named by a file that is there, for who has another folder of their own", async () => {
+  it("is named by an existing file, for a user whose own folder differs", async () => {
     const lock = await takeIn(here.store, "run-1");
     const elsewhere = join(here.login, "other");
     mkdirSync(elsewhere, { mode: 0o700 });
@@ -67,7 +67,7 @@ describe("the lock of an environment, on a machine with others", () => {
     await lock.release();
   });
 
-  it("keeps version 0.1 out, and is kept out by it", async () => {
+  it("excludes version 0.1, and is excluded by it", async () => {
     const ours = await takeIn(here.store, "run-1");
     await assert.rejects(takeIn(released(), "run-2"), /run run-1 .* is in progress/);
     await ours.release();
@@ -84,7 +84,7 @@ describe("the lock of an environment, on a machine with others", () => {
     await theirs.release();
   });
 
-  it("is one for a user with and without a login", async () => {
+  it("is the same for a user with and without a login", async () => {
     const lock = await takeIn(here.store, "run-1");
     await assert.rejects(
       takeIn(machineStore(name, { TMPDIR: here.shared }, realClock), "run-2"),
@@ -93,7 +93,7 @@ describe("the lock of an environment, on a machine with others", () => {
     await lock.release();
   });
 
-  it("outlives the folder that came with the login", async () => {
+  it("outlives the login's runtime folder", async () => {
     const lock = await takeIn(here.store, "run-1");
     rmSync(here.login, { recursive: true });
     await assert.rejects(takeIn(here.store, "run-2"), /run run-1 .* is in progress/);
@@ -104,7 +104,7 @@ describe("the lock of an environment, on a machine with others", () => {
     await lock.release();
   });
 
-  it("of another user's run keeps a run out, whatever the file says, but no undo", async () => {
+  it("of another user blocks a run, whatever the file says, but not an undo", async () => {
     const path = join(here.shared, name);
     writeFileSync(path, "whatever");
     handOver(path);
@@ -118,7 +118,7 @@ describe("the lock of an environment, on a machine with others", () => {
     assert.equal(readFileSync(path, "utf8"), "whatever");
   });
 
-  it("of another user's run that nobody renews any more is told of, and in nobody's way", async () => {
+  it("of another user is reported but blocks nothing once it is no longer renewed", async () => {
     const path = join(here.shared, name);
     writeFileSync(path, "whatever");
     handOver(path, 61_000);
@@ -129,7 +129,7 @@ describe("the lock of an environment, on a machine with others", () => {
     assert.ok(existsSync(path));
   });
 
-  it("of a run that died is no longer held when its number is that of another process", async () => {
+  it("of a dead run is free even if its pid was reused", async () => {
     const lock = await takeIn(here.store, "run-1");
     await here.store.change((held) => held && { ...held, startTime: held.startTime! - 1 });
     await assert.rejects(takeIn(here.store, "run-2"), /run run-1 died holding the lock/);
