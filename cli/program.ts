@@ -72,9 +72,13 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
       if (needs && name in given && !(needs in given))
         throw new UsageError(`${flagOf(name)} only applies together with ${flagOf(needs)}`);
     choose(async () => {
-      const use = declared.platform?.(given as never);
-      if (use || "envFrom" in given) await (await import("./platform/settle-platform.ts")).settlePlatform(given, use);
-      return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
+      try {
+        const use = declared.platform?.(given as never);
+        if (use || "envFrom" in given) await (await import("./platform/settle-platform.ts")).settlePlatform(given, use);
+        return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
+      } catch (error) {
+        throw await (await import("./terminal/mistyped.ts")).withNearestName(error, given, parser.processedArgs);
+      }
     });
   });
 }

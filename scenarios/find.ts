@@ -3,7 +3,7 @@ import { readdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { nearest } from "./nearest.ts";
 import { ScenarioError } from "./problem.ts";
-import { FileRefused, readWhole, refuseWayOut, textOf } from "./read-file.ts";
+import { FileRefused, nearestPath, readWhole, refuseWayOut, textOf } from "./read-file.ts";
 import { sizeLimitBytes } from "./yaml-tree.ts";
 
 export interface DrillFile {
@@ -50,14 +50,17 @@ export async function findDrill(nameOrPath: string): Promise<DrillFile> {
       catalogueName: inCatalogue ? basename(path, ".yaml") : undefined,
     };
   } catch (error) {
-    throw new ScenarioError(nameOrPath, [{ at: null, text: await whyNot(nameOrPath, error) }], { cause: error });
+    // Without its cause, or the command line would replace this suggestion with the nearest file of any kind.
+    throw new ScenarioError(nameOrPath, [{ at: null, text: await whyNot(nameOrPath, error) }]);
   }
 }
 
 async function whyNot(nameOrPath: string, error: unknown): Promise<string> {
   if (!(error instanceof FileRefused)) throw error;
   if (error.code !== "ENOENT") return `the drill ${nameOrPath} ${error.message}`;
-  const near = nearestDrills(basename(nameOrPath, ".yaml"), await catalogue());
+  const own = nearestPath(nameOrPath);
+  const near =
+    own && /\.(?:ya?ml|json)$/.test(own) ? [own] : nearestDrills(basename(nameOrPath, ".yaml"), await catalogue());
   return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? "give a path, or a name that firedrill list drills shows" : `did you mean ${near.join(" or ")}?`}`;
 }
 

@@ -13,17 +13,20 @@ export function nearest(word: string, known: readonly string[]): string | undefi
   return best;
 }
 
+/** `did you mean x?`; undefined if no other word is close. */
+export function meant(word: string, known: readonly string[]): string | undefined {
+  const near = nearest(word, known);
+  return near === undefined || near === word ? undefined : `did you mean ${near}?`;
+}
+
 /** `did you mean x?`, or all known words if none is close. */
 export function suggest(word: string, known: readonly string[], what: string): string {
-  const near = nearest(word, known);
-  const list = known.length > 0 ? `${what}: ${known.join(", ")}` : `there are no ${what}`;
-  return near === undefined ? list : `did you mean ${near}?`;
+  return meant(word, known) ?? (known.length > 0 ? `${what}: ${known.join(", ")}` : `there are no ${what}`);
 }
 
 /** The same, for a value that has to be one of a few. */
 export function suggestOne(word: string, known: readonly string[]): string {
-  const near = nearest(word, known);
-  return near === undefined ? `give one of ${known.join(", ")}` : `did you mean ${near}?`;
+  return meant(word, known) ?? `give one of ${known.join(", ")}`;
 }
 
 /** Counts insertions, deletions, substitutions and swaps of neighbours. */

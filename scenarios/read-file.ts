@@ -1,6 +1,7 @@
-import { constants } from "node:fs";
+import { constants, existsSync, globSync } from "node:fs";
 import { open, realpath, type FileHandle } from "node:fs/promises";
-import { basename, dirname, relative, resolve, sep } from "node:path";
+import { basename, dirname, extname, join, relative, resolve, sep } from "node:path";
+import { nearest } from "./nearest.ts";
 
 /** A file that can't be used. The message follows the file's name: `is a folder; give a file`. */
 export class FileRefused extends Error {
@@ -88,6 +89,26 @@ export async function refuseWayOut(path: string): Promise<void> {
   throw new FileRefused(
     `is a link that leads out of ${relative(".", project) || basename(project)}; give the file itself`,
   );
+}
+
+/**
+ * The existing path that somebody most likely meant by one that doesn't exist.
+ *
+ * @param folders where else to look for a bare name
+ */
+export function nearestPath(path: string, ...folders: readonly string[]): string | undefined {
+  const [own, name] = [dirname(path), basename(path)];
+  const folder = existsSync(own) || own === path ? own : nearestPath(own);
+  if (folder === undefined) return undefined;
+  const paths = [...(name === path ? folders : []), folder]
+    .flatMap((cwd) => globSync("*", { cwd }).map((entry) => join(cwd, entry)))
+    .filter(
+      (one) => resolve(one) !== resolve(path) && (extname(name) === "" || nearest(extname(name), [extname(one)])),
+    );
+  // A shared extension doesn't make two names alike.
+  const stem = (one: string): string => basename(one).replace(/\.[a-z]+$/, "");
+  const near = nearest(stem(name), paths.map(stem));
+  return paths.find((one) => stem(one) === near);
 }
 
 function unreadable(error: unknown): FileRefused {

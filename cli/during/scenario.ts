@@ -5,6 +5,7 @@ import { workOfCommand } from "../../runner/judging/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { loadScenario } from "../../scenarios/load.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import { sloForms, type Scenario, type Slo } from "../../scenarios/schema.ts";
 
 /** What is measured: a command, by its recorded name, or other people's work for so many milliseconds. */
@@ -35,6 +36,10 @@ export function scenarioFor(
   kinds: Kinds,
 ): Scenario {
   const watched = probes.length === 0 ? usualProbes(environment, groups) : Object.fromEntries(probes.map(asProbe));
+  for (const text of probes) {
+    const hint = meant(text.trim().split(/\s/)[0]!, Object.keys(kinds.probes));
+    if (hint) throw new ExpectedError(`--probe is "${text}"; ${hint}`);
+  }
   const names = Object.keys(watched);
   if (names.length === 0)
     throw new ExpectedError(
@@ -150,8 +155,12 @@ function asProbe(text: string, index: number): [string, { kind: string }] {
 
 function objectiveIn(text: string): object {
   const value: unknown = parse(text.includes(":") ? text : `${text}: true`);
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
-  throw new ExpectedError(`--objective is "${text}"; give an SLO form and its limit, such as 'longestOutage: 5s'`);
+  const isMapping = typeof value === "object" && value !== null && !Array.isArray(value);
+  const hint = isMapping
+    ? !sloForms.some((form) => form in value) && meant(Object.keys(value)[0]?.split(" ")[0] ?? "", sloForms)
+    : "give an SLO form and its limit, such as 'longestOutage: 5s'";
+  if (hint) throw new ExpectedError(`--objective is "${text}"; ${hint}`);
+  return value as object;
 }
 
 /** What an objective is about, without its limit: `downtime`, `error budget`. */

@@ -17,15 +17,18 @@ import {
 import { count, exitCodes, ExpectedError, messageOf, realClock, type ExitCode } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
 import { journalFileName, verifyRun, type Receipt, type VerifiedRun } from "../../runner/journal/index.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { reportOf } from "../report/judged-run.ts";
 import { mayPass, momentOf, readEach } from "../history/read-runs.ts";
 import { runningNow } from "../platform/locks.ts";
+import { noSuchFolder } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
 import { EvidenceFolder } from "./folder.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
 import type { evidence as declared } from "./command.ts";
+import { requireSigners } from "./verify.ts";
 
 /** Writes a folder that an auditor can read and check without firedrill. Returns 0 whatever the verdicts. */
 export async function evidenceCommand({
@@ -42,7 +45,8 @@ export async function evidenceCommand({
   const untilMs = until === undefined ? realClock.wall() : momentOf("--until", until);
   if (fromMs >= untilMs)
     throw new ExpectedError(`--since is ${since}, which is not before ${until ?? "now"}; give an earlier time`);
-  if (!existsSync(kept)) throw new ExpectedError(`there is no folder ${kept}; specify where runs are kept with --runs`);
+  if (!existsSync(kept)) throw noSuchFolder(kept, "--runs");
+  await requireSigners(signers);
   const chosen = env !== undefined && existsSync(env) ? (await chooseEnvironment({ env }))?.environment : undefined;
   const isOf = ({ platform, environment }: TestedRun): boolean =>
     env === undefined || (chosen ? platform === platformKey(chosen) : environment === env);
@@ -105,7 +109,7 @@ export async function evidenceCommand({
     // Otherwise a typo would pass for proof that nothing was tested.
     if (evidence.runs.length === 0 && others.size > 0)
       throw new ExpectedError(
-        `--env is ${env}, which has no runs in this period; there are runs in ${[...others].join(", ")}`,
+        `--env is ${env}, which has no runs in this period; ${meant(env!, [...others]) ?? `there are runs in ${[...others].join(", ")}`}`,
       );
     await folder.finish(evidence, chosen?.signingKey);
     print(closing(evidence, folder.path));

@@ -1,7 +1,8 @@
 import { existsSync, statSync } from "node:fs";
+import { access } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { dayFileName } from "../../runner/campaigns/index.ts";
-import { count, exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
+import { count, exitCodes, ExpectedError, messageOf, type ExitCode } from "../../runner/core/index.ts";
 import {
   journalFileName,
   previousOf,
@@ -11,6 +12,7 @@ import {
   type VerifiedRun,
 } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
+import { noSuchFolder, noSuchRun } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
 import { knownReceipts, notHere } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
@@ -26,13 +28,10 @@ const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...d
  */
 export async function verifyCommand(name: string | undefined, options: VerifyOptions): Promise<ExitCode> {
   const { out } = options;
+  await requireSigners(options.signers);
   const path = name === undefined ? undefined : [join(out, name), name].find((one) => existsSync(one));
-  if (name !== undefined && path === undefined)
-    throw new ExpectedError(
-      `there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`,
-    );
-  if (path === undefined && !existsSync(out))
-    throw new ExpectedError(`there is no folder ${out}; specify where runs are kept with --out`);
+  if (name !== undefined && path === undefined) throw noSuchRun(name, out);
+  if (path === undefined && !existsSync(out)) throw noSuchFolder(out, "--out");
   const journals =
     path === undefined
       ? (await runNames(out)).flatMap((one) => journalIn(join(out, one)) ?? [])
@@ -45,6 +44,16 @@ export async function verifyCommand(name: string | undefined, options: VerifyOpt
       throw new ExpectedError(`${path} is not a journal of a run; give the folder of a run, or of a game day`);
   }
   return exitCodes.held;
+}
+
+/** Otherwise a mistyped file would make every unsigned record count as changed. */
+export async function requireSigners(file: string | undefined): Promise<void> {
+  try {
+    if (file !== undefined) await access(file);
+  } catch (cause) {
+    const message = `${file} can't be read: ${messageOf(cause)}; give an allowed signers file, as used by git`;
+    throw new ExpectedError(message, undefined, { cause });
+  }
 }
 
 function journalIn(folder: string): string | undefined {

@@ -19,6 +19,7 @@ import {
 } from "../../runner/forecast/index.ts";
 import { readKubeconfig } from "../../runner/platform/index.ts";
 import { readDocument } from "../../scenarios/document.ts";
+import { suggest } from "../../scenarios/nearest.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -115,7 +116,7 @@ async function namedPlatform({
   }
   if (options.env !== undefined || options.lab !== undefined)
     throw new ExpectedError("give only one of --kubeconfig, --env and --lab");
-  const chosen = context ?? (await currentContext(kubeconfig));
+  const chosen = await contextOf(kubeconfig, context);
   return {
     environment: environmentSchema.parse({
       name: chosen,
@@ -125,9 +126,14 @@ async function namedPlatform({
   };
 }
 
-/** It may change at any time, which is harmless when only reading. */
-async function currentContext(kubeconfig: string): Promise<string> {
-  const { currentContext: name } = await readKubeconfig(kubeconfig, "");
+/** The current context may change at any time, which is harmless when only reading. */
+async function contextOf(kubeconfig: string, named: string | undefined): Promise<string> {
+  const { currentContext, contexts } = await readKubeconfig(kubeconfig, "");
+  if (named !== undefined && !contexts.has(named))
+    throw new ExpectedError(
+      `${kubeconfig} has no context ${named}; ${suggest(named, [...contexts.keys()], "contexts")}`,
+    );
+  const name = named ?? currentContext;
   if (name === undefined) throw new ExpectedError(`${kubeconfig} has no current context; name one with --context`);
   return name;
 }

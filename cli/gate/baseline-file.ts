@@ -32,6 +32,8 @@ function textAt(path: string): string {
   } catch (error) {
     throw new ExpectedError(
       `the baseline ${path} can't be read: ${messageOf(error)}; make one with: firedrill baseline update`,
+      undefined,
+      { cause: error },
     );
   }
 }

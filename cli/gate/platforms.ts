@@ -2,6 +2,7 @@ import { dirname, join, resolve } from "node:path";
 import type { GateDrill } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import type { Suite, SuitePlatform } from "../../scenarios/suite.ts";
 import { requireEnvironment, ownLab } from "../platform/environment-file.ts";
 import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
@@ -122,6 +123,8 @@ export function namedPlatforms(words: PlatformWords, known: readonly string[]): 
       }
       const said = `--${flag} ${word}`;
       if (!known.includes(name)) {
+        const hint = meant(name, known);
+        if (hint) throw new ExpectedError(`${said} is for the environment ${name}; ${hint}`);
         const there =
           known.length === 0 ? "none of the drills names an environment" : `the suite has ${known.join(", ")}`;
         throw new ExpectedError(

@@ -1,10 +1,11 @@
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { nameOfRun } from "../../reports/gate/text.ts";
 import { roundsOf, type GateDrill, type GateEvent, type GateResult } from "../../runner/campaigns/index.ts";
 import { ExpectedError, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import { isRunId, runId } from "../../runner/journal/index.ts";
+import { noSuchRun } from "../terminal/mistyped.ts";
 
 const fileName = "gate.json";
 
@@ -66,6 +67,8 @@ export function readRecord(out: string, gate?: string): GateRecord {
     throw new ExpectedError(
       `there is no gate in ${out}; run one first: firedrill gate …, or specify its folder with --out`,
     );
+  if (!existsSync(join(out, name)))
+    throw noSuchRun(name, out, "give the name of a gate, as firedrill history shows it");
   const path = join(out, name, fileName);
   try {
     return recordSchema.parse(JSON.parse(readFileSync(path, "utf8")));

@@ -6,6 +6,7 @@ import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { readBaseline } from "../gate/baseline-file.ts";
 import { readRecord } from "../gate/record.ts";
+import { noSuchRun } from "../terminal/mistyped.ts";
 import { terminalColumns, visibleLines, warn } from "../terminal/output.ts";
 import { summedRun } from "./summaries.ts";
 import type { OptionsOf } from "../options.ts";
@@ -68,10 +69,7 @@ async function sideOf(text: string, out: string): Promise<Side> {
 /** A run's folder, or those of all runs of a gate. */
 function foldersOf(name: string, out: string): string[] {
   const folder = [name, join(out, name)].find(isFolder);
-  if (folder === undefined)
-    throw new ExpectedError(
-      `there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`,
-    );
+  if (folder === undefined) throw noSuchRun(name, out);
   if (!existsSync(join(folder, "gate.json"))) return [folder];
   const kept = dirname(folder);
   return readRecord(kept, basename(folder)).runs.map(({ run }) => join(kept, run));

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { historyText } from "../../reports/past/history-text.ts";
 import { indexPage } from "../../reports/past/index-page.ts";
@@ -7,9 +8,10 @@ import { listingOf, trendOf, type Filter, type Listing } from "../../runner/camp
 import { ExpectedError, replaceFile } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { nearest } from "../../scenarios/nearest.ts";
-import type { OptionsOf } from "../options.ts";
+import { meant } from "../../scenarios/nearest.ts";
+import { out as usualOut, type OptionsOf } from "../options.ts";
 import { styleFor } from "../report/judged-run.ts";
+import { noSuchFolder } from "../terminal/mistyped.ts";
 import { print, printJson, warn, writing } from "../terminal/output.ts";
 import type { history } from "./command.ts";
 import { mayPass, momentOf, readRuns } from "./read-runs.ts";
@@ -27,8 +29,18 @@ export async function historyCommand(options: Options): Promise<void> {
   };
   const { runs, ...rest } = await readRuns(out, mayPass(filter));
   const listing = listingOf(runs, rest, filter);
+  const hint = drill !== undefined && listing.runs.length === 0 && (await drillMeant(drill, out));
+  if (hint) warn(`there is no run of ${drill} in ${out}; ${hint}`);
+  if (out !== usualOut.default && !existsSync(out)) warn(noSuchFolder(out, "--out").message);
   const trends = html ? await writeTrends(out, listing) : new Map<string, string>();
   await show(listing, options, { file: "index.html", page: (data) => indexPage(data, trends), text: historyText });
+}
+
+async function drillMeant(drill: string, out: string): Promise<string | undefined> {
+  return meant(
+    drill,
+    (await runNames(out)).flatMap((name) => partsOfRunName(name)?.drill ?? []),
+  );
 }
 
 /** Returns the file names by drill. */
@@ -52,11 +64,7 @@ export async function trendCommand(drill: string, options: Options): Promise<voi
   for (const { folder, why } of odd) warn(`${folder} is left out: ${why}`);
   const own = runs.filter(({ summary }) => summary.drill === drill);
   if (own.length === 0) {
-    const near = nearest(
-      drill,
-      (await runNames(out)).flatMap((name) => partsOfRunName(name)?.drill ?? []),
-    );
-    const hint = near && near !== drill ? `did you mean ${near}?` : "firedrill history lists the existing runs";
+    const hint = (await drillMeant(drill, out)) ?? "firedrill history lists the existing runs";
     throw new ExpectedError(`there is no run of ${drill} in ${out}; ${hint}`);
   }
   const trend = trendOf(

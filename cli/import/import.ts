@@ -79,7 +79,7 @@ async function textOf(file: string): Promise<string> {
   try {
     return await readText(file, mostBytes);
   } catch (error) {
-    if (error instanceof FileRefused) throw new ExpectedError(`${file} ${error.message}`);
+    if (error instanceof FileRefused) throw new ExpectedError(`${file} ${error.message}`, undefined, { cause: error });
     throw error;
   }
 }

@@ -2,6 +2,7 @@ import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { readKubeconfig } from "../../runner/platform/index.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import { lookAt, mark, type Part } from "./part.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
@@ -43,7 +44,8 @@ async function contextOf(kubeconfig: string, named: string | undefined): Promise
     throw new ExpectedError(`the kubeconfig ${kubeconfig} has no context, so it names no cluster`);
   const chosen = named ?? (names.length === 1 ? names[0] : undefined);
   if (chosen !== undefined && names.includes(chosen)) return chosen;
+  const hint = (named && meant(named, names)) || `choose one with --context: ${names.join(", ")}`;
   throw new ExpectedError(
-    `the kubeconfig ${kubeconfig} has ${named === undefined ? "several contexts" : `no context ${named}`}; choose one with --context: ${names.join(", ")}`,
+    `the kubeconfig ${kubeconfig} has ${named === undefined ? "several contexts" : `no context ${named}`}; ${hint}`,
   );
 }

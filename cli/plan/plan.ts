@@ -31,7 +31,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { optionWords, platformWords } from "../terminal/arguments.ts";
+import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { canRun } from "../drills/fitting-drills.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { expectationsFor } from "../run/expected.ts";
@@ -48,7 +48,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const kinds = await loadKinds();
   const { scenario } = await chooseDrill(name, kinds, options);
   const chosen = await chooseEnvironment(options);
-  if (!chosen) return planForLab(scenario, kinds, options);
+  if (!chosen) return planForLab(name, scenario, kinds, options);
   const { environment, file } = chosen;
 
   const seed = options.seed ?? randomSeed();
@@ -109,7 +109,12 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
 }
 
 /** Without an environment, the plan is made for the description of the lab that `firedrill run` would start. */
-async function planForLab(scenario: Scenario, kinds: Kinds, options: OptionsOf<typeof declared>): Promise<number> {
+async function planForLab(
+  drill: string,
+  scenario: Scenario,
+  kinds: Kinds,
+  options: OptionsOf<typeof declared>,
+): Promise<number> {
   const seed = options.seed ?? randomSeed();
   const { environment, prepared: seen } = await (
     await import("./described-lab.ts")
@@ -122,11 +127,11 @@ async function planForLab(scenario: Scenario, kinds: Kinds, options: OptionsOf<t
     asks: askedServices(scenario, kinds, seen),
   };
   const columns = terminalColumns(process.stdout);
-  const next = factLines(
-    "next",
-    "nothing was started; firedrill run starts a lab, and --env plans for your own platform",
-    columns,
-  );
+  const run = shellWords(["firedrill", "run", ...drillWords({ drill, set: options.set, seed }, [], undefined)]);
+  const next = [
+    ...factLines("next", `nothing was started; to run it in a lab, with the same seed: ${run}`, columns),
+    ...factLines("", "to plan for your own platform, add --env", columns),
+  ];
   process.stdout.write(
     options.json
       ? planJson(scenario, environment, prepared, seed)

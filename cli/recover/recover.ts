@@ -21,6 +21,7 @@ import {
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { chooseEnvironment, needsConfirming } from "../platform/environment-file.ts";
+import { noSuchRun } from "../terminal/mistyped.ts";
 import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
 import { ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
@@ -177,9 +178,7 @@ async function findRun(name: string | undefined, out: string): Promise<LeftRun |
   if (name !== undefined) {
     const folder = [join(out, name), name].find((one) => existsSync(join(one, journalFileName)));
     if (folder !== undefined) return readRun(folder);
-    throw new ExpectedError(
-      `there is no run ${name} in ${out}, and ${name} is not the folder of a run; specify where runs are kept with --out`,
-    );
+    throw noSuchRun(name, out);
   }
   const left = await leftRuns(out);
   const own = left.find(({ folder }) => journalNotOurs(folder) === undefined);

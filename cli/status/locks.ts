@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { breakLock, endsAt, isAlive, isOver, type LockRecord } from "../../runner/recovery/index.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { heldLocks, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
@@ -17,8 +18,14 @@ export async function locksCommand(options: OptionsOf<typeof status>): Promise<n
     const { breakLock: run } = options;
     if (run !== undefined) {
       const one = held.find(({ record }) => record.run === run);
-      if (!one)
-        throw new ExpectedError(`run ${run} holds no lock here; firedrill status --locks lists the current locks`);
+      if (!one) {
+        const hint =
+          meant(
+            run,
+            held.map(({ record }) => record.run),
+          ) ?? "firedrill status --locks lists the current locks";
+        throw new ExpectedError(`run ${run} holds no lock here; ${hint}`);
+      }
       const { where } = one.store;
       await breakLock(one.store, run, realClock);
       print(`broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(one.record.folder)}`);

@@ -16,6 +16,7 @@ import {
   type LockRecord,
   type LockStore,
 } from "../../runner/recovery/index.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import type { OptionsOf } from "../options.ts";
 import { heldLocks, holdsIn, ownRuns, withStores } from "../platform/locks.ts";
@@ -37,10 +38,14 @@ export async function stopCommand(options: OptionsOf<typeof declared>): Promise<
   return withStores(options, async (stores) => {
     const all = await heldLocks(stores);
     const held = options.run === undefined ? all : all.filter(({ record }) => record.run === options.run);
-    if (held.length === 0 && options.run !== undefined)
-      throw new ExpectedError(
-        `run ${options.run} is not under way here; firedrill status --locks shows those that are`,
-      );
+    if (held.length === 0 && options.run !== undefined) {
+      const hint =
+        meant(
+          options.run,
+          all.map(({ record }) => record.run),
+        ) ?? "firedrill status --locks shows those that are";
+      throw new ExpectedError(`run ${options.run} is not under way here; ${hint}`);
+    }
     if (held.length === 0) {
       print(
         `nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover`,

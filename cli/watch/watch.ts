@@ -15,6 +15,7 @@ import { chooseEnvironment } from "../platform/environment-file.ts";
 import { recordsIn, withStores } from "../platform/locks.ts";
 import { closingText, reportOf } from "../report/judged-run.ts";
 import { platformWords } from "../terminal/arguments.ts";
+import { noSuchRun } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
 import { thisProgram } from "../terminal/processes.ts";
 import type { watch } from "./command.ts";
@@ -167,10 +168,7 @@ async function folderOf(run: string | undefined, out: string): Promise<string> {
     return resolve(out, newest);
   }
   const found = [resolve(run), resolve(out, run)].find((folder) => existsSync(join(folder, journalFileName)));
-  if (found === undefined)
-    throw new ExpectedError(
-      `there is no run ${run}: it is not in ${out}, and is not a folder with a ${journalFileName}`,
-    );
+  if (found === undefined) throw noSuchRun(run, out);
   return found;
 }
 

@@ -198,6 +198,8 @@ function reading<T>(path: string, how: () => T): T {
   try {
     return how();
   } catch (error) {
-    throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the file of a history`);
+    throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the file of a history`, undefined, {
+      cause: error,
+    });
   }
 }

@@ -194,11 +194,7 @@ describe("the command line", () => {
       () => ["plan", "etcd-member-loss", "--env", file("e.yaml", "name: x\nenter: { pid: 1, startTime: 1 }\n")],
       /process 1, whose namespaces this platform uses, is gone/,
     ],
-    [
-      "a run that is not there",
-      () => ["report", join(folder, "no")],
-      /can't be read: ENOENT.*give the folder of a run/,
-    ],
+    ["a run that is not there", () => ["report", join(folder, "no")], /there is no run \S+ in runs; give its folder/],
     ["a sweep of nowhere", () => ["recover", "--sweep"], /specify the platform to sweep with --env or --lab/],
     [
       "a sweep of one run",
@@ -208,7 +204,7 @@ describe("the command line", () => {
     [
       "a run to recover that is not there",
       () => ["recover", "20260101T000000Z-a-drill-cafe", "--out", folder],
-      /there is no run 20260101T000000Z-a-drill-cafe in .*; specify where runs are kept with --out/,
+      /there is no run 20260101T000000Z-a-drill-cafe in .*; give its folder, or specify where runs are kept with --out/,
     ],
     [
       "a platform that lacks what the drill breaks",

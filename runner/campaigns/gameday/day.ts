@@ -240,7 +240,9 @@ export async function readDay(folder: string): Promise<DayEntry[]> {
   try {
     text = await readFile(path, "utf8");
   } catch (error) {
-    throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the folder of a game day`);
+    throw new ExpectedError(`${path} can't be read: ${messageOf(error)}; give the folder of a game day`, undefined, {
+      cause: error,
+    });
   }
   return parseDay(text, path);
 }

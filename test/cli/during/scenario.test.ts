@@ -132,7 +132,8 @@ describe("the drill around a command", () => {
   it("explains bad options", () => {
     assert.throws(() => of({}), /has nothing to watch.*--probe 'http/);
     assert.throws(() => of({ etcd }, { probes: ["http"] }), /--probe is "http"; give 'http <url>'/);
-    assert.throws(() => of({ etcd }, { probes: ["etcd-rite"] }), /did you mean etcd-write/);
+    assert.throws(() => of({ etcd }, { probes: ["etcd-rite"] }), /is "etcd-rite"; did you mean etcd-write\?$/);
+    assert.throws(() => of({ etcd }, { objectives: ["longestOutge: 5s"] }), /5s"; did you mean longestOutage\?$/);
     assert.throws(() => of({ etcd }, { objectives: ["longestOutage 5s"] }), /longestOutage 5s is not known here/);
   });
 });
