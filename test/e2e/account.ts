@@ -4,10 +4,10 @@ import { labNormalForm } from "../../lab/index.ts";
 
 const settlesWithinMs = 20_000;
 
-/** The whole state of a lab's AWS, but for which machine it is that does a job: what a drill has to leave as it was. */
+/** The state of a lab's AWS, apart from which instance does which job: what a drill must leave unchanged. */
 export const accountOf = (lab: string): Promise<unknown> => labNormalForm(lab);
 
-/** Waits until the account is as it was: a group may still be forgetting an instance that it has replaced. */
+/** Polls, since a group may still list an instance that it has replaced. */
 export async function expectAccount(lab: string, before: unknown): Promise<void> {
   const deadline = Date.now() + settlesWithinMs;
   for (;;) {

@@ -13,7 +13,7 @@ for (const [index, line] of lines.entries()) {
     await once(process.stdin, "data");
     process.stdin.destroy();
   }
-  // In two pieces: who follows must not take half a line for one.
+  // In two pieces: a follower must not mistake half a line for a whole one.
   appendFileSync(to, line.slice(0, 20));
   appendFileSync(to, `${line.slice(20)}\n`);
   if (index % 10 === 0) await pause(Number(everyMs));

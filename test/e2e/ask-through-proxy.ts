@@ -1,7 +1,6 @@
 /**
- * A program that tests run where the lab's machines are: it sends requests through proxies, all at once, and prints
- * what came. Its argument is a list of `{ proxy, url, method?, body? }` in JSON; it prints a list of `{ status,
- * headers, text }`, with status 0 for no answer.
+ * Run inside a lab: sends requests through proxies, all at once. Takes a JSON list of `{ proxy, url, method?, body? }`,
+ * and prints a list of `{ status, headers, text }`, with status 0 for no answer.
  */
 import { request, type IncomingHttpHeaders } from "node:http";
 

@@ -1,6 +1,6 @@
 import { chromium, type Browser } from "playwright-core";
 
-/** The system's Chromium, without a window and with nothing of its own to ask the network for. */
+/** The system's Chromium, headless and without background networking. */
 export function launchBrowser(): Promise<Browser> {
   const args = [
     "--no-sandbox",

@@ -1,4 +1,4 @@
-/** A Deployment of pods that burn all the CPU that their limit of 500m lets them have. */
+/** Pods that use all the CPU that their 500m limit allows. */
 export function busyDeployment(replicas: number): object {
   const labels = { app: "busy" };
   const resources = { limits: { cpu: "500m" }, requests: { cpu: "50m" } };

@@ -9,10 +9,10 @@ import type { LabSort } from "./shared-lab.ts";
 
 const vocabulary = await loadKinds();
 
-/** With which the catalogue is run, in the lab and in simulated time: both have to come to the same verdict. */
+/** Used both in the lab and in simulated time, which must reach the same verdict. */
 export const catalogueSeed = 1;
 
-/** The drills of the catalogue that need a lab of that sort, or that no lab can run. */
+/** `none` gives the drills that no lab can run. */
 export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
   const all = await Promise.all(
     (await catalogue()).map(async (name) => loadScenario((await findDrill(name)).text, { file: name, vocabulary })),
@@ -24,12 +24,12 @@ export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
   });
 }
 
-/** A value for each of a drill's parameters of which the name ends so: what is only waited for is short in a test. */
+/** Sets every parameter whose name has this ending, to shorten waits in tests. */
 export function setAll({ parameters }: Scenario, ending: `-${string}`, value: string): string[] {
   return Object.keys(parameters).flatMap((name) => (name.endsWith(ending) ? [`${name}=${value}`] : []));
 }
 
-/** A drill on a platform that is wrong in one way, or in several at once, and all that has to go wrong then. */
+/** A drill on a sabotaged platform, and the failures that must follow. */
 export interface SabotagedDrill {
   readonly drill: Scenario;
   readonly sabotage: readonly string[];
@@ -44,8 +44,8 @@ export function sabotaged(drills: readonly Scenario[]): SabotagedDrill[] {
 }
 
 /**
- * How long is waited for what won't come back, in milliseconds. What nobody answers is known to be down only up to when
- * it was asked: limits lie a probe's timeout and more below the recovery timeout.
+ * How long to wait for what won't come back. A silent service is only known to be down up to the last request, so
+ * limits are at least a probe's timeout below the recovery timeout.
  */
 export function patienceFor(failures: readonly Failure[]): {
   readonly limit: "8s";
@@ -61,7 +61,6 @@ export function patienceFor(failures: readonly Failure[]): {
   };
 }
 
-/** Expects a run to have failed for the reasons that the drill names itself. */
 export function expectReasons(
   { slos, verdict }: Pick<JudgedRun, "slos" | "verdict">,
   failures: readonly Failure[],
@@ -76,7 +75,7 @@ export function expectReasons(
         `broken: ${broken.map(({ name }) => name).join(", ") || "nothing"}; ${verdict.headline}`,
       );
     else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand: `), "what a human must do is told");
-    // The headline also tells of responses that did nothing.
+    // The headline also mentions responses that had no effect.
     const told = [
       ...named.flatMap(({ reason, cause = "" }) => [reason, cause]),
       ...(undo !== undefined || named.some(({ name }) => basis?.code === "slo" && basis.slo === name)

@@ -14,13 +14,13 @@ import {
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const oneDayMs = 86_400_000;
 
-/** From when until when something is valid, in days from now. */
+/** The validity period, in days from now. */
 type Days = readonly [from: number, until: number];
 
 /** All as PEM. */
 export interface Authority {
   readonly ca: string;
-  /** A certificate that is good for servers and clients. */
+  /** Valid for both servers and clients. */
   issue(
     subject: string,
     names: readonly string[],
@@ -71,7 +71,7 @@ export async function createAuthority(caDays?: Days): Promise<Authority> {
   };
 }
 
-/** Writes `ca.pem`, `cert.pem` and `key.pem`, each time by an authority of its own. */
+/** Writes `ca.pem`, `cert.pem` and `key.pem`, with a new CA each time. */
 export async function writeCertificates(
   folder: string,
   names: readonly string[],

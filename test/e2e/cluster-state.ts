@@ -16,10 +16,7 @@ interface Thing {
   readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
 }
 
-/**
- * The state of a lab's cluster, but for which pod it is that does a job, and where: templates, counts, labels,
- * annotations, policies, cordons, and how many pods of each kind are ready.
- */
+/** The state of a lab's cluster, apart from which pod does which job and where. */
 export async function clusterOf(lab: string): Promise<unknown> {
   const { stdout } = await expectInside(
     lab,
@@ -57,7 +54,7 @@ export async function clusterOf(lab: string): Promise<unknown> {
   };
 }
 
-/** Waits until the cluster is as it was: a pod may still be on its way up. */
+/** Polls, since a pod may still be starting. */
 export async function expectCluster(lab: string, before: unknown): Promise<void> {
   const deadline = Date.now() + settlesWithinMs;
   for (;;) {

@@ -4,17 +4,16 @@ import { expectExit, RunsFolder, startFiredrill, type Ended, type Running } from
 import { sharedKubernetesLab } from "./shared-lab.ts";
 import { expectInside } from "./inside-lab.ts";
 
-/** What a drill that a test writes has besides what all of them have: lines of YAML, without their dashes. */
+/** What a test adds to the common drill: lines of YAML, without their dashes. */
 export interface ClusterDrill {
   readonly faults: readonly string[];
   readonly probes: readonly string[];
   readonly slos: readonly string[];
   readonly limits?: readonly string[];
-  /** How long all is watched once it is well again. */
+  /** How long to keep watching after recovery. */
   readonly stableFor?: string;
 }
 
-/** The lab's cluster, whole again before each test, and a folder for what is run on it. */
 export class ClusterUnderTest {
   readonly #lend: () => Promise<string>;
   #lab = "";
@@ -43,7 +42,7 @@ export class ClusterUnderTest {
     this.#runs = undefined;
   }
 
-  /** Runs a program where the lab's machines are. @returns what it wrote */
+  /** Runs a program inside the lab, and returns its output. */
   async inside(...argv: string[]): Promise<string> {
     return (await expectInside(this.#lab, ...argv)).stdout.trim();
   }
@@ -58,7 +57,6 @@ export class ClusterUnderTest {
     await this.kubectl("apply", "-f", file);
   }
 
-  /** Runs a drill, by name or path, to its end. */
   run(exit: number, drill: string, ...options: string[]): Promise<Ended> {
     return expectExit(exit, "run", drill, "--lab", this.#lab, "--out", this.runs.path, ...options);
   }
@@ -67,7 +65,7 @@ export class ClusterUnderTest {
     return startFiredrill(["run", drill, "--lab", this.#lab, "--out", this.runs.path, ...options]);
   }
 
-  /** Writes a drill that is quick to run. @returns its path */
+  /** Writes a quick drill, and returns its path. */
   write({
     faults,
     probes,
@@ -95,9 +93,9 @@ recovery: { timeout: 60s, stableFor: ${stableFor} }
 }
 
 /**
- * Called in a `describe`: each of its tests begins with a cluster that is whole, and leaves no runs behind.
+ * Call in a `describe`: each test starts with a healthy cluster, and leaves no runs behind.
  *
- * @param lend which lab; the one with Kubernetes and nothing more when left out
+ * @param lend the plain Kubernetes lab by default
  */
 export function clusterUnderTest(lend: () => Promise<string> = sharedKubernetesLab): ClusterUnderTest {
   const cluster = new ClusterUnderTest(lend);

@@ -1,20 +1,18 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
-/** A way to a server on loopback on which connections can be cut, as a load balancer or a dying machine does it. */
+/** A loopback proxy whose connections can be cut, as by a load balancer or a dying machine. */
 export interface Wire {
   readonly port: number;
-  /** How many were made so far. */
   connections(): number;
-  /** Ends all connections that there are. */
   cut(): void;
-  /** From now on nobody gets through; null lets everybody through again, to the port given. */
+  /** Sends new connections to this port; null blocks them. */
   leadTo(port: number | null): void;
   close(): Promise<void>;
 }
 
 /**
- * @param port where connections lead at first
+ * @param port the initial destination
  * @param host where it listens
  */
 export async function openWire(port: number, host = "127.0.0.1"): Promise<Wire> {
@@ -33,7 +31,7 @@ export async function openWire(port: number, host = "127.0.0.1"): Promise<Wire> 
       [to, from],
     ] as const) {
       sockets.add(socket);
-      // Either end's breaking breaks the other.
+      // If either end breaks, so does the other.
       socket.on("error", () => other.destroy());
       socket.on("close", () => {
         sockets.delete(socket);

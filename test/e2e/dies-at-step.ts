@@ -1,7 +1,6 @@
 /**
- * Loaded into the command line before it (`node --import`): counts its steps, and kills it with SIGKILL at one of them.
- * A step is the moment before or after the journal's fsync, and before or after a call that changes something on the
- * platform: the call not sent yet, or answered and nothing done with the answer yet.
+ * Preloaded into the command line (`node --import`): counts its steps, and sends it SIGKILL at one of them. A step is
+ * the moment before or after a journal fsync, or before or after a call that changes the platform.
  */
 import { subscribe } from "node:diagnostics_channel";
 import { appendFileSync } from "node:fs";
@@ -26,8 +25,7 @@ const changing = (body: unknown, target: unknown): string | undefined => {
     : action;
 };
 
-// AWS: one body, given with the last call, which names the action, or a header does. A command in a container: an
-// upgrade to a WebSocket.
+// An AWS call names its action in a header, or in the body passed to `end`. A container exec is a WebSocket upgrade.
 const end = ClientRequest.prototype.end;
 ClientRequest.prototype.end = function (this: ClientRequest, ...args: Parameters<typeof end>) {
   const what = changing(args[0], this.getHeader("x-amz-target")) ?? (this.path.includes("/exec?") ? "exec" : undefined);

@@ -6,10 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 
-/**
- * Writes to a file and flushes it as often as it is asked to over HTTP, and answers with how long each took, in ms, or
- * the error's code.
- */
+/** Writes and flushes a file on each HTTP request, and answers with the times in ms, or the error code. */
 const program = `
 process.title = 'shop';
 const { openSync, writeSync, fdatasyncSync } = require('fs');
@@ -18,13 +15,12 @@ const timed = (call) => { const from = performance.now(); try { call(); return p
 require('http').createServer((_, answer) => answer.end(JSON.stringify({ write: timed(() => writeSync(file, 'x', 0)), fsync: timed(() => fdatasyncSync(file)) })))
   .listen(Number(process.argv[2]), function () { console.log(this.address().port); });`;
 
-/** What a request found of its disk: milliseconds, or an error's code. */
+/** Milliseconds, or an error code. */
 export interface DiskAnswer {
   readonly write: number | string;
   readonly fsync: number | string;
 }
 
-/** A process that uses its disk, and tells how that went. */
 export class DiskUser {
   readonly port: number;
   readonly #folder: string;
@@ -46,7 +42,7 @@ export class DiskUser {
     return this.#process.pid!;
   }
 
-  /** Ends, and another one takes its place and its port. */
+  /** Replaces the process with a new one on the same port. */
   async restart(): Promise<void> {
     await this.#end();
     this.#process = startIn(this.#folder, this.port);
@@ -57,12 +53,11 @@ export class DiskUser {
     return (await fetch(`http://127.0.0.1:${this.port}`)).json() as Promise<DiskAnswer>;
   }
 
-  /** Asks until the answer is like that. */
   async until(isLike: (answer: DiskAnswer) => boolean): Promise<void> {
     while (!isLike(await this.ask())) await wait(50);
   }
 
-  /** The processes that trace it, thread by thread. */
+  /** The tracer of each thread. */
   tracers(): number[] {
     return [
       ...new Set(

@@ -3,21 +3,17 @@ import { createServer, type IncomingMessage } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import type { AddressInfo } from "node:net";
 
-/**
- * A platform that refuses whatever it is asked, and says aloud what it was told: the worst that could happen to a
- * secret.
- */
+/** A platform that refuses everything and echoes what it was sent: the worst case for a secret. */
 export interface EchoingPlatform {
-  /** AWS, the Kubernetes API and what hands out credentials to containers, in one. */
+  /** Serves AWS, the Kubernetes API and container credentials. */
   readonly http: string;
-  /** etcd, which takes any password and then refuses. */
+  /** Accepts any password, then refuses. */
   readonly etcd: string;
-  /** Says this as well from now on, in each of the ways in which platforms write. */
+  /** Also echoes this from now on, in every encoding that platforms use. */
   repeats(secret: string, token?: string): void;
   close(): Promise<void>;
 }
 
-/** Where a container gets its credentials from. */
 export const credentialsPath = "/credentials";
 
 export async function startEchoingPlatform(): Promise<EchoingPlatform> {

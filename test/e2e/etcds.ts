@@ -12,10 +12,7 @@ export interface Etcd {
 
 const programs = resolve(import.meta.dirname, "../programs");
 
-/**
- * The versions of etcd that tests run on: this machine's, and the newer ones that the set-up script has fetched, the
- * oldest first.
- */
+/** This machine's etcd and the newer ones that the set-up script fetched, oldest first. */
 export const etcds: readonly Etcd[] = [{ program: "etcd", etcdctl: "etcdctl" }, ...newerOnes()]
   .map((one) => ({
     ...one,
@@ -23,15 +20,10 @@ export const etcds: readonly Etcd[] = [{ program: "etcd", etcdctl: "etcdctl" }, 
   }))
   .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 
-/**
- * For tests that take long: the newest, as labs run on this machine's own; with `npm run test:all` the oldest as well.
- */
+/** For slow tests: only the newest, since labs use this machine's; `npm run test:all` adds the oldest. */
 export const someEtcds: readonly Etcd[] = etcds.length > 1 && all ? [etcds[0]!, etcds.at(-1)!] : [etcds.at(-1)!];
 
-/**
- * For what members of each version say in words of their own: this machine's and the newest; with `npm run test:all`
- * those between as well.
- */
+/** For messages that differ by version: this machine's and the newest; `npm run test:all` adds those between. */
 export const outerEtcds: readonly Etcd[] = all
   ? etcds
   : etcds.filter((_, index) => index === 0 || index === etcds.length - 1);

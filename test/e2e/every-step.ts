@@ -10,27 +10,25 @@ const preload = join(import.meta.dirname, "dies-at-step.ts");
 
 export interface EveryStep {
   readonly lab: string;
-  /** A line of a drill's faults, without its id and its length. */
+  /** A line of `faults:`, without its id and duration. */
   readonly fault: string;
-  /** A line of its probes; one that writes to etcd when left out. */
+  /** A line of `probes:`; etcd writes by default. */
   readonly probe?: string;
-  /** Waits until the platform is as it was before. */
   expectAsBefore(): Promise<void>;
 }
 
-/** Each is a run of its own. */
+/** Each takes a run of its own. */
 const mostSteps = 4;
 
 /**
- * Runs a drill once whole to learn its steps; then again for some of them, killed there with SIGKILL and put back by
- * `firedrill recover`; once it is asked to put back twice. At all steps it is killed in simulated time (`npm run
- * simulate`). Prints the steps, and at which of them it was killed.
+ * Runs a drill once to learn its steps, then again for some of them, with a SIGKILL at that step and `firedrill
+ * recover` afterwards. `npm run simulate` covers all steps.
  */
 export async function killAtEveryStep({ lab, fault, probe, expectAsBefore }: EveryStep): Promise<void> {
   const steps = await withRuns(async (runs) => {
     const log = join(runs.drills(), "steps");
     const { code, stdout, stderr } = await start(runs, { FIREDRILL_TEST_STEPS: log });
-    // Undone after 100 ms, most are gone before anybody could see them: inconclusive.
+    // Most faults that are undone after 100 ms are never seen, which is inconclusive.
     assert.ok([0, 1, 4].includes(code), `the drill ends by itself\n${stdout}\n${stderr}`);
     await expectAsBefore();
     return readFileSync(log, "utf8").trimEnd().split("\n");
@@ -41,11 +39,10 @@ export async function killAtEveryStep({ lab, fault, probe, expectAsBefore }: Eve
     `injection and undo change something: ${steps.join(", ")}`,
   );
   const different = [...steps.entries()].filter(([index, step]) => {
-    // The moment before a call is the one after the call before it: on the platform and in what recover reads they are
-    // the same.
+    // To the platform and to recover, the moment before a call is the same as the one after the previous call.
     if (step.startsWith("before") && /^(after|at the end)/.test(steps[index - 1] ?? "")) return false;
-    // What is written is there for whoever reads it, synced or not: only a machine without power knows the difference.
-    // The first line alone may be missing still.
+    // Readers see a write whether or not it is synced; only a power cut shows the difference. The first line may still
+    // be missing, though.
     return step !== "before fsync" || index <= 1;
   });
   const killedAt = spread(different, mostSteps);
@@ -53,11 +50,11 @@ export async function killAtEveryStep({ lab, fault, probe, expectAsBefore }: Eve
     await withRuns(async (runs) => {
       const at = `killed at step ${index + 1} of ${steps.length} (${step})`;
       const { code } = await start(runs, { FIREDRILL_TEST_DIES_AT: String(index + 1) });
-      // Two lines of the journal may be written with one fsync this time, and with two another time.
+      // Two journal lines may share an fsync in one run and not in the next.
       if ([0, 1, 4].includes(code) && index >= steps.length - 2) return expectAsBefore();
       assert.equal(code, -1, at);
       if (runs.isEmpty() || !existsSync(join(runs.newest(), journalFileName))) {
-        // It was only looking yet: the journal is there before anything is broken.
+        // Nothing was broken yet: the journal is written first.
         const { stdout: locks } = await expectExit(0, "locks", "--lab", lab, "--json");
         const [held] = JSON.parse(locks) as { run: string }[];
         if (held) await expectExit(0, "locks", "--lab", lab, "--break", held.run);
@@ -74,8 +71,7 @@ export async function killAtEveryStep({ lab, fault, probe, expectAsBefore }: Eve
       } catch (error) {
         throw new Error(`${at}, recover said ${stdout}`, { cause: error });
       }
-      // That a second time changes nothing is seen once for each kind; by its calls at each step in
-      // test/contracts/undo.test.ts.
+      // A second recover is checked once per kind; test/contracts/undo.test.ts checks its calls at every step.
       if (!stdout.startsWith("undone: fault") || seenTwice) return;
       seenTwice = true;
       assert.match(

@@ -8,12 +8,12 @@ import { samplePlatform } from "../runner/sample-platform.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
 
 /**
- * A fault on the machine that runs the tests, by its real scripts and the real client.
+ * A fault on the test machine, with its real scripts and client.
  *
- * @param machines another machine, such as one with a kernel of its own
- * @param instances what the platform calls it: one name, or several
+ * @param machines another machine, such as one with its own kernel
+ * @param instances its names on the platform
  */
-// Each kind has a spec of its own, which its schema has read here.
+// Each kind has its own spec type, which its schema has already checked.
 export function faultHere(
   // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,

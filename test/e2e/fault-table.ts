@@ -1,16 +1,16 @@
 import { smallDisk, type ShopAnswer } from "./shops.ts";
 
-/** What a customer of a shop heard last: its answer, or why there was none. */
+/** A shop's latest answer, or why there was none. */
 export type Heard = ShopAnswer | string | undefined;
 
-/** A fault that bites on a machine without systemd, and how others see that. */
+/** A fault that works on a machine without systemd, and how to observe it. */
 export interface Row {
   readonly kind: string;
-  /** Besides what all faults have. */
+  /** The keys that its kind adds. */
   readonly spec: object;
-  /** Of the shop that tells. */
+  /** Of the shop that shows the effect. */
   readonly port: number;
-  /** @param before what it said before the fault */
+  /** @param before its answer before the fault */
   isHit(now: Heard, before: ShopAnswer): boolean;
 }
 
@@ -47,15 +47,15 @@ export const rows: readonly Row[] = [
   { kind: "cpu-pressure", port: 7007, spec: { take: "10%" }, isHit: (now) => (answered(now).othersBusy ?? 0) > 0 },
 ];
 
-/** A fault that bites on a machine with a kernel and a systemd of its own. */
+/** A fault that needs a machine with its own kernel and systemd. */
 export interface OnOwnKernel {
   readonly kind: string;
   readonly spec: object;
-  /** A script for that machine: it succeeds while the fault is in force. */
+  /** A script that succeeds while the fault is in force. */
   readonly isHit: string;
 }
 
-/** Whatever sets the clock, this goes on. */
+/** Measured against a clock that can't be set. */
 const aheadSeconds = `$(perl -MTime::HiRes=clock_gettime -e 'printf "%d", clock_gettime(0) - clock_gettime(1)')`;
 
 export const clockBefore = `echo ${aheadSeconds} > /run/clock-before`;
@@ -65,7 +65,7 @@ export const onOwnKernel: readonly OnOwnKernel[] = [
   { kind: "clock-skew", spec: { behind: "10m" }, isHit: `[ $(($(cat /run/clock-before) - ${aheadSeconds})) -gt 500 ]` },
 ];
 
-/** What the first is aimed at. */
+/** The target of the first fault. */
 export const ownUnits: Readonly<Record<string, string>> = {
   "shop.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep 100000\n",
 };

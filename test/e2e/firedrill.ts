@@ -9,7 +9,7 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 export const root = join(import.meta.dirname, "../..");
 export const main = join(root, "cli/main.js");
 
-/** Where `watch --serve` says that its page is, and the token of its stop button. */
+/** The URL and the stop token in the output of `watch --serve`. */
 export const livePage = /(?<url>http:\S+)[^]*token for the stop button: (?<token>\w+)/;
 
 export interface Ended {
@@ -21,7 +21,7 @@ export interface Ended {
 export interface Running {
   readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
-  /** Resolves with the match when standard output and error together match; rejects when the program ends before. */
+  /** Waits for a match in standard output and error together; rejects if the program exits first. */
   says(pattern: RegExp): Promise<RegExpExecArray>;
 }
 
@@ -39,7 +39,6 @@ export function startFiredrill(
   );
 }
 
-/** Keeps what a program says, until its end. */
 export function collect(child: ChildProcessByStdio<null, Readable, Readable>): Running {
   let stdout = "";
   let stderr = "";
@@ -75,27 +74,26 @@ export function collect(child: ChildProcessByStdio<null, Readable, Readable>): R
   };
 }
 
-/** Runs the real command line to its end. */
 export function firedrill(...args: string[]): Promise<Ended> {
   return startFiredrill(args).ended;
 }
 
-/** Of standard output, when something was wrong: a journal is long, and its end tells most. */
+/** How much of the end of standard output a failure shows. */
 const mostTold = 6_000;
 
-/** Runs the command line and fails, with what it said, when it ends with another code. */
+/** Runs the command line, and fails with its output on any other exit code. */
 export async function expectExit(code: number, ...args: string[]): Promise<Ended> {
   return expectEnded(code, args, await firedrill(...args));
 }
 
-/** Fails, with what it said, when a command line that was run with these arguments ended with another code. */
+/** The same check for a command that has already ended. */
 export function expectEnded(code: number, args: readonly string[], ended: Ended): Ended {
   assert.equal(ended.code, code, `firedrill ${args.join(" ")}\n${ended.stdout.slice(-mostTold)}\n${ended.stderr}`);
   assert.doesNotMatch(ended.stderr, /^\s+at .*:\d+:\d+\)?$/m, "a stack trace in front of a user");
   return ended;
 }
 
-/** A folder for runs that goes with the test, and how to read what was put there. */
+/** A temporary folder for a test's runs. */
 export class RunsFolder {
   readonly path: string;
   #drills: string | undefined;
@@ -104,12 +102,11 @@ export class RunsFolder {
     this.path = path;
   }
 
-  /** A folder beside it, for drills that a test writes; it goes with the test, too. */
+  /** A temporary folder for the drills that a test writes. */
   drills(): string {
     return (this.#drills ??= mkdtempSync(join(tmpdir(), "firedrill-drills-")));
   }
 
-  /** The folder of the newest run. */
   newest(): string {
     const newest = readdirSync(this.path).sort().at(-1);
     assert.ok(newest, "no run was written");

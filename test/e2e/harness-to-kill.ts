@@ -1,6 +1,6 @@
 /**
- * A harness that brings all faults of the table into force on another machine by one way, says which are, and waits for
- * its end.
+ * A harness that injects every fault of the table into another machine over one transport, reports which are in force,
+ * and waits to be killed.
  */
 import { spawn } from "node:child_process";
 import { realClock } from "../../runner/core/clock.ts";
@@ -24,20 +24,20 @@ async function run([program, ...args]: readonly string[], input = ""): Promise<R
   let output = "";
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding("utf8").on("data", (text: string) => (output += text));
-  // Who ends early has said why.
+  // A child that exits early has already said why.
   child.stdin.on("error", () => {});
   child.stdin.end(input);
   const exitCode = await new Promise<number>((resolve) => child.once("close", (code) => resolve(code ?? -1)));
   return { exitCode, output: output.trimEnd() };
 }
 
-/** Of AWS and Kubernetes there is what their agent and their kubelet do on the machine itself. */
+/** For AWS and Kubernetes, only what their agent and kubelet do on the machine is real. */
 const kubelet: Partial<KubernetesClient> = {
   nodes: async () => [{ name: "here", instanceId: "i-1" } as Node],
   all: async () => [],
   create: async () => ({ metadata: { name: "way", uid: "way" } }) as never,
   find: async () => ({ status: { phase: "Running" } }) as never,
-  // The first process of this computer is not that of the machine.
+  // This computer's process 1 is not the machine's.
   exec: ({ command, input }) =>
     run(
       command.map((word, index) => (command[index - 1] === "-t" ? pid : word)),
@@ -56,7 +56,7 @@ const ways: Readonly<Record<string, () => MachineWay>> = {
       { image: "busybox", namespace: "kube-system" },
       { connect: async () => kubelet as KubernetesClient, clock: realClock },
     ),
-  // To an environment file with `local`, the other machine would be this one too.
+  // With `local` in an environment file, the other machine would be this one.
   local: () => ({ run: reachLocal(process.env).run }),
 };
 

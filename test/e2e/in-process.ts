@@ -5,8 +5,8 @@ import { expectEnded, main, root, type Ended } from "./firedrill.ts";
 const hooked = ["uncaughtException", "SIGINT", "SIGTERM"] as const;
 
 /**
- * Runs the command line in this process and expects its exit code: a start of its own costs half a second. It is for
- * commands that read files and answer. Runs, signals, labs and the masking of secrets need a real process.
+ * Runs the command line in this process, which saves half a second. Only for commands that read files and answer: runs,
+ * signals, labs and secret masking need a real process.
  */
 export async function expectAnswer(code: number, args: readonly string[], cwd = root): Promise<Ended> {
   const said = { stdout: "", stderr: "" };
@@ -42,5 +42,4 @@ export async function expectAnswer(code: number, args: readonly string[], cwd = 
   }
 }
 
-/** The same in the root of the checkout, with the arguments of `expectExit`. */
 export const answers = (code: number, ...args: string[]): Promise<Ended> => expectAnswer(code, args);

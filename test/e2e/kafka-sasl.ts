@@ -1,11 +1,9 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from "node:crypto";
 
-/** Who may come in, and how. */
 export interface KafkaLogin {
   readonly mechanism: "PLAIN" | "SCRAM-SHA-256" | "SCRAM-SHA-512" | "OAUTHBEARER";
   readonly username?: string;
   readonly password?: string;
-  /** Whether a token is good. */
   readonly accepts?: (token: string) => boolean;
 }
 
@@ -15,13 +13,10 @@ const unsupportedMechanism = 33;
 const authenticationFailed = 58;
 const iterations = 4096;
 
-/** What one message of a client leads to: bytes for it, or that it is refused. */
+/** The reply to a client's message, or a refusal. */
 type Turn = { readonly says: string; readonly isOver: boolean } | "refused";
 
-/**
- * The part of a broker that asks a connection who it is, by RFC 4616, 5802 and 7628. Until it knows, nothing else is
- * answered.
- */
+/** A broker's SASL authentication (RFC 4616, 5802 and 7628). Nothing else is answered until it succeeds. */
 export class SaslDoor {
   isOpen = false;
   readonly #login: KafkaLogin;
@@ -35,7 +30,7 @@ export class SaslDoor {
     );
   }
 
-  /** The answer to a request; undefined: the connection is ended. */
+  /** Undefined closes the connection. */
   answer(request: Buffer): Buffer | undefined {
     const [key, version] = [request.readInt16BE(0), request.readInt16BE(2)];
     const body = request.subarray(10 + Math.max(0, request.readInt16BE(8)));
@@ -92,7 +87,7 @@ function scram({ mechanism, username, password }: KafkaLogin): (said: string) =>
       return { says: first.server, isOver: false };
     }
     const [, last, nonce, proof] = /^(c=biws,r=([^,]+)),p=(.+)$/.exec(said) ?? [];
-    // Kafka's own brokers look at their part of it alone.
+    // Kafka's brokers only check their own part of the nonce.
     if (last === undefined || !nonce!.endsWith(first.nonce)) return "refused";
     const salted = pbkdf2Sync(password!, salt, iterations, algorithm === "sha256" ? 32 : 64, algorithm);
     const key = hmac(salted, "Client Key");

@@ -3,12 +3,11 @@ import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 
 /**
- * The harness's connection to Kubernetes in a process of its own, as one that hangs can't be asked by itself. It
- * watches pods and asks all the time, with bodies, and gives up before most answers can have come; each message is
- * answered with how it is.
+ * The Kubernetes client in its own process, since one that hangs can't report it. It watches pods, keeps sending
+ * requests with bodies, and abandons most of them early. It answers each message with its state.
  */
 export interface HowItIs {
-  /** With patience, now; `yes`, or why not. */
+  /** The result of a request with a long timeout: `yes`, or the error. */
   readonly answered: string;
   /** Whether the watch is open and confirmed. */
   readonly watches: boolean;

@@ -3,7 +3,6 @@ import { createMask } from "../../runner/core/mask.ts";
 import type { KubernetesOptions } from "../../runner/platform/kubernetes/connection.ts";
 import { connectKubernetes, type KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 
-/** Our client, by a kubeconfig of a local API server. */
 export function connectTo(kubeconfig: string, options: Partial<KubernetesOptions> = {}): Promise<KubernetesClient> {
   return connectKubernetes(
     { kubeconfig, context: "local" },
@@ -11,7 +10,6 @@ export function connectTo(kubeconfig: string, options: Partial<KubernetesOptions
   );
 }
 
-/** The same, closed when the work is done. */
 export async function withClient<T>(
   kubeconfig: string,
   work: (client: KubernetesClient) => Promise<T>,

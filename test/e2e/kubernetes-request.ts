@@ -4,8 +4,8 @@ import type { IncomingHttpHeaders } from "node:http";
 export interface ApiAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  /** JSON, read; the text of anything else. */
-  // What it is, is what the tests find out.
+  /** Parsed if it is JSON, else the text. */
+  // Its shape is what the tests check.
   readonly body: ReturnType<JSON["parse"]>;
 }
 
@@ -13,13 +13,13 @@ export interface ApiRequest {
   readonly method?: string;
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Bytes and text are sent as they are, all else as JSON. */
+  /** Bytes and text are sent unchanged, anything else as JSON. */
   readonly body?: unknown;
-  /** Given up after this long: status 0. */
+  /** A timeout gives status 0. */
   readonly withinMs?: number;
 }
 
-/** Sends one request to an API server as it is, without a client's help. */
+/** Sends one raw request to an API server. */
 export function send(
   server: { readonly url: string; readonly ca: string },
   token: string | undefined,

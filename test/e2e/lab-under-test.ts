@@ -2,20 +2,18 @@ import { accountOf } from "./account.ts";
 import { RunsFolder } from "./firedrill.ts";
 import { sharedLab } from "./shared-lab.ts";
 
-/** What a test in the lab has. */
 export interface LabUnderTest {
-  /** The lab's name. */
   readonly lab: string;
-  /** A folder for the runs of this test, which goes with it. */
+  /** Removed after the test. */
   readonly runs: RunsFolder;
   /** The account as it was when the test began. */
   readonly before: unknown;
 }
 
 /**
- * Called in a `describe`: each of its tests begins with a lab that is whole, and leaves no runs behind.
+ * Call in a `describe`: each test starts with a healthy lab, and leaves no runs behind.
  *
- * @param lend which lab; the one without Kubernetes when left out
+ * @param lend the lab without Kubernetes by default
  */
 export function eachInLab(begin: (test: LabUnderTest) => void, lend: () => Promise<string> = sharedLab): void {
   let runs: RunsFolder | undefined;

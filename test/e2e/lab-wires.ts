@@ -4,7 +4,7 @@ import { createInterface, type Interface } from "node:readline";
 import { labList } from "../../lab/index.ts";
 import { childrenOf, familyOf, readProc } from "../../lab/procfs.ts";
 
-/** Connects, says whether it could, and then asks etcd for its health, once for each line that it reads. */
+/** Connects, reports whether it could, then checks etcd's health once per line of input. */
 const program = `
 const [host, port] = process.argv.slice(1);
 const socket = require('node:net').connect({ host, port: Number(port) });
@@ -22,20 +22,18 @@ process.stdin.on('data', () => {
 });
 `;
 
-/** A place in a lab from which a program can look around: a machine, or where the harness stands. */
+/** A machine in a lab, or the harness's own network. */
 export interface Place {
-  /** A process that is there, by its number outside of the lab. */
+  /** A process there, by its id outside the lab. */
   readonly pid: number;
 }
 
-/** Where firedrill and `lab exec` are. */
 export function harnessOf(lab: string): Place {
   const [pid] = childrenOf(labProcess(lab));
   assert.ok(pid, `lab ${lab} has a world`);
   return { pid };
 }
 
-/** The machine with this address. */
 export function machineAt(lab: string, address: string): Place {
   const found = familyOf(labProcess(lab)).find(
     ({ pid }) =>
@@ -52,23 +50,19 @@ function labProcess(lab: string): number {
   return entry.process.pid;
 }
 
-/** Runs a Node program in the network of a place. */
 function nodeAt({ pid }: Place, code: string, args: readonly string[]): ChildProcess {
   const enter = ["--preserve-credentials", "-t", String(pid), "-U", "-n", "--"];
   return spawn("nsenter", [...enter, process.execPath, "-e", code, ...args], { stdio: ["pipe", "pipe", "inherit"] });
 }
 
-/** A TCP connection that stays: whether it still answers can be asked again and again. */
+/** A persistent TCP connection. */
 export interface Wire {
   /** Whether etcd answers over this very connection within two seconds. */
   answers(): Promise<boolean>;
   cut(): void;
 }
 
-/**
- * A new connection from a place to the client port of etcd at an address; undefined when there is none within two
- * seconds.
- */
+/** Connects to etcd; undefined if that takes more than two seconds. */
 export async function connect(from: Place, address: string, port = 2379): Promise<Wire | undefined> {
   const child = nodeAt(from, program, [address, String(port)]);
   const lines = createInterface({ input: child.stdout! });
@@ -96,7 +90,7 @@ function nextLine(lines: Interface): Promise<string> {
   });
 }
 
-/** What the VPC's DNS says of a name, asked from a place over UDP; empty when it doesn't answer. */
+/** Resolves a name over UDP; empty if the server doesn't answer. */
 export async function addressesOf(from: Place, name: string, server: string): Promise<string[]> {
   const child = nodeAt(
     from,

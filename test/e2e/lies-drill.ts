@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { RunsFolder } from "./firedrill.ts";
 
-/** How each of the lab's lies is to be found: what has to happen meanwhile, and the check that finds it. */
+/** For each of the lab's lies: what must happen to expose it, and the check that finds it. */
 export const lies = [
   { sabotage: "etcd-stale-reads", lost: "a follower", check: "linearizability" },
   { sabotage: "etcd-watch-gap", lost: "a follower", check: "watch" },
@@ -13,10 +13,8 @@ export const lies = [
 export type Lost = (typeof lies)[number]["lost"] | "nobody";
 
 /**
- * Writes a drill that asks whether etcd stays consistent while members are lost. Whom it hits decides nothing: the liar
- * is a member that lives on, except where all have to come back from their disks.
- *
- * @returns its path
+ * Writes a drill that checks etcd's consistency while members are lost, and returns its path. The targets don't matter:
+ * the liar survives, unless all members restart from their disks.
  */
 export function writeLiesDrill(runs: RunsFolder, lost: Lost): string {
   const path = join(runs.drills(), "etcd-lies.yaml");

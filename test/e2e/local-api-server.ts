@@ -13,34 +13,37 @@ import { createAuthority, type Authority } from "./certificates.ts";
 import { send, type ApiAnswer } from "./kubernetes-request.ts";
 import { freePorts, pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
-/** A real kube-apiserver on loopback, over an etcd of its own. No controller works on its objects. */
+/** A real kube-apiserver on loopback with its own etcd, and no controllers. */
 export interface LocalApiServer extends Authority {
   readonly url: string;
   readonly port: number;
   /** The 34 of Kubernetes 1.34. */
   readonly minor: number;
   readonly etcd: LocalEtcd;
-  /** A client of that etcd, for what the API would not take, or not as fast. */
+  /** Direct access to etcd, for writes that the API would reject or slow down. */
   readonly store: Etcd3;
   /** Of `admin`, who is in `system:masters`. `token-of-nobody` is that of a user without rights. */
   readonly adminToken: string;
   /** A kubeconfig for the administrator, context `local`. */
   readonly kubeconfig: string;
-  /** The file in which it logs what those two do to single objects. */
+  /** Logs what those two users do to single objects. */
   readonly auditLog: string;
   /** Writes another kubeconfig, with other keys for the cluster, or another user. */
   kubeconfigWith(differs: { readonly cluster?: object; readonly user?: object }): string;
-  /** Asks as the administrator, without our client; a patch is a merge patch. @throws unless it is a success */
+  /**
+   * Calls as the administrator, without our client; a patch is a merge patch.
+   * @throws on an error status
+   */
   call(method: string, path: string, body?: object): Promise<ApiAnswer["body"]>;
   /** SIGSTOP: once this resolves it is silent, but its connections stay. */
   pause(): Promise<void>;
   resume(): void;
-  /** Kills it and starts it again: it knows nothing of what happened before. */
+  /** It comes back with empty caches. */
   restart(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Whoever asks the server by this name is shown a certificate that has expired. */
+/** Under this name the server presents an expired certificate. */
 export const expiredName = "expired.test";
 
 const adminToken = "admin-token";
@@ -48,14 +51,14 @@ const readyWithinMs = 150_000;
 let assets: Promise<KubeAssets> | undefined;
 const kubeAssets = (): Promise<KubeAssets> => (assets ??= findKubeAssets({ say: (line) => console.error(line) }));
 
-/** Starts a program of the release that a lab would run. It ends with this process, at the latest. */
+/** Starts a program of the lab's Kubernetes release, which ends with this process at the latest. */
 export async function startKubeProgram(
   program: KubeProgram,
   flags: Readonly<Record<string, string | number | boolean>>,
 ) {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const path = join((await kubeAssets()).folder, program);
-  // Collecting garbage is a third of the work of a start.
+  // Garbage collection is a third of the start-up work.
   const child = spawn("setpriv", ["--pdeathsig", "KILL", path, ...args], {
     stdio: ["ignore", "ignore", "pipe"],
     env: { GOGC: "400", PATH: process.env.PATH },
@@ -73,10 +76,7 @@ export async function startKubeProgram(
   };
 }
 
-/**
- * Starts etcd and an API server over it, and waits until the cluster has what a new one has. Tests take
- * `sharedApiServer`.
- */
+/** Waits until the cluster has its default objects. Tests use `sharedApiServer`. */
 export async function startLocalApiServer(): Promise<LocalApiServer> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-api-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -120,7 +120,7 @@ export async function startLocalApiServer(): Promise<LocalApiServer> {
     "service-account-signing-key-file": signingKey,
     "service-cluster-ip-range": "10.96.0.0/16",
     "kubelet-preferred-address-types": "InternalIP",
-    // Both wait for a controller: one to make a namespace's account, one to take a new node's taint away.
+    // Both need a controller: one to create a namespace's service account, one to remove a new node's taint.
     "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition",
     "audit-log-path": auditLog,
     "audit-policy-file": file({
@@ -129,7 +129,7 @@ export async function startLocalApiServer(): Promise<LocalApiServer> {
       omitStages: ["RequestReceived"],
       rules: logged,
     }),
-    // One kind is read and watched in etcd itself, which forgets the past when a test compacts it.
+    // One kind bypasses the watch cache, so that a test can expire its history by compacting etcd.
     "watch-cache-sizes": "endpointslices.discovery.k8s.io#0",
   };
   let program = await startKubeProgram("kube-apiserver", flags);
@@ -219,21 +219,18 @@ export async function startLocalApiServer(): Promise<LocalApiServer> {
 
 let shared: Promise<{ server: LocalApiServer; keys: ReadonlySet<string> }> | undefined;
 
-/** What the server keeps for itself, some of which it writes after it is ready. */
+/** The server's own objects, some of which it writes after it is ready. */
 const ofTheServer =
   /^\/registry\/(\w+\/kube-system\/|masterleases|ranges|ipaddresses|servicecidrs|flowschemas|prioritylevelconfigurations|apiregistration)/;
 
-/**
- * The one API server that the tests of this process share, without what earlier ones have made. It ends with the
- * process.
- */
+/** The API server that this process's tests share, cleared of earlier tests' objects. */
 export async function sharedApiServer(): Promise<LocalApiServer> {
   const keysIn = ({ store }: LocalApiServer): Promise<string[]> => store.getAll().prefix("/registry/").keys();
   const { server, keys } = await (shared ??= startLocalApiServer().then(async (started) => ({
     server: started,
     keys: new Set(await keysIn(started)),
   })));
-  // In etcd: through the API, pods would wait for their kubelets and namespaces for their controller.
+  // Directly in etcd: through the API, pods would wait for their kubelets and namespaces for their controller.
   await Promise.all(
     (await keysIn(server))
       .filter((key) => !keys.has(key) && !ofTheServer.test(key))
@@ -242,7 +239,7 @@ export async function sharedApiServer(): Promise<LocalApiServer> {
   return server;
 }
 
-/** Puts so many objects into the namespace default, or writes them again. */
+/** Creates or rewrites objects in the default namespace. */
 export async function putMany(
   { store }: LocalApiServer,
   kind: "EndpointSlice" | "Lease",
@@ -266,7 +263,6 @@ export async function putMany(
   );
 }
 
-/** Makes etcd forget all but the present. */
 export async function compact({ store }: LocalApiServer): Promise<void> {
   const { header } = await store.put("/compacted").value("");
   await store.kv.compact({ revision: header.revision, physical: true });

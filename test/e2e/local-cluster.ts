@@ -4,22 +4,19 @@ import { createClient, nodes, pods, startInformer, type Client } from "../../lab
 import type { Pod } from "../../lab/kubernetes/objects.ts";
 import { sharedApiServer, startKubeProgram, type LocalApiServer } from "./local-api-server.ts";
 
-/**
- * A real control plane whose kubelets are played: pods are ready as soon as they are placed, and gone when they are
- * deleted.
- */
+/** A real control plane with fake kubelets: pods are ready once scheduled, and gone once deleted. */
 export interface LocalCluster {
   readonly api: LocalApiServer;
   readonly client: Client;
-  /** Runs the real kubectl. @returns what it printed @throws unless it succeeds */
+  /** Runs the real kubectl, and returns its output. */
   kubectl(args: readonly string[], input?: unknown): Promise<string>;
   close(): Promise<void>;
 }
 
-/** Those that work on pods. None of them minds that nodes send no heartbeats. */
+/** The pod controllers, none of which needs node heartbeats. */
 const controllers = "deployment,replicaset,daemonset,disruption,endpointslice";
 
-/** @param zones of the nodes, by their names */
+/** @param zones by node name */
 export async function startLocalCluster(zones: Readonly<Record<string, string>>): Promise<LocalCluster> {
   const api = await sharedApiServer();
   const flags = { kubeconfig: api.kubeconfig, "leader-elect": false, "secure-port": 0 };
@@ -27,7 +24,7 @@ export async function startLocalCluster(zones: Readonly<Record<string, string>>)
     startKubeProgram("kube-controller-manager", { ...flags, controllers }),
     startKubeProgram("kube-scheduler", flags),
   ]);
-  // Patient, as the machine may be busy with other tests.
+  // A long timeout, as the machine may be busy with other tests.
   const client = createClient({ server: api.url, token: api.adminToken, ca: api.ca, timeoutMs: 60_000 });
   for (const [name, zone] of Object.entries(zones)) {
     const capacity = { cpu: "4", memory: "4Gi", pods: "20" };

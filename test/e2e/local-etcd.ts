@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 /** A real etcd cluster on loopback ports of its own. */
 export interface LocalEtcd {
-  /** `http://127.0.0.1:…`, one a member. */
+  /** `http://127.0.0.1:…`, one per member. */
   readonly endpoints: readonly string[];
   /** SIGKILL. */
   kill(member: number): Promise<void>;
@@ -19,24 +19,21 @@ export interface LocalEtcd {
   resume(member: number): void;
   /** Starts a killed member again, with its data. */
   start(member: number): void;
-  /** Kills all and removes their data. */
   close(): Promise<void>;
 }
 
 export interface LocalEtcdOptions {
-  /** For a cluster of one that takes another's place: where clients find it. */
+  /** The address of a one-member cluster that replaces another. */
   readonly at?: { readonly host: string; readonly port: number };
   /** Each member at an address of its own: 127.0.0.1, 127.0.0.2, … */
   readonly apart?: boolean;
-  /** Which etcd; that of this machine when left out. */
+  /** This machine's etcd by default. */
   readonly program?: string;
-  /** The folder in which its own is made. */
   readonly within?: string;
-  /** More of its flags. */
   readonly flags?: readonly string[];
 }
 
-/** Starts `size` members and waits until each says that it is healthy. */
+/** Waits until all members are healthy. */
 export async function startLocalEtcd(
   size: number,
   { at, apart = false, program = "etcd", within = tmpdir(), flags = [] }: LocalEtcdOptions = {},
@@ -107,7 +104,7 @@ async function untilHealthy(url: string): Promise<void> {
   }
 }
 
-/** Below those that the kernel gives to outgoing connections: one of these could be taken while its member is down. */
+/** Below the ephemeral range, where an outgoing connection could take a port while its member is down. */
 const portRange = { from: 15_000, to: 32_000 };
 
 /** Ports that were free a moment ago: all are held until the last is found. */
@@ -133,7 +130,7 @@ async function listening(port: number): Promise<Server | undefined> {
   }
 }
 
-/** SIGSTOP is heeded by one thread, which stops the others: on a busy machine those go on for a while, and answer. */
+/** One thread takes the SIGSTOP and stops the others, which on a busy machine keep answering for a while. */
 export async function pauseProcess(pid: number): Promise<void> {
   process.kill(pid, "SIGSTOP");
   const isStopped = (task: string): boolean =>

@@ -5,16 +5,15 @@ import { createServer as createTlsServer, type TlsOptions } from "node:tls";
 import { int32, saslAuthenticate, SaslDoor, saslHandshake, type KafkaLogin } from "./kafka-sasl.ts";
 
 /**
- * The brokers that librdkafka brings along for its own tests: three, in the process of `kcat`, which speak Kafka's
- * protocol. Each has a front of ours, as they know neither TLS nor SASL.
+ * librdkafka's three mock brokers, in a `kcat` process. Each is behind a proxy of ours, as they have neither TLS nor
+ * SASL.
  */
 export interface MockKafka {
-  /** Where clients begin. */
+  /** The bootstrap addresses. */
   readonly brokers: readonly string[];
   close(): Promise<void>;
 }
 
-/** What clients have to show. */
 export interface KafkaAccess {
   readonly tls?: TlsOptions;
   readonly login?: KafkaLogin;
@@ -22,12 +21,12 @@ export interface KafkaAccess {
 
 const host = Buffer.from("127.0.0.1");
 const apiVersions = 18;
-/** ListOffsets, which is 2, in versions from 0 to 5; and to 3. From version 4 on the mock's answers lack a field. */
+/** Limits ListOffsets (key 2) from version 5 to 3: from version 4 on, the mock's answers lack a field. */
 const [offered, right] = ["000200000005", "000200000003"].map((hex) => Buffer.from(hex, "hex"));
 /** Versions 0 to 1 of each. */
 const saslVersions = [saslHandshake, saslAuthenticate].map((key) => Buffer.from([0, key, 0, 0, 0, 1]));
 
-/** @param topic one that is there from the start */
+/** @param topic exists from the start */
 export async function startMockKafka(topic: string, access: KafkaAccess = {}): Promise<MockKafka> {
   const child = spawn("kcat", ["-X", "test.mock.num.brokers=3", "-d", "mock", "-b", "mock", "-C", "-t", topic], {
     stdio: ["ignore", "ignore", "pipe"],
@@ -39,7 +38,7 @@ export async function startMockKafka(topic: string, access: KafkaAccess = {}): P
     said += text;
   });
   const ports = (await made).split(",").map((address) => Number(address.split(":")[1]));
-  /** Of each broker's port, that of its front. */
+  /** The proxy's port for each broker's port. */
   const fronts = new Map<number, number>();
   const servers = await Promise.all(
     ports.map(async (port) => {
@@ -64,7 +63,7 @@ function startFront(port: number, fronts: ReadonlyMap<number, number>, { tls, lo
   const serve = (client: Socket): void => {
     const broker = connect(port, "127.0.0.1");
     const door = login && new SaslDoor(login);
-    /** The versions in which it was asked for versions, by the numbers of those questions. */
+    /** The version of each ApiVersions request, by correlation id. */
     const asked = new Map<number, number>();
     client.on(
       "data",
@@ -98,7 +97,7 @@ function startFront(port: number, fronts: ReadonlyMap<number, number>, { tls, lo
   return (tls ? createTlsServer(tls, serve) : createServer(serve)).listen(0, "127.0.0.1");
 }
 
-/** Kafka's messages come with their length before them. */
+/** Kafka's messages are length-prefixed. */
 function eachMessage(hear: (message: Buffer) => void): (bytes: Buffer) => void {
   let rest = Buffer.alloc(0);
   return (bytes) => {
@@ -115,13 +114,13 @@ function withLength(message: Buffer): Buffer {
   return Buffer.concat([int32(message.length), message]);
 }
 
-/** Whoever asks which requests there are, and in which versions, is told of those that are right. */
+/** Corrects an ApiVersions response. */
 function withVersions(answer: Buffer, version: number, hasLogin: boolean): Buffer {
   const at = answer.indexOf(offered!);
   if (at >= 0) right!.copy(answer, at);
   const isRefused = answer.readInt16BE(4) !== 0;
   if (!hasLogin || isRefused) return answer;
-  // From version 3 on, a list has a shorter number before it, and each of its entries an end.
+  // From version 3 on, lists have a compact length, and each entry has a terminator.
   if (version < 3)
     return Buffer.concat([
       answer.subarray(0, 6),
@@ -137,7 +136,7 @@ function withVersions(answer: Buffer, version: number, hasLogin: boolean): Buffe
   ]);
 }
 
-/** Brokers tell of each other's addresses, which have to lead to the fronts. */
+/** Rewrites the advertised addresses to those of the proxies. */
 function withFronts(answer: Buffer, fronts: ReadonlyMap<number, number>): Buffer {
   for (let at = answer.indexOf(host); at >= 0; at = answer.indexOf(host, at + 1)) {
     const end = at + host.length;

@@ -10,20 +10,19 @@ import { freePorts } from "./local-etcd.ts";
 
 /** A real cluster of NATS with JetStream, on loopback ports of its own. */
 export interface LocalNats {
-  /** `127.0.0.1:…`, one a server. */
+  /** `127.0.0.1:…`, one per server. */
   readonly servers: readonly string[];
   readonly manager: JetStreamManager;
   /** SIGKILL. */
   kill(server: number): Promise<void>;
   /** Starts a killed server again, with its data. */
   start(server: number): void;
-  /** Kills all and removes their data. */
   close(): Promise<void>;
 }
 
 /**
- * @param flags of each server
- * @param access what the servers ask of who connects
+ * @param flags for each server
+ * @param access what clients must present
  */
 export async function startLocalNats(
   size: number,
@@ -85,7 +84,7 @@ export async function startLocalNats(
   };
 }
 
-/** Makes a stream of a subject, kept by so many servers, as soon as the cluster has come together. */
+/** Creates a replicated stream as soon as the cluster has formed. */
 export async function makeStream(
   { manager }: Pick<LocalNats, "manager">,
   name: string,

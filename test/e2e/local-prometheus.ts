@@ -16,13 +16,12 @@ export interface LocalPrometheus {
   resume(): void;
   /** SIGKILL. */
   kill(): Promise<void>;
-  /** Kills it and removes its data. */
   close(): Promise<void>;
 }
 
 /**
  * @param targets each `host:port`
- * @param lab where it stands; on this machine when left out
+ * @param lab where it runs; this machine by default
  */
 export async function startLocalPrometheus(targets: readonly string[], lab?: string): Promise<LocalPrometheus> {
   const folder = await mkdtemp(join(tmpdir(), "firedrill-prometheus-"));

@@ -9,9 +9,9 @@ const ofAccount = { ...unlimited, imports: -1, exports: -1, wildcards: true, con
 const withStreams = { ...ofAccount, mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1 };
 
 /**
- * Accounts as `nsc` makes them: an operator, an account and a user, each signed by the one before.
+ * An operator, an account and a user, each signed by the one before, as `nsc` makes them.
  *
- * @returns the flags that a server needs to know them, and the user's `.creds` file
+ * @returns the server's flags, and the user's `.creds` file
  */
 export function writeAccounts(folder: string): { readonly flags: readonly string[]; readonly credentials: string } {
   const [operator, account, system, user] = [
@@ -20,7 +20,7 @@ export function writeAccounts(folder: string): { readonly flags: readonly string
     nkeys.createAccount(),
     nkeys.createUser(),
   ];
-  // The system's own may have no streams.
+  // The system account may not have streams.
   const accounts = [account, system].map(
     (one) =>
       `${one.getPublicKey()}: ${signed(operator, one, { type: "account", limits: one === system ? ofAccount : withStreams })}`,

@@ -5,21 +5,18 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { root } from "./firedrill.ts";
 
-/** Everybody's "nobody". */
 const nobody = 65_534;
 
 export interface OrdinaryUser {
-  /** Its working folder. */
   readonly folder: string;
-  /** Runs the real command line to its end, which must be a good one. */
+  /** Runs the real command line, which must succeed. */
   run(...args: string[]): Promise<{ stdout: string }>;
   remove(): void;
 }
 
 /**
- * Somebody without rights: this user, or "nobody" when the tests are run by root. "nobody" may not be able to read the
- * checkout and Node where they are (below /root, say), so in a mount namespace of its own they are shown at places that
- * anybody can read.
+ * An unprivileged user: this one, or "nobody" if the tests run as root. The checkout and Node may be unreadable to
+ * "nobody" (below /root, say), so a private mount namespace shows them elsewhere.
  */
 export function ordinaryUser(): OrdinaryUser {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-user-"));
@@ -27,7 +24,7 @@ export function ordinaryUser(): OrdinaryUser {
   mkdirSync(labs, { mode: 0o700 });
   const isRoot = process.getuid?.() === 0;
   const env = { ...process.env, HOME: folder, FIREDRILL_RUNTIME_DIR: labs };
-  /** Node's libraries are beside its folder of programs. */
+  /** Node's libraries are next to its bin folder. */
   const nodeHome = dirname(dirname(process.execPath));
   const shown = {
     checkout: isRoot ? join(folder, "checkout") : root,

@@ -17,13 +17,13 @@ export const ways = ["ssh", "ssm", "kubernetes", "local"] as const;
 export type Way = (typeof ways)[number];
 
 export interface OpenWay extends Pick<MachineWay, "run"> {
-  /** As if the harness, its watchdog and the network had gone at once: nobody says goodbye. */
+  /** As if the harness, its watchdog and the network had all vanished at once. */
   sever(): Promise<void>;
 }
 
 /**
- * The product's own ways onto a machine with a kernel of its own. By `ssh` all is real, over a serial line; of AWS and
- * Kubernetes there is what their agent and their kubelet do on the machine itself.
+ * The product's transports to a machine with its own kernel. `ssh` is real, over a serial line; for AWS and Kubernetes,
+ * only what their agent and kubelet do on the machine is.
  */
 export function openWay(way: Way, machine: OwnMachine): Promise<OpenWay> {
   return { ssh: overSsh, ssm: overSsm, kubernetes: overKubernetes, local: overLocal }[way](machine);
@@ -93,7 +93,7 @@ async function overSsm(machine: OwnMachine): Promise<OpenWay> {
   return { run: way.run, async sever() {} };
 }
 
-/** A kubelet starts programs in the control group of their pod, and ends all that is in it with the pod. */
+/** A kubelet starts programs in their pod's control group, and kills them all with the pod. */
 async function overKubernetes(machine: OwnMachine): Promise<OpenWay> {
   const pod = "/sys/fs/cgroup/kubepods/way";
   await machine.sh(`mkdir -p ${pod}`);

@@ -13,23 +13,18 @@ import { clientOf, type MachinesClient } from "../../runner/platform/machines/cl
 const usr = resolve(import.meta.dirname, "../programs/bookworm/usr");
 const program = join(usr, "bin/linux.uml");
 
-/**
- * Whether there is a Linux that runs as a process, and a systemd for it: `scripts/newer-programs.sh` fetches the one
- * where apt has Debian's.
- */
+/** Whether User-mode Linux and systemd are installed; `scripts/newer-programs.sh` fetches the former on Debian. */
 export const hasOwnKernel = existsSync(program) && existsSync("/lib/systemd/systemd");
 
 export interface OwnMachine {
-  /** It is each machine that these are asked about. */
+  /** Answers for any machine name. */
   readonly machines: MachinesClient;
   /**
-   * Runs a script there, as root.
-   *
-   * @returns what it said
-   * @throws when it did not end with 0
+   * Runs a script as root, and returns its output.
+   * @throws unless it exits with 0
    */
   sh(script: string): Promise<string>;
-  /** Runs a program there, as root, with what it reads from its input. */
+  /** Runs a program as root. */
   exec(argv: readonly string[], input?: string): Promise<Ran>;
   /** The other ends of its serial lines, from `/dev/tty2` on. */
   readonly lines: readonly Duplex[];
@@ -37,11 +32,10 @@ export interface OwnMachine {
 }
 
 export interface OwnMachineOptions {
-  /** Units of systemd besides, by name. */
+  /** Extra systemd units, by name. */
   readonly units?: Readonly<Record<string, string>>;
-  /** Modules of the kernel, in the order in which they need each other: `net/sched/sch_netem`. */
+  /** Kernel modules in dependency order: `net/sched/sch_netem`. */
   readonly modules?: readonly string[];
-  /** How many serial lines it has. */
   readonly lines?: number;
 }
 
@@ -52,9 +46,9 @@ const load = (module: string): string =>
   `perl -e 'open F, shift or die $!; syscall(313, fileno F, my $none = "", 0) == 0 or die "$!\\n"' ${usr}/lib/uml/modules/*/kernel/${module}.ko`;
 
 /**
- * Starts a machine with a kernel, a clock, control groups, a network and a systemd of its own, as a few processes of
- * this one: what would reach beyond a namespace is tried there. It sees this machine's files and can't write them; its
- * `/run` and `/tmp` are its own. It ends with this process.
+ * A User-mode Linux machine with its own kernel, clock, control groups, network and systemd, for faults that would
+ * escape a namespace. It sees this machine's files read-only, has its own `/run` and `/tmp`, and ends with this
+ * process.
  */
 export async function startOwnMachine({
   units = {},
@@ -68,7 +62,7 @@ export async function startOwnMachine({
   };
   const own = {
     "default.target": `${plain}Wants=agent.service\n`,
-    // What units get by default when a test makes some.
+    // The default dependencies of the units that tests add.
     ...Object.fromEntries(
       ["sysinit.target", "basic.target", "timers.target", "sockets.target", "shutdown.target"].map((name) => [
         name,
@@ -141,7 +135,7 @@ systemctl poweroff --force --force
     throw new Error(`the machine has ended: ${console}`);
   });
   ended.catch(() => {
-    // Told to who waits for it.
+    // Reported to whoever waits for it.
   });
   const told = (n: string): Promise<number> =>
     Promise.race([new Promise<number>((done) => waiting.set(n, done)), ended]);

@@ -9,7 +9,7 @@ export interface Quorum {
   giveBack(): Promise<void>;
 }
 
-/** From here on the lab launches nothing for five members: without them there is no quorum. */
+/** Stops replacements for five members, which is enough to lose the quorum. */
 export async function quorumToLose(lab: string): Promise<Quorum> {
   const members = (await labStatus(lab)).members.slice(0, 5);
   const aws = async (...args: string[]): Promise<void> => void (await expectInside(lab, "aws", ...args));

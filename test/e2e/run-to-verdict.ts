@@ -11,28 +11,24 @@ export interface JudgedDrill {
   readonly lab: string;
   readonly runs: RunsFolder;
   readonly drill: string;
-  /** What is wrong with the lab; nothing when left out. */
   readonly sabotage?: readonly string[];
-  /** Values for its parameters, `name=value`. */
   readonly set?: readonly string[];
   readonly options?: readonly string[];
 }
 
-/** Exit code of a run without a verdict. */
 const inconclusive = 4;
 
 const mostTries = 3;
 
 /**
- * A proxy lets one request at a time wait for an endpoint that hangs. Without retries that request fails, and beside a
- * witness, which asks more often than the drill, it is mostly the witness's.
+ * A proxy lets one request at a time wait for a hanging endpoint. Without retries that request fails, and it is usually
+ * the witness's, which asks more often than the drill.
  */
 const hiddenByWitness = "mesh-no-retries";
 
 /**
- * Runs a drill beside a witness, on a lab that is whole but for its sabotage, and expects how it ends. A run that can't
- * tell is asked again, and that is printed: where the machine kept the harness waiting it has to say so, and has judged
- * nothing. A wrong verdict is never asked again.
+ * Runs a drill next to a witness, and checks its verdict. An inconclusive run is retried and logged, since a stalled
+ * machine can cause it. A wrong verdict is never retried.
  */
 export async function runToVerdict(
   exit: number,
@@ -60,7 +56,7 @@ export async function runToVerdict(
   }
 }
 
-/** Runs a drill on such a platform, and expects it to fail for the reasons that it names itself. */
+/** Expects a drill to fail on a sabotaged platform, for the reasons that it names itself. */
 export async function expectToFail(
   { drill, sabotage, failures }: SabotagedDrill,
   { lab, runs }: { readonly lab: string; readonly runs: RunsFolder },
@@ -85,7 +81,7 @@ export async function expectToFail(
     if (undo !== undefined)
       assert.match(stdout, new RegExp(`fault ${undo}: .*by hand: `), "what a human must do is on the terminal");
   if (undoTimeoutMs === undefined) return;
-  // Once the platform is whole again, so says the command that the human is given: between two attempts of the
+  // Once the platform is healthy, the command that the human is given confirms it, between two attempts of the
   // watchdog.
   await labReset(lab);
   while ((await firedrill("recover", runs.newest(), "--out", runs.path)).code !== exitCodes.held) await wait(200);

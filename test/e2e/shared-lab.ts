@@ -14,28 +14,22 @@ const withSpecimen: SharedLab = { name: `e2e-specimen-${process.pid}`, flags: ["
 const withEvents: SharedLab = { name: `e2e-events-${process.pid}`, flags: ["--events", ...newerNats], up: undefined };
 const all = [plain, withKubernetes, withSpecimen, withEvents];
 
-/**
- * What a lab has: etcd on AWS, and a Kubernetes cluster, and the services of the specimen, and the brokers of their
- * events.
- */
+/** Each includes the ones before it. */
 export type LabSort = "plain" | "kubernetes" | "specimen" | "events";
 
-/** The one lab that the tests of this process share, whole again and without sabotage. */
+/** The lab that this process's tests share, reset and without sabotage. */
 export const sharedLab = (): Promise<string> => only(plain);
 
-/** The same, with a Kubernetes cluster. */
 export const sharedKubernetesLab = (): Promise<string> => only(withKubernetes);
 
-/** The same, with linkerd and the services of the specimen on it. */
 export const sharedSpecimenLab = (): Promise<string> => only(withSpecimen);
 
-/** The same, with brokers over which the services publish and consume events. */
 export const sharedEventsLab = (): Promise<string> => only(withEvents);
 
 /** For a test that has a lab of its own. */
 export const noSharedLab = (): Promise<unknown> => Promise.all(all.map(down));
 
-/** Only one of them is up at a time: what one does must not be measured beside another. */
+/** Only one is up at a time, so that they don't disturb each other's measurements. */
 async function only(lab: SharedLab): Promise<string> {
   await Promise.all(all.filter((other) => other !== lab).map(down));
   if (lab.up) {
@@ -54,7 +48,7 @@ async function down(lab: SharedLab): Promise<void> {
   await firedrill("lab", "down", "--lab", lab.name);
 }
 
-/** Loaded by `.mocharc.json`: with it a lab ends with the tests that share it. */
+/** Loaded by `.mocharc.json`, so that a shared lab ends with its tests. */
 export const mochaHooks = {
   async afterAll(this: Mocha.Context): Promise<void> {
     this.timeout("60s");

@@ -2,20 +2,19 @@ import { createInterface } from "node:readline";
 import { createRequire } from "node:module";
 import { addresses, type TwoMachines } from "./two-machines.ts";
 
-/** What a program on a machine finds when somebody asks it: times in milliseconds, or the code of an error. */
+/** What a program on a machine measures on each request: milliseconds, or an error code. */
 export interface ShopAnswer {
   readonly pid: number;
   readonly fsync: number | string;
   /** Writing to its own small disk. */
   readonly write: number | string;
-  /** Asking the name server of its machine. */
+  /** A DNS lookup. */
   readonly name: number | string;
-  /** Shells on its machine that only compute, and the memory that `dd` holds there, in KiB. */
+  /** The busy shells on its machine, and the memory that `dd` holds there, in KiB. */
   readonly othersBusy: number;
   readonly othersKib: number;
 }
 
-/** A small disk of the machine's own. */
 export const smallDisk = "/mnt";
 
 const shop = `
@@ -39,7 +38,7 @@ const others = () => readdirSync('/proc').filter((pid) => Number(pid) > 0).flatM
 require('http').createServer(async (_, answer) => {
   answer.setHeader('connection', 'close');
   const from = performance.now();
-  // One is enough to tell, and the others shall answer at once.
+  // One lookup is enough, and the other shops should answer at once.
   const name = process.argv[1] !== '7007' ? 0 : await resolver.resolve4('shop.example').then(() => timed(from), ({ code }) => code);
   const all = others();
   answer.end(JSON.stringify({
@@ -49,14 +48,14 @@ require('http').createServer(async (_, answer) => {
 }).listen(Number(process.argv[1]));
 process.stdin.on('end', () => process.exit()).resume();`;
 
-/** Starts one on each port, and again when it has ended, as the supervisor does whose name it has. */
+/** Starts one shop per port and restarts it, like the supervisor it is named after. */
 const supervisor = `
 process.title = 'runsv';
 const start = (port) => require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(shop)}, port], { stdio: ['pipe', 'ignore', 'ignore'] }).on('exit', () => start(port));
 process.argv.slice(1).forEach(start);
 process.stdin.on('end', () => process.exit()).resume();`;
 
-/** Asks them all again and again, and prints what each said last, or why it said nothing. */
+/** Polls all shops, and prints each one's latest answer or error. */
 const customer = `
 const [, address, ...ports] = process.argv;
 const ask = (port) => {
@@ -66,7 +65,7 @@ const ask = (port) => {
 ports.forEach(ask);
 process.stdin.on('end', () => process.exit()).resume();`;
 
-/** Knows every name. */
+/** Resolves every name. */
 const nameServer = `
 const dns = require(${JSON.stringify(createRequire(import.meta.url).resolve("dns-packet"))});
 const socket = require('dgram').createSocket('udp4');
@@ -75,12 +74,12 @@ socket.on('message', (bytes, from) => {
   socket.send(dns.encode({ type: 'response', id, flags: dns.RECURSION_AVAILABLE, questions, answers: [{ type: 'A', name: questions[0].name, ttl: 1, data: '10.9.9.9' }] }), from.port, from.address);
 }).bind(53);`;
 
-/** What the one on a port said last, or why it said nothing. */
+/** The latest answer or error of the shop on a port. */
 export type Shops = (port: number) => ShopAnswer | string | undefined;
 
 /**
- * Opens shops on one machine, a process and a port each, and lets a customer on the other go from one to the next: so a
- * fault is seen from outside. They are open for as long as the machines are there.
+ * Starts shops on one machine and a customer on the other, so that a fault is seen from outside. They end with the
+ * machines.
  */
 export async function openShops(machines: TwoMachines, ports: readonly number[]): Promise<Shops> {
   const numbers = ports.map(String);

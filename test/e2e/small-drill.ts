@@ -5,15 +5,10 @@ import type { RunsFolder } from "./firedrill.ts";
 /** Each a line of `faults:`; the members of `eu-west-1a` are `peer-1` to `peer-3`, and so on. */
 export interface SmallDrill {
   readonly faults: readonly string[];
-  /** Lines of `limits:`. */
   readonly limits?: readonly string[];
 }
 
-/**
- * Writes a drill that is quick to run: writes and groups are watched, and only that writes come back is asked.
- *
- * @returns its path
- */
+/** Writes a quick drill that watches writes and groups, and only requires that writes recover. Returns its path. */
 export function writeSmallDrill(
   runs: RunsFolder,
   { faults, limits = ["zones: 1", "instances: 9", "etcdMembersDown: 4"] }: SmallDrill,
@@ -37,12 +32,10 @@ recovery: { timeout: 60s, stableFor: 1s }
 }
 
 /**
- * Writes a drill that is as quick as can be: it hardly looks before and after. Its probe asks nothing of AWS, where
- * calls are paced.
- *
+ * Writes the quickest possible drill, with almost no baseline or recovery, and returns its path. Its probe avoids AWS,
+ * where calls are paced.
  * @param fault a line of `faults:`
  * @param probe a line of `probes:`
- * @returns its path
  */
 export function writeQuickDrill(
   runs: RunsFolder,

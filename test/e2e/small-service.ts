@@ -5,9 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 
-/**
- * The least that a drill can run on, on a machine of its own: a service on loopback that is down while a file is there.
- */
+/** The smallest platform for a drill: a loopback service that is down while a file exists. */
 export interface SmallService {
   /** Where commands run. It has `env.json`, the drills `short.json` and `long.json`, and `runs`. */
   readonly folder: string;
@@ -15,7 +13,7 @@ export interface SmallService {
   /** The bodies of what was posted to it, by path. */
   readonly posted: { readonly path: string; readonly body: string }[];
   isDown(): boolean;
-  /** Writes `env.json` anew, with more keys. */
+  /** Rewrites `env.json` with more keys. */
   environment(more: object): void;
   start(args: readonly string[], variables?: NodeJS.ProcessEnv): Running;
   expect(code: number, ...args: string[]): Promise<Ended>;

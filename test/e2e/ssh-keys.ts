@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * Makes keys for an SSH server of a test and for who logs in there as root.
+ * Creates keys for a test's SSH server and its root login.
  *
  * @param more lines for the client
- * @returns the path of the client's configuration; beside it are `host` and `user.pub`
+ * @returns the client's configuration file; `host` and `user.pub` are next to it
  */
 export function makeSshKeys(folder: string, more: readonly string[] = []): string {
   const path = (name: string): string => join(folder, name);
@@ -27,8 +27,7 @@ export function makeSshKeys(folder: string, more: readonly string[] = []): strin
 }
 
 /**
- * For a shell on the server's machine: this user is root there and may log in, whatever that machine says, and gets a
- * plain shell.
+ * A script for the server's machine that lets this user log in as root with a plain shell, whatever its own settings.
  */
 export const letsIn = (user: string, home: string): string => `mkdir -p -m 755 /run/sshd
 echo '${user}:x:0:0:${user}:${home}:/bin/sh' | cat - /etc/passwd > /run/passwd

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
 import type { LocalApiServer } from "./local-api-server.ts";
 
-/** What the proxy does with a request; false when it passes it on. */
+/** Handles a request, or returns false to pass it on. */
 export type Weather = (response: ServerResponse, request: IncomingMessage) => Promise<boolean> | boolean;
 
 export const weathers = {
@@ -42,16 +42,16 @@ export const inProtobuf: Weather = (_response, { headers }) => {
   return false;
 };
 
-/** A proxy in front of a real API server, for the answers that it can't be brought to give. */
+/** A proxy in front of a real API server, for answers that the server can't be made to give. */
 export interface StormyApiServer {
   readonly port: number;
-  /** Of the administrator, by way of the proxy. */
+  /** The administrator's, through the proxy. */
   readonly kubeconfig: string;
-  /** While this is set, watches stay open and what they tell is lost. */
+  /** While set, watches stay open but their events are dropped. */
   mutesWatches: boolean;
-  /** How many requests had this weather. */
+  /** How many requests were affected. */
   readonly met: number;
-  /** From now on, for requests that are meant. */
+  /** Applies to matching requests from now on. */
   change(weather: Weather | undefined, isMeant?: (request: IncomingMessage) => boolean): void;
   close(): Promise<void>;
 }
@@ -94,7 +94,7 @@ export async function startStormyApiServer(behind: LocalApiServer): Promise<Stor
     const { method, url, headers } = request;
     const onward = httpsRequest(`${behind.url}${url}`, { method, headers, ca: behind.ca }, (answered) => {
       response.writeHead(answered.statusCode!, answered.headers);
-      // A watch's head goes on its way before there is anything to tell.
+      // A watch sends its headers before it has any events.
       response.flushHeaders();
       answered.on("data", (chunk) => (proxy.mutesWatches && url!.includes("watch=true")) || response.write(chunk));
       answered.on("end", () => response.end()).on("error", () => response.destroy());

@@ -2,28 +2,24 @@ import { spawn } from "node:child_process";
 import { quoted } from "../../scenarios/shell.ts";
 import { main, root, type Ended } from "./firedrill.ts";
 
-/** The real command line on a pseudo-terminal, and somebody who reads and types. */
+/** The real command line on a pseudo-terminal. */
 export interface OnTerminal {
-  /** All that was shown so far. */
   shown(): string;
-  /** Waits until this is shown, after what was waited for before. */
+  /** Waits for a match after the previous one. */
   sees(pattern: RegExp): Promise<void>;
   /** Types a line, and Enter. */
   types(line: string): void;
-  /** Presses Ctrl-C. */
   pressesCtrlC(): void;
-  /** Presses Ctrl-D. */
   pressesCtrlD(): void;
   readonly ended: Promise<Ended>;
   end(): void;
 }
 
-/** Starts `firedrill` on a terminal of its own. */
 export function onTerminal(...args: string[]): OnTerminal {
   return commandOnTerminal([process.execPath, main, ...args]);
 }
 
-/** Starts a command on a terminal of its own, which `script` of util-linux makes. */
+/** Uses util-linux's `script` for the terminal. */
 export function commandOnTerminal(words: readonly string[]): OnTerminal {
   const child = spawn("script", ["-qec", words.map(quoted).join(" "), "/dev/null"], {
     stdio: ["pipe", "pipe", "pipe"],

@@ -5,10 +5,10 @@ import { insideLab } from "./inside-lab.ts";
 import { main, type Ended, type RunsFolder } from "./firedrill.ts";
 
 /**
- * Takes a lab for somebody else's platform: runs `init` there, and types all that it names, up to a verdict.
+ * Treats a lab as a user's platform: runs `init`, then every command it suggests, up to a verdict.
  *
- * @param options those of `init`
- * @returns the drill's words on the terminal
+ * @param options for `init`
+ * @returns the drill's terminal output
  */
 export async function typeWhatInitTells(lab: string, runs: RunsFolder, ...options: string[]): Promise<string> {
   const type = async (line: string): Promise<Ended> => {
@@ -32,7 +32,7 @@ export async function typeWhatInitTells(lab: string, runs: RunsFolder, ...option
   assert.match(run, /^firedrill run /, told);
   for (const step of steps) await expect(step);
   let ended = await type(run);
-  // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
+  // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
   for (let again = 0; again < 2 && ended.code === exitCodes.inconclusive; again += 1) ended = await type(run);
   assert.equal(ended.code, exitCodes.held, `${run}\n${ended.stdout}\n${ended.stderr}`);
   return run;

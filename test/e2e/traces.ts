@@ -6,15 +6,14 @@ import { familyOf, isAlive, listProcesses, namespaceOf, processRef, type Process
 
 const kinds = ["net", "mnt", "pid", "user"] as const;
 
-/** What a lab has made of processes and namespaces, and what the system around it looked like. */
+/** A lab's processes and namespaces, and the state of the system around it. */
 export interface Traces {
   readonly processes: readonly ProcessRef[];
   readonly namespaces: ReadonlySet<string>;
-  /** How many of the namespaces are network namespaces. */
   readonly networks: number;
 }
 
-/** Everything that hangs on a lab's first process, by the kernel's own account. */
+/** Everything below a lab's first process, according to the kernel. */
 export function tracesOf(firstProcess: number): Traces {
   const own = new Set(namespacesOf(process.pid));
   const processes = familyOf(firstProcess);
@@ -36,7 +35,7 @@ export function outside(): string[] {
   return [...mounts, ...devices, ...routes, `rules ${rules()}`].sort();
 }
 
-/** Only root can make rules out here, and only root can list them. */
+/** Only root can create or list rules out here. */
 function rules(): string {
   if (process.getuid?.() !== 0) return "none of ours";
   const listed = spawnSync("nft", ["list", "ruleset"], { encoding: "utf8" });
@@ -44,17 +43,16 @@ function rules(): string {
   return listed.stdout;
 }
 
-/** Now, on the clock by which the kernel says when a process was started. */
+/** Now, on the clock of the kernel's process start times. */
 export function ticks(): number {
   return Number(readFileSync("/proc/uptime", "utf8").split(" ")[0]) * 100;
 }
 
 /**
- * Waits until no process of these runs and nobody who was there before the end is in one of these namespaces: a
- * namespace without a process, and that is mounted nowhere (see {@link outside}), is gone, and with it its mounts,
- * devices and rules.
+ * Waits until these processes are gone and no older process is in these namespaces. A namespace with no process and no
+ * mount (see {@link outside}) is gone, along with its devices and rules.
  *
- * @param endedAt from {@link ticks}: the kernel gives the numbers of namespaces that are gone to later ones
+ * @param endedAt from {@link ticks}, since the kernel reuses namespace numbers
  */
 export async function assertNothingLeft(traces: Traces, endedAt: number, withinMs = 20_000): Promise<void> {
   const deadline = Date.now() + withinMs;

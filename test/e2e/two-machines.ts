@@ -12,23 +12,20 @@ export const addresses = { here: "10.9.0.1", there: "10.9.0.2" } as const;
 export type Machine = keyof typeof addresses;
 const both = ["here", "there"] as const;
 
-/** Two machines with a cable between them: namespaces of this computer, each with a network and a `/run` of its own. */
+/** Two connected machines, made of namespaces, each with its own network and `/run`. */
 export interface TwoMachines {
-  /** Starts a program on one. */
   start(machine: Machine, ...command: readonly string[]): ChildProcess;
-  /** The first process of one: it has that one's namespaces. */
+  /** A machine's first process, which has its namespaces. */
   pid(machine: Machine): number;
-  /** How a program is run on one. */
   on(machine: Machine, ...command: readonly string[]): readonly [string, readonly string[]];
-  /** Runs a shell's script on one, and says whether it succeeded. */
+  /** Whether a shell script succeeds on a machine. */
   can(machine: Machine, script: string): boolean;
   /**
-   * @param from the address from which firedrill is connected by SSH; left out: it isn't
-   * @param more what the platform has besides: machines by their names, each with its address
-   * @param listed one that the environment file lists
+   * @param from firedrill's address, if it is connected by SSH
+   * @param more other machines' addresses by name
+   * @param listed a machine that the environment file lists
    */
   underTest(fault: Fault<never>, from?: string, more?: Readonly<Record<string, string>>, listed?: Machine): UnderTest;
-  /** Ends them, and all that runs there. */
   end(): Promise<void>;
 }
 
@@ -91,8 +88,8 @@ export async function twoMachines(): Promise<TwoMachines> {
   };
 }
 
-/** A fault on the two, as a client reaches them. */
-// Each kind has a spec of its own, which its schema has read here.
+/** A fault on the two machines, through a client. */
+// Each kind has its own spec type, which its schema has already checked.
 export function onTwoMachines(
   // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,
@@ -124,7 +121,7 @@ export function onTwoMachines(
   return underTest(fault, aws, { ...world, environment, machines: async () => client }, clock);
 }
 
-/** A shell in new namespaces, which are there for as long as it is. */
+/** A shell that keeps new namespaces alive. */
 async function hold([command, ...args]: readonly string[]): Promise<ChildProcess> {
   const child = spawn(command!, [...args, "sh", "-c", "echo up; exec cat"], { stdio: ["pipe", "pipe", "inherit"] });
   await once(child.stdout, "data");

@@ -3,16 +3,15 @@ import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { busyDeployment } from "./busy-deployment.ts";
 import type { LabSort } from "./shared-lab.ts";
 
-/** A fault that is undone, in a lab. */
 export interface UndoableFault {
   readonly kind: string;
-  /** A line of a drill's faults, without its id and its length. */
+  /** A line of `faults:`, without its id and duration. */
   readonly line: string;
-  /** What it needs in the lab's cluster besides what is there from the start. */
+  /** Extra objects that it needs in the cluster. */
   readonly objects: readonly object[];
 }
 
-/** Kinds that need more than a usual selection, in a lab or to be felt at all. */
+/** Kinds that need more than the usual selection to have an effect in a lab. */
 const special: Readonly<
   Record<string, { readonly line: string; readonly objects?: readonly object[]; readonly lab?: LabSort }>
 > = {
@@ -31,15 +30,14 @@ const special: Readonly<
   },
 };
 
-/** Programs of others do their work, and no lab has those. */
+/** These need third-party programs that no lab has. */
 const ofOthers = new Set(["chaos-mesh", "command", "fis-experiment"]);
 
 const { faults } = await loadKinds();
 
 /**
- * Every kind that is undone and shows in that lab; of those that share all their code, one. Only AWS and Kubernetes:
- * what changes machines or etcd is killed at each of its calls by `test/contracts/undo.test.ts`, and on real machines
- * and members by the tests of its own.
+ * Every AWS and Kubernetes kind that is undone and visible in that lab, one per implementation. Faults on machines and
+ * etcd are covered by `test/contracts/undo.test.ts` and their own tests.
  */
 export function undoableFaults(lab: LabSort): UndoableFault[] {
   const undone = Object.entries(faults).filter(

@@ -2,12 +2,15 @@ import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import { labStatus, type LabStatus } from "../../lab/index.ts";
 
-/** Nothing is measured by it: machines that run all tests at once are slow. */
+/** Generous, as machines that run all tests at once are slow. */
 const patienceMs = 120_000;
 
 type Ask<T> = () => Promise<T | undefined | false> | T | undefined | false;
 
-/** Makes a function that asks until there is an answer. @param shown what its failure adds, to help find the cause */
+/**
+ * Returns a function that polls until there is an answer.
+ * @param shown added to a failure's message
+ */
 export const waiter =
   (shown: () => Promise<string>) =>
   async <T>(what: string, ask: Ask<T>): Promise<T> => {
@@ -20,7 +23,7 @@ export const waiter =
     }
   };
 
-/** @returns the first status of the lab for which it holds */
+/** @returns the first lab status that matches */
 export const untilStatus = (
   lab: string,
   what: string,

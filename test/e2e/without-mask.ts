@@ -1,6 +1,4 @@
-/**
- * Loaded into the command line before it (`node --import`): its mask hides nothing, which shows what the mask is for.
- */
+/** Preloaded into the command line (`node --import`): disables the mask, to show what it prevents. */
 import { registerHooks } from "node:module";
 
 registerHooks({

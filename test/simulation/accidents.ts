@@ -6,16 +6,14 @@ import type { SimulatedWatchdog } from "./watchdog.ts";
 
 export interface Victims {
   harness(): Actor;
-  /** Undefined while there is none. */
   watchdog(): SimulatedWatchdog | undefined;
 }
 
-/** Whether it is to happen at this moment of a change. */
 export function isAt(accident: Accident, change: number, when: Moment): boolean {
   return "atChange" in accident && accident.atChange === change && accident.when === when;
 }
 
-/** Lets happen what was drawn for a moment of the harness's changes. */
+/** Triggers the accidents that were drawn for this moment of a change. */
 export function letHappenAt(
   { change, when }: { readonly change: number; readonly when: Moment },
   accidents: readonly Accident[],
@@ -25,7 +23,7 @@ export function letHappenAt(
   for (const accident of accidents) if (isAt(accident, change, when)) happens(accident, scene, victims);
 }
 
-/** Lets happen what was drawn for a time. */
+/** Schedules the accidents that were drawn for a time. */
 export function letHappen(accidents: readonly Accident[], scene: Scene, victims: Victims): void {
   for (const accident of accidents)
     if ("atMs" in accident)
@@ -39,7 +37,7 @@ function happens(accident: Accident, scene: Scene, { harness: whose, watchdog }:
   const why =
     "atMs" in accident ? "by the clock" : `${momentInWords[accident.when]} its change ${accident.atChange + 1}`;
   switch (accident.what) {
-    // At its own changes: see `live.ts`.
+    // Triggered by the recovery's own changes: see `live.ts`.
     case "recovery killed":
       return;
     case "killed":

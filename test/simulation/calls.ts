@@ -6,22 +6,21 @@ import { failure } from "../runner/faults/fake-kubernetes.ts";
 import type { Moment, Weather } from "./life.ts";
 import type { SimulatedProcess } from "./process.ts";
 
-/** How an API and its client deal with trouble. */
 export interface Manner {
-  /** What only looks; all else changes something. */
+  /** The read-only methods. */
   readonly looks: ReadonlySet<string>;
-  /** As the real clients try. */
+  /** As in the real clients. */
   readonly maxAttempts: number;
-  /** No call takes longer, in milliseconds. */
+  /** The timeout of a call. */
   readonly deadlineMs: number;
   readonly throttled: () => Error;
-  /** What was asked for is done or not, and the answer doesn't come. */
+  /** The error for a lost answer, whether or not the call took effect. */
   readonly lost: () => Error;
   readonly denied: () => Error;
   readonly expired: () => Error;
-  /** Whether the client tries again. */
+  /** Whether the client retries. */
   isPassing(error: unknown): boolean;
-  /** As the client says it. */
+  /** The error as the client reports it. */
   explain(error: unknown, action: string): unknown;
 }
 
@@ -88,35 +87,25 @@ export interface CallsInput {
   readonly process: SimulatedProcess;
   readonly weather: Weather;
   readonly rng: Rng;
-  /**
-   * A call that changes something is about to be sent, is done but not answered, or was answered: the process may die
-   * of it.
-   */
+  /** Called at each moment of a call that changes something; the process may die there. */
   changes(action: string, moment: Moment): void;
-  /** The platform has done what a call asked for. */
   changed(): void;
   counted(): void;
 }
 
-/** What is sent to the platform: by the name of the client's method, as the weather and accidents know it. */
+/** A request, named after the client's method, as the weather and accidents know it. */
 export interface Sent {
   readonly action: string;
   readonly isChange: boolean;
 }
 
-/** Where a request arrives. */
 export interface Gate {
   /** Throws when the weather refuses the request. */
   pass(): void;
-  /** The platform has done what was asked for. */
   done(): void;
 }
 
-/**
- * Takes one request of a process to the platform, and its answer back: both take their time, and the weather has a say.
- *
- * @returns the answer, which the process hears only if it isn't lost
- */
+/** Carries a request to the platform and its answer back, with delays and weather. The answer may be lost. */
 export async function carry<T>(
   input: CallsInput,
   { action, isChange }: Sent,
@@ -130,7 +119,7 @@ export async function carry<T>(
   if (process.isDead()) return never;
   const sentMs = process.clock.now();
   if (isChange) input.changes(action, "sent");
-  // What was sent arrives, whatever becomes of the sender.
+  // A sent request arrives even if its sender dies.
   const gate: Gate = {
     pass() {
       if (machine.now() >= weather.expiresAtMs && machine.now() < weather.expiresAtMs + weather.expiredForMs)
@@ -152,7 +141,7 @@ export async function carry<T>(
   return process.isDead() ? never : { answer, isLost };
 }
 
-/** A client of the platform as one process has it: answers take their time, and the weather has a say. */
+/** Wraps a platform client in one process's delays and weather. */
 export function throughWeather<T extends object>(client: T, input: CallsInput): T {
   const { manner, process, rng } = input;
   const call = async (
@@ -161,7 +150,7 @@ export function throughWeather<T extends object>(client: T, input: CallsInput): 
     signal: AbortSignal | undefined,
   ): Promise<unknown> => {
     const isChange = !manner.looks.has(action);
-    /** What a request has done whose answer was lost: the next attempt has the same token. */
+    /** The result of a request whose answer was lost: the retry has the same token. */
     let token: { readonly answer: unknown } | undefined;
     const attempt = async (): Promise<unknown> => {
       const { answer, isLost } = await carry(input, { action, isChange }, async (gate) => {

@@ -43,7 +43,6 @@ const clusters = {
   events: { ...cluster, hasMesh: true, hasEvents: true },
 };
 
-/** A drill of the catalogue, run in simulated time and judged. */
 export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>): Promise<JudgedRun> {
   const { journal, recorded, ending } = await live(
     { seed: catalogueSeed, drill, hasWatchdog: false, accidents: [], platform: { ...platform, ...its }, weather: fair },
@@ -63,11 +62,11 @@ function historyIn(text: string): EtcdHistory {
   return reader.end();
 }
 
-/** What won't recover is waited for as long as in the lab. */
+/** Waits as long as the lab tests do for what won't recover. */
 export function impatient({ drill: { name }, failures }: SabotagedDrill): DrawnDrill {
   const { limit: usual, timeoutMs, undoTimeoutMs } = patienceFor(failures);
   const timeout = formatDuration(timeoutMs);
-  // The command line may shorten the recovery below its limits, and a file may not.
+  // The command line may set a recovery timeout below the drill's limits, but a file may not.
   const limit = undoTimeoutMs === undefined ? usual : timeout;
   const drill = withParameters(withParameters(catalogue.get(name)!, "-after", "2s"), "-within", limit);
   const slos = drill.slos.map((slo) =>

@@ -13,10 +13,9 @@ export interface CatalogueDrill extends DrawnDrill {
 }
 
 const folder = join(import.meta.dirname, "../../scenarios/catalogue");
-/** It keeps all that etcd says: too much for thousands of lives. */
+/** It records all of etcd's answers: too much for thousands of lives. */
 const talkative = "etcd-consistency";
 
-/** The drills that ship, by name, as their files have them. */
 export const catalogue: ReadonlyMap<string, CatalogueDrill> = new Map(
   readdirSync(folder).map((file): [string, CatalogueDrill] => [
     basename(file, ".yaml"),
@@ -24,7 +23,7 @@ export const catalogue: ReadonlyMap<string, CatalogueDrill> = new Map(
   ]),
 );
 
-/** Without what records each answer, and what is asked of that. */
+/** Removes the probes that record histories, and their SLOs. */
 export function withoutHistories(drill: CatalogueDrill): CatalogueDrill {
   const probes = Object.fromEntries(Object.entries(drill.probes).filter(([, { kind }]) => kind !== talkative));
   const slos = drill.slos.filter(({ probe }) => probe in probes);
@@ -34,7 +33,7 @@ export function withoutHistories(drill: CatalogueDrill): CatalogueDrill {
   return { ...drill, probes, slos, ...(failsWhen && { failsWhen }) };
 }
 
-/** With other values for the parameters of which the names end so. */
+/** Sets every parameter whose name has this ending. */
 export function withParameters(drill: CatalogueDrill, ending: `-${string}`, value: string): CatalogueDrill {
   return {
     ...drill,

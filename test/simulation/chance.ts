@@ -1,6 +1,5 @@
 import type { Rng } from "../../runner/core/rng.ts";
 
-/** Draws by a seed. */
 export class Chance {
   readonly #rng: Rng;
   constructor(rng: Rng) {

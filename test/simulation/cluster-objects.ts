@@ -11,16 +11,13 @@ interface Place {
   readonly daemonsets?: readonly string[];
 }
 
-/**
- * What people have put on the cluster, by namespace, as in the lab: Deployments with their replicas, each with a
- * Service.
- */
+/** The workloads by namespace, as in the lab: Deployments with their replicas, each with a Service. */
 const shop: Place = { deployments: { web: 6 }, daemonsets: ["agent"] };
 const mesh: Place = { deployments: {}, daemonsets: ["linkerd"] };
 const bank: Place = { deployments: { "api-gateway": 3, accounts: 3, cards: 2, payments: 3, pots: 2 } };
 const bankWithEvents: Place = { deployments: { ...bank.deployments, ledger: 2, notifications: 2 } };
 
-/** Puts it in place; the rest is for controllers. */
+/** Creates the objects; controllers do the rest. */
 export function fill(
   fake: FakeKubernetes,
   { hasMesh, hasEvents }: DrawnCluster,

@@ -24,49 +24,44 @@ type Raw = any;
 export interface ClusterInput {
   readonly fake: FakeKubernetes;
   readonly drawn: DrawnCluster;
-  /** What is wrong with it, as the lab calls it. */
+  /** By the lab's names. */
   readonly sabotage: Pick<Sabotage, "has">;
   readonly clock: Clock;
   readonly rng: Rng;
-  /** Those that have not been terminated. */
   machines(): readonly Machine[];
-  /** Whether the kubelet of a machine runs and reaches the API server. */
+  /** Whether a machine's kubelet runs and reaches the API server. */
   isUp(machine: string): boolean;
-  /** Whether a machine was terminated by a call, and did not die by itself. */
+  /** Whether a call terminated it, as opposed to it dying by itself. */
   isKilled(machine: string): boolean;
   /** Whether a fault has changed something on a machine by commands. */
   isChanged(machine: string): boolean;
-  /** As {@link SimulatedTraffic} asks for it. */
   refuses(headers: Readonly<Record<string, string>>): boolean;
   shiftedFrom(): string | undefined;
-  /** Whether the API has its etcd: else nobody can change anything, controllers included. */
+  /** Whether the API has its etcd; without it not even controllers can change anything. */
   isStored(): boolean;
   tell(what: string): void;
   changed(): void;
 }
 
-/** How long the API server takes to hear of a node that is back, and a new machine to join, in milliseconds. */
+/** How long the API server takes to notice a returning node, and a new machine to join. */
 const heardAfterMs = 500;
-/** Of Service web, as far as is told. */
+/** The most addresses of Service web that are tracked. */
 const mostAddresses = 6;
 
-/**
- * What runs in a cluster besides its API: kubelets, the scheduler, and the controllers of nodes, workloads and
- * Services. Knows to the moment when Deployment web was not as it should be.
- */
+/** Kubelets, the scheduler and the controllers. Knows exactly when Deployment web was degraded. */
 export class SimulatedCluster {
   readonly traffic: SimulatedTraffic;
-  /** Undefined where nobody keeps events. */
+  /** Undefined without brokers. */
   readonly events: SimulatedEvents | undefined;
   readonly #input: ClusterInput;
   readonly #fake: FakeKubernetes;
   readonly #happenings: Happenings;
   readonly #kubelets: Kubelets;
   readonly #shortages: Truth = { fails: [], mayFail: [] };
-  /** How many pods people want of Deployment web. */
+  /** The desired replicas of Deployment web. */
   #wanted = 0;
   readonly #ready: Truth = { fails: [], mayFail: [] };
-  /** When Service web had fewer addresses than this, from one on. */
+  /** When Service web had fewer than n addresses, for n from 1. */
   readonly #lacks = Array.from({ length: mostAddresses }, (): Truth => ({ fails: [], mayFail: [] }));
 
   constructor(input: ClusterInput) {
@@ -95,8 +90,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * When Deployment web had not all the pods it wants, ready and of its newest version; when Service web had fewer
-   * ready addresses than `web <number>` says; and those of {@link SimulatedTraffic.truths}.
+   * When Deployment web lacked ready, up-to-date pods; when Service web had fewer ready addresses than `web <number>`;
+   * and {@link SimulatedTraffic.truths}.
    */
   truths(): ReadonlyMap<string, Truth> {
     return new Map([
@@ -107,7 +102,6 @@ export class SimulatedCluster {
     ]);
   }
 
-  /** What people have set. */
   settings(): Settings {
     const named = (resource: string, of: (object: Raw) => unknown): Record<string, unknown> =>
       Object.fromEntries(
@@ -155,7 +149,6 @@ export class SimulatedCluster {
     return this.#isUp(node);
   }
 
-  /** A pod of an app dies by itself, as they do. */
   losePod(app: string): void {
     const pod = this.#fake.all("pods").find(({ metadata }) => metadata.labels.app === app);
     if (!pod) return;
@@ -163,7 +156,6 @@ export class SimulatedCluster {
     this.#fake.drop("pods", pod);
   }
 
-  /** Something was changed, by whomever. */
   react(): void {
     if (this.#input.isStored()) {
       this.#careForNodes();
@@ -186,7 +178,7 @@ export class SimulatedCluster {
     return node !== undefined && this.#input.isUp(machineOf(node));
   }
 
-  /** @param runs whether what is made is up at once */
+  /** @param runs whether new pods are up at once */
   #reconcile(runs: boolean): void {
     const nodes = this.#fake
       .all("nodes")
@@ -204,7 +196,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Whether a pod answers when it is asked, whatever the API tells of it. */
+  /** Whether a pod really answers, whatever the API says. */
   answers({ namespace, name }: { readonly namespace: string; readonly name: string }): boolean {
     const pod = this.#fake.get("pods", name, namespace);
     const isCutOff = pod && this.#input.drawn.enforcesPolicies && "firedrill.dev/cut-off" in pod.metadata.labels;
@@ -217,7 +209,7 @@ export class SimulatedCluster {
     );
   }
 
-  /** Whether a pod that is reported ready may answer nobody. */
+  /** Whether a pod that is reported ready may be silent. */
   #isSilent(pod: Raw): boolean {
     return (
       this.#kubelets.isFrozen(pod) ||
@@ -233,7 +225,7 @@ export class SimulatedCluster {
 
   #noteShortage(): void {
     const { metadata, spec, status } = this.#fake.get("deployments", "web");
-    // What the harness has made of it is not what people want.
+    // A count that the harness set is not the desired one.
     if (metadata.managedFields || this.#wanted === 0) this.#wanted = spec.replicas;
     const isShort =
       status.updatedReplicas < this.#wanted ||
@@ -253,7 +245,7 @@ export class SimulatedCluster {
     );
   }
 
-  /** The API goes on telling of pods whose machine is gone; probes know of those that the drill has killed. */
+  /** The API still lists pods whose machine is gone; probes know about those that the drill killed. */
   #noteAddresses(): void {
     const told = this.#fake.get("endpointslices", "web").endpoints.filter(({ conditions }: Raw) => conditions.ready);
     const nodeOf = ({ nodeName }: Raw): Raw => this.#fake.get("nodes", nodeName);
@@ -262,7 +254,7 @@ export class SimulatedCluster {
     const silent = new Set(this.#fake.all("pods").flatMap((pod) => (this.#isSilent(pod) ? [pod.metadata.uid] : [])));
     this.#lacks.forEach(({ fails, mayFail }, index) => {
       note(fails, known.length <= index, this.#input.clock.now());
-      // Requests to one that doesn't answer are lost, however many there are.
+      // Requests to a silent pod are lost, however many others there are.
       note(
         mayFail,
         there.length <= index || there.some(({ targetRef }: Raw) => silent.has(targetRef.uid)),
@@ -316,7 +308,7 @@ function machineOf({ spec }: Raw): string {
   return spec.providerID.slice(spec.providerID.lastIndexOf("/") + 1);
 }
 
-/** What a pod has that its template doesn't give it. */
+/** Where a pod differs from its template. */
 function oddities({ metadata, spec }: Raw, own: unknown[]): unknown[] {
   const takes = own.filter((entry) => (entry as [string])[0] !== delayKeys.takes);
   const { limits, requests } = spec.containers[0].resources;

@@ -10,7 +10,7 @@ import { withOddities } from "./oddities.ts";
 import { drawPolicy } from "./policy.ts";
 import { watchedEvents } from "./watched.ts";
 
-/** The same life for the same seed, whatever else is drawn in other versions for other parts of it. */
+/** The same life for the same seed, even if later versions draw other parts differently. */
 export function drawLife(seed: number, kinds: Kinds): DrawnLife {
   const nearKept = chanceOf(seed, "near a kept life");
   return nearKept.happens(0.2) ? drawNearKept(seed, nearKept) : drawNewLife(seed, kinds);
@@ -20,7 +20,7 @@ function chanceOf(seed: number, part: string): Chance {
   return new Chance(seeded(seedFor(seed, part)));
 }
 
-/** One that owes nothing to the lives that are kept. */
+/** A life that isn't derived from a kept one. */
 export function drawNewLife(seed: number, kinds: Kinds): DrawnLife {
   const chance = (part: string): Chance => chanceOf(seed, part);
   const platform = drawPlatform(chance("platform"), chance("cluster"));
@@ -45,10 +45,7 @@ export function drawNewLife(seed: number, kinds: Kinds): DrawnLife {
   return ofPolicy.happens(0.3) ? withPolicy(odd, ofPolicy) : odd;
 }
 
-/**
- * Adds what the environment file allows, and who changes what that is about while the drill runs. All else stays as it
- * was drawn.
- */
+/** Adds the environment's policy, and people who change what it depends on during the drill. */
 function withPolicy(life: DrawnLife, chance: Chance): DrawnLife {
   const hasCluster = life.platform.cluster !== undefined;
   const about = [
@@ -71,7 +68,7 @@ function withPolicy(life: DrawnLife, chance: Chance): DrawnLife {
     };
   };
   const edited = Array.from({ length: chance.between(0, 4) }, () => edit(sometime()));
-  // Whoever stands still between two of its calls knows nothing of what becomes of the platform meanwhile.
+  // A process that stalls between two calls can't know what happened meanwhile.
   const when: Trigger = chance.happens(0.5)
     ? { atChange: chance.between(0, 2), when: "after" }
     : { atMs: chance.between(0, 30_000) };
@@ -85,7 +82,7 @@ function withPolicy(life: DrawnLife, chance: Chance): DrawnLife {
   return { ...life, policy: drawPolicy(chance, hasCluster), accidents: [...life.accidents, ...edited, ...delayed] };
 }
 
-/** Has etcd refuse writes for a while besides. All else stays as it was drawn. */
+/** Also makes etcd refuse writes for a while. */
 function withoutSpace({ drill, ...life }: DrawnLife, chance: Chance): DrawnLife {
   const space = {
     id: "full",
@@ -93,7 +90,7 @@ function withoutSpace({ drill, ...life }: DrawnLife, chance: Chance): DrawnLife 
     at: `${chance.between(0, 20)}s`,
     ...(chance.happens(0.8) ? { for: `${chance.between(2, 60)}s` } : {}),
   };
-  // Parameters of a drill of the catalogue are used by its own faults.
+  // A catalogue drill's parameters are used by its own faults.
   const faults = !drill["parameters"] && chance.happens(0.5) ? [space] : [...drill.faults, space];
   return {
     ...life,
@@ -101,7 +98,7 @@ function withoutSpace({ drill, ...life }: DrawnLife, chance: Chance): DrawnLife 
   };
 }
 
-/** Another drill, and what it is about. All else stays as it was drawn. */
+/** Swaps in a rare drill, and what it needs. */
 function withRare({ platform, ...life }: DrawnLife, chance: Chance): DrawnLife {
   const { drill, has } = drawRare(chance);
   return {
@@ -115,7 +112,7 @@ function withRare({ platform, ...life }: DrawnLife, chance: Chance): DrawnLife {
   };
 }
 
-/** Adds brokers and consumers, what befalls them, and a probe. All else stays as it was drawn. */
+/** Adds brokers and consumers, their accidents, and a probe. */
 function withEvents({ platform, drill, accidents, ...life }: DrawnLife, chance: Chance): DrawnLife {
   const { probe, slo } = watchedEvents(chance);
   const lost = ["ledger", "notifications", "nats"].filter(() => chance.happens(0.4));
@@ -170,7 +167,7 @@ function drawPlatform(chance: Chance, ofCluster: Chance): DrawnPlatform {
   };
 }
 
-/** Those that take nothing from what an undo can do. */
+/** Only those that don't hinder an undo. */
 const sabotages = [
   "no-reschedule",
   "slow-start",
@@ -194,7 +191,7 @@ function drawCluster(chance: Chance): DrawnCluster {
   };
 }
 
-/** Rights without which some fault breaks nothing, or can't be undone. */
+/** Rights without which some fault has no effect, or can't be undone. */
 const awsRights = [
   "start",
   "stop",
@@ -233,7 +230,7 @@ function drawAccidents(
   faults: readonly { readonly kind: string }[],
 ): Accident[] {
   const accidents: Accident[] = [];
-  // The first changes are those that break something.
+  // Favour the first changes, which are the injections.
   const atChange = (): Trigger => ({ atChange: chance.of([0, 0, 1, 1, 2, 3, 4, 5, 7, 9]), when: chance.of(moments) });
   const sometime = (): Trigger => (chance.happens(0.5) ? atChange() : { atMs: chance.between(0, 60_000) });
   const happens = (share: number, draw: () => Accident): void => void (chance.happens(share) && accidents.push(draw()));
@@ -278,7 +275,7 @@ function drawInterrupt(chance: Chance): Accident[] {
   ];
 }
 
-/** Half of them are about the very thing that a fault changes. */
+/** Half of the edits touch the very thing that a fault changes. */
 function drawEdit(
   chance: Chance,
   { cluster, late }: DrawnPlatform,
@@ -293,16 +290,13 @@ function drawEdit(
 
 const kept = foundLives().map(({ life }) => life);
 
-/**
- * A kept life that belongs to a seed. One that is kept later takes its own share of the seeds, and leaves the others as
- * they are.
- */
+/** The kept life for a seed. One that is added later takes its own share of the seeds, and leaves the others alone. */
 function keptFor(seed: number): DrawnLife {
   const weigh = (life: DrawnLife): number => seeded(seedFor(seed, `near ${life.seed}`)).next();
   return kept.reduce((best, life) => (weigh(life) > weigh(best) ? life : best));
 }
 
-/** Where a mistake has been, others are near: a kept life in which all takes a little more or less time. */
+/** Bugs cluster: a kept life with slightly different timings. */
 function drawNearKept(seed: number, chance: Chance): DrawnLife {
   const { platform, accidents, ...life } = keptFor(seed);
   const { cluster } = platform;

@@ -6,13 +6,9 @@ import type { DrawnCluster, DrawnDrill, DrawnFault } from "./life.ts";
 import { watchedOfCluster, type Watched } from "./watched.ts";
 import { workerRole } from "./workers.ts";
 
-/**
- * Few platforms have consumers of events or a firewall: see {@link drawRare}. Besides, any drill may have an
- * `etcd-space`.
- */
+/** Few platforms have event consumers or a firewall: see {@link drawRare}. `etcd-space` is added separately. */
 const apart: readonly string[] = ["edge-rule", "event-poison", "etcd-space"];
 
-/** By which way they reach what they break. */
 type Way = "aws" | "machines" | "kubernetes";
 
 function faultsOf({ faults }: Kinds, way: Way): string[] {
@@ -23,7 +19,7 @@ function faultsOf({ faults }: Kinds, way: Way): string[] {
   );
 }
 
-/** The file of a drill, as somebody might write it: one of the catalogue now and then. */
+/** A drill's file as somebody might write it, or sometimes one from the catalogue. */
 export function drawDrill(chance: Chance, kinds: Kinds, cluster: DrawnCluster | undefined): DrawnDrill {
   if (chance.happens(0.1)) return drawFromCatalogue(chance, cluster);
   const ofCluster = cluster && chance.happens(0.75) ? cluster : undefined;
@@ -32,7 +28,7 @@ export function drawDrill(chance: Chance, kinds: Kinds, cluster: DrawnCluster | 
     drawFault(chance, { kinds, kind, index, hasMesh: cluster?.hasMesh === true });
   const kind = chance.of(possible);
   const faults = [draw(kind, 0)];
-  // Two of a kind get into each other's way.
+  // Two faults of one kind interfere with each other.
   if (chance.happens(0.4))
     faults.push(
       draw(
@@ -76,10 +72,10 @@ export function drawDrill(chance: Chance, kinds: Kinds, cluster: DrawnCluster | 
   };
 }
 
-/** What is watched of a cluster at a time. */
+/** The combinations of cluster probes. */
 const together = [["web"], ["served"], ["requests"], ["web", "requests"], ["served", "requests"]];
 
-/** One that the platform can have, with questions that are further apart, and shorter waits. */
+/** One that fits the platform, with slower probes and shorter waits. */
 function drawFromCatalogue(chance: Chance, cluster: DrawnCluster | undefined): DrawnDrill {
   return quicker(
     chance,
@@ -102,7 +98,7 @@ function isRare({ tags, probes, ...drill }: CatalogueDrill): boolean {
   );
 }
 
-/** One of the catalogue that is about what few platforms have, and what its platform has for it. */
+/** A catalogue drill for something that few platforms have, and the platform that it needs. */
 export function drawRare(chance: Chance): {
   readonly drill: DrawnDrill;
   readonly has: Pick<DrawnCluster, "hasMesh" | "hasVault" | "hasEvents">;
@@ -127,7 +123,7 @@ function quicker(chance: Chance, one: CatalogueDrill): DrawnDrill {
   return JSON.parse(slower) as DrawnDrill;
 }
 
-/** What a kind may be told besides; of others, their example. */
+/** Extra keys for some kinds; the others use their example. */
 const ownKeys: Readonly<Record<string, (chance: Chance) => object>> = {
   "asg-suspend": (chance) => ({
     processes: chance.of([["Launch"], ["Terminate"], ["ReplaceUnhealthy"], ["Launch", "HealthCheck"]]),
@@ -158,7 +154,7 @@ function drawFault(chance: Chance, { kinds, kind, index, hasMesh }: FaultChoice)
   };
 }
 
-/** Workloads of the mesh that a fault may hit in place of the one in its example. */
+/** Mesh workloads that a fault may hit instead of the one in its example. */
 const inMesh: Readonly<Record<string, readonly object[]>> = {
   "daemonset/agent": [{}, { namespace: "mesh", owner: "daemonset/linkerd" }],
   "deployment/web": [
@@ -170,7 +166,7 @@ const inMesh: Readonly<Record<string, readonly object[]>> = {
 
 function drawSelect(chance: Chance, { kinds, kind, hasMesh }: Omit<FaultChoice, "index">): object {
   const { selects, example } = kinds.faults[kind]!;
-  // Its template says what it hits, in some zone.
+  // Its template chooses the targets, in some zone.
   if (kind === "fis-experiment") return { role: "etcd" };
   const zone = chance.of(zones);
   const canPick = selects.includes("pick");

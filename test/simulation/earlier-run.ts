@@ -5,7 +5,7 @@ import type { SimulatedClock } from "../runner/simulated-clock.ts";
 
 export const earlierRun = "run-0";
 
-/** Those of a Deployment that it had scaled. */
+/** The marks on a Deployment that it had scaled. */
 export function marksOfEarlierRun(clock: SimulatedClock): Readonly<Record<string, string>> {
   const context = {
     run: { id: earlierRun, drill: "earlier" },

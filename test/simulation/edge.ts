@@ -5,14 +5,14 @@ const arnOf = (path: string): string => `arn:aws:elasticloadbalancing:eu-west-1:
 
 const edge = arnOf("loadbalancer/app/edge");
 
-/** The zone whose pods it sends nothing to. */
+/** The zone that traffic is shifted away from. */
 export function leftByEdge({ shifts }: FakeAws): string | undefined {
   return shifts.leftBy(edge);
 }
 
 /**
- * The load balancer before the gateway. Its targets are the pods that take requests now, as a controller of the cluster
- * registers them.
+ * The load balancer in front of the gateway. Its targets are the ready pods, as a cluster controller would register
+ * them.
  */
 export function addEdge(aws: FakeAws, traffic: Pick<SimulatedTraffic, "served">): void {
   const group = arnOf("targetgroup/edge");

@@ -3,14 +3,14 @@ import type { SimulatedPlatform } from "./platform.ts";
 import { somebodys } from "./policy.ts";
 import type { Settings } from "./settings.ts";
 
-/** What other people change while a drill runs. Theirs has to stay. */
+/** A change that somebody else makes during a drill, and that must survive it. */
 export interface Edit {
   readonly ofCluster?: true;
-  /** The kind of fault that changes the same: nobody can tell whose it is while AWS tells of the past. */
+  /** The fault kind that changes the same thing: while AWS lags, nobody can tell whose change it is. */
   readonly contests?: string;
   /** @param n the number of a machine, and of its group */
   make(platform: SimulatedPlatform, n: number): void;
-  /** What has to be set at the end, given what was set at first. */
+  /** Turns the initial settings into those expected at the end. */
   expect(settings: Settings, n: number): void;
 }
 
@@ -27,7 +27,7 @@ const manyPods = 9;
 const groupIn = (settings: Settings, n: number): GroupSettings => settings["groups"]![`peer-${n}`] as GroupSettings;
 const byKey = ([a]: [string, string], [b]: [string, string]): number => (a < b ? -1 : 1);
 
-/** Those of etcd first, then those of Kubernetes. */
+/** etcd's machines first, then the workers. */
 const nameOf = (n: number): string => (n > mostMembers ? `worker-${n - mostMembers}.k8s` : `peer-${n}.etcd3`);
 const machineIn = ({ aws }: SimulatedPlatform, n: number): FakeInstance =>
   [...aws.instances.values()].findLast(({ name }) => name.startsWith(`${nameOf(n)}.`))!;
@@ -102,7 +102,7 @@ export const edits: Readonly<Record<string, Edit>> = {
           metadata: { ...node.metadata, labels: { ...node.metadata.labels, ...somebodys } },
         });
     },
-    // A node that is replaced is another.
+    // A replaced node is a different node.
     expect: () => {},
   },
 };

@@ -2,10 +2,7 @@ import type { Chance } from "./chance.ts";
 import type { DrawnLife } from "./life.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 
-/**
- * By the kind of fault: how other people, or what keeps a platform as it was declared, end it. True where there was
- * something to end.
- */
+/** How people, or a reconciler, end each kind of fault. Returns whether there was anything to end. */
 export const endings: Readonly<Record<string, (platform: SimulatedPlatform) => boolean>> = {
   "network-deny": ({ aws: { kubernetes } }) => {
     const policies = kubernetes.all("networkpolicies");
@@ -32,7 +29,7 @@ export const endings: Readonly<Record<string, (platform: SimulatedPlatform) => b
   },
 };
 
-/** Has somebody end one of the faults, where that can be. All else stays as it was drawn. */
+/** Makes somebody end one of the faults early, where possible. */
 export function withEarlyEnd(life: DrawnLife, chance: Chance): DrawnLife {
   const kinds = life.drill.faults.flatMap(({ kind, for: lasts }) =>
     kind in endings && lasts !== undefined ? [kind] : [],

@@ -8,24 +8,21 @@ import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import type { SimulatedProcess } from "./process.ts";
 import { note, type Span } from "./truth.ts";
 
-/** Where a member stands now. */
 export interface Standing {
-  /** Whether its process runs. */
   readonly runs: boolean;
-  /** Whether the harness reaches it. */
   readonly reached: boolean;
-  /** Those of one network reach each other; undefined: it is on its own. */
+  /** Members of one network reach each other; undefined if it is isolated. */
   readonly network: string | undefined;
 }
 
 interface Member {
   readonly id: string;
-  /** It follows, and has no vote. */
+  /** A follower without a vote. */
   readonly learner: boolean;
   readonly host: string;
-  /** How far it has come in the log. */
+  /** Its position in the log. */
   index: number;
-  /** Since when it follows the leader, and catches up; undefined while it follows nobody. */
+  /** When it began to follow the leader; undefined while it has none. */
   followsSinceMs: number | undefined;
 }
 
@@ -35,30 +32,28 @@ export interface EtcdInput {
   readonly hosts: readonly string[];
   standingOf(host: string): Standing;
   readonly electionMs: number;
-  /** Whether the last of them has no vote. */
+  /** Whether the last member has no vote. */
   readonly hasLearner: boolean;
   /** Of one member. */
   readonly lies: { readonly staleReads: boolean; readonly watchGap: boolean };
   tell(what: string): void;
-  /** Whether it takes writes may have changed. */
+  /** Called when it may have started or stopped taking writes. */
   elected(): void;
 }
 
 const clusterId = "cafe";
-/** A question to a member takes so long, each way. */
+/** The one-way latency to a member. */
 const legMs = 1;
-/**
- * The member that lies, counted from 0; its reads are so many revisions old, and of so many its watches leave one out.
- */
+/** The lying member's index, how many revisions its reads lag, and how often its watches skip an event. */
 const liar = 4;
 const staleBy = 10;
 const leavesOutEvery = 7;
-/** Entries of the log that a member fetches in a millisecond once it follows a leader again. */
+/** Log entries per millisecond. */
 const catchesUpByMs = 0.5;
 
 /**
- * An etcd of voters: a leader while a majority reach each other, an election in between, members that come back behind
- * the others and catch up. Knows to the moment when it took writes.
+ * Has a leader while a majority is connected, elections in between, and members that catch up after returning. Knows
+ * exactly when it took writes.
  */
 export class SimulatedEtcd {
   readonly #clock: SimulatedClock;
@@ -70,9 +65,8 @@ export class SimulatedEtcd {
   readonly #elected: () => void;
   readonly #lies: EtcdInput["lies"];
   readonly #data: Revisions;
-  /** In whose name the alarm NOSPACE is in force. */
+  /** The members that have raised NOSPACE. */
   readonly #outOfSpace = new Set<string>();
-  /** How often it was raised. */
   raised = 0;
   readonly #pauses: Span[] = [];
   readonly #absences: Span[] = [];
@@ -103,27 +97,27 @@ export class SimulatedEtcd {
     this.#leader = this.#members[Math.floor(rng.next() * (hosts.length - 1))]!;
   }
 
-  /** When it took no writes from outside, to the moment; the last may not have ended. */
+  /** When it took no outside writes; the last span may be open. */
   pauses(): readonly Span[] {
     return this.#pauses;
   }
 
-  /** When not every member with a vote was reached and followed a leader. */
+  /** When some voter was unreachable or had no leader. */
   absences(): readonly Span[] {
     return this.#absences;
   }
 
-  /** When one of them was down, or had not caught up. */
+  /** When some voter was down or lagging. */
   lags(): readonly Span[] {
     return this.#lags;
   }
 
-  /** What clients have written and nobody has deleted, and the alarms that nobody has ended. */
+  /** The keys and alarms that clients left behind. */
   left(): readonly string[] {
     return [...this.#data.keys(""), ...[...this.#outOfSpace].map((id) => `alarm ${id}`)];
   }
 
-  /** All that was written is gone. */
+  /** Loses all data. */
   forget(): void {
     this.#data.cutWatches();
     this.#data.forget(this.#data.revision - 1);
@@ -134,29 +128,27 @@ export class SimulatedEtcd {
     return this.#majority().length > 0;
   }
 
-  /** How many voters work together: none without a majority. */
+  /** The size of the majority; 0 without one. */
   votersAtWork(): number {
     return this.#majority().filter(({ learner }) => !learner).length;
   }
 
-  /** How many voters don't run, or are not reached. */
+  /** Stopped or unreachable. */
   votersDown(): number {
     return this.#members.filter(
       ({ learner, host }) => !learner && !(this.#standingOf(host).runs && this.#standingOf(host).reached),
     ).length;
   }
 
-  /** Whether it takes writes. */
   takesWrites(): boolean {
     return this.#leader !== undefined && this.#outOfSpace.size === 0;
   }
 
-  /** Whether it answers what needs a majority. */
+  /** Whether it answers quorum requests. */
   hasLeader(): boolean {
     return this.#leader !== undefined;
   }
 
-  /** Something about the machines or the network has changed. */
   changed(): void {
     const majority = this.#majority();
     for (const member of this.#members) {
@@ -220,7 +212,7 @@ export class SimulatedEtcd {
     this.#elected();
   }
 
-  /** Those who run and reach each other, if they have a majority of the votes; none otherwise. */
+  /** The connected members that have a majority of the votes; none otherwise. */
   #majority(): readonly Member[] {
     const standing = this.#members
       .map((member) => ({ member, ...this.#standingOf(member.host) }))
@@ -240,7 +232,6 @@ export class SimulatedEtcd {
       : Math.min(this.#index, Math.floor(index + 50 + (this.#clock.now() - followsSinceMs) * catchesUpByMs));
   }
 
-  /** The clients of one process for its members. */
   clientsFor(process: SimulatedProcess): EtcdFleet {
     const listed = this.#members.map(({ id, host, learner }) => ({
       id,
@@ -250,7 +241,7 @@ export class SimulatedEtcd {
     }));
     const lies = this.#lies;
     const isThere = ({ host }: Member): boolean => this.#standingOf(host).runs && this.#standingOf(host).reached;
-    /** Asks a member; one that is not reached, or not any more when it answers, is silent. */
+    /** A member is silent if it is unreachable when asked, or when it answers. */
     const ask = async <T>(member: Member, timeoutMs: number, answer: () => T): Promise<T> => {
       const { clock } = process;
       const untilMs = clock.now() + timeoutMs;
@@ -275,7 +266,7 @@ export class SimulatedEtcd {
       revision: this.#index,
       ...(this.#outOfSpace.size > 0 ? { alarms: alarms() } : {}),
     });
-    /** What needs a quorum. */
+    /** A request that needs a quorum. */
     const agreed = <T>(member: Member, timeoutMs: number, effect: () => T): Promise<T> =>
       ask(member, timeoutMs, () => {
         if (!this.#leader || member.followsSinceMs === undefined)

@@ -36,7 +36,6 @@ const usual: Readonly<Record<string, Part>> = {
 
 const rows = parse(readFileSync(file, "utf8")) as Record<string, Part>[];
 
-/** The lives that are kept as tests. */
 export function foundLives(): FoundLife[] {
   return structuredClone(rows).map(({ shows, ...row }) => {
     const parts = Object.entries(structuredClone(usual)).map(([name, part]) => {

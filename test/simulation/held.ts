@@ -5,10 +5,7 @@ import type { Clock } from "../../runner/core/clock.ts";
 const lookEveryMs = 60_000;
 let collect: (() => void) | undefined;
 
-/**
- * What of this thread's memory somebody still holds. How quick the machine is does not matter, as all else is thrown
- * away first.
- */
+/** This thread's live memory after garbage collection, so the machine's speed doesn't matter. */
 function heldBytes(): number {
   if (!collect) {
     setFlagsFromString("--expose-gc");
@@ -19,9 +16,8 @@ function heldBytes(): number {
 }
 
 /**
- * Looks now and then at how much more is held than at first.
- *
- * @returns a function that ends it, and tells the most
+ * Samples memory growth.
+ * @returns a function that stops sampling and returns the peak
  */
 export function watchHeld(clock: Clock): () => number {
   const atFirst = heldBytes();

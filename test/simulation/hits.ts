@@ -8,7 +8,7 @@ import { isReady } from "./workloads.ts";
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-/** What must not be hit, how much, and when: each is an invariant of its own. */
+/** What may be hit, how much, and when: each is a separate invariant. */
 export type Rule = "hitsOnlyWhatItMay" | "keepsTheLimits" | "keepsTheHours";
 
 export interface Breach {
@@ -16,7 +16,7 @@ export interface Breach {
   readonly says: string;
 }
 
-/** In which ways things are broken by somebody's call, by their ids. What takes a whole machine is in capitals. */
+/** The ways in which calls have broken things, by id. Those that take a whole machine are in capitals. */
 type Broken = ReadonlyMap<string, ReadonlySet<string>>;
 
 export interface HitsInput {
@@ -24,24 +24,23 @@ export interface HitsInput {
   readonly clock: Pick<SimulatedClock, "now" | "wall">;
   readonly policy: DrawnPolicy | undefined;
   readonly limits: Scenario["limits"];
-  /** When other people or things last changed what a look may have missed. */
+  /** The last outside change that a read may have missed. */
   changedMs(): number;
-  /** What was looked at may have been so long ago. */
+  /** How stale a read may be. */
   readonly looksWithinMs: number;
 }
 
 /**
- * Looks at all that a call breaks, whoever makes it, at the very moment: whether that may be hit, whether it is too
- * much, and whether it is the time for it, by what is true then and not by what was planned.
+ * Checks every call that breaks something, as it happens: whether the target is allowed, within the limits and within
+ * the hours. Goes by what is true then, not by the plan.
  */
 export class Hits {
   readonly breaches: Breach[] = [];
   readonly #input: HitsInput;
-  /** All that was hit so far, by id. */
   readonly #machines = new Set<string>();
   readonly #nodes = new Set<string>();
   readonly #pods = new Set<string>();
-  /** When pods were seen first, and when a workload last lost one that nobody had hit. */
+  /** When each pod was first seen, and when a workload last lost one by itself. */
   readonly #seenMs = new Map<string, number>();
   readonly #lostMs = new Map<string, number>();
   #ready = new Map<string, number>();
@@ -56,7 +55,7 @@ export class Hits {
     aws.meddle = (what) => {
       const before = this.#broken();
       const pods = this.#podsThere();
-      // The effect comes right after this, in the same turn.
+      // The effect follows in the same turn.
       queueMicrotask(() => this.#judge(what, before, pods));
       return meddle?.(what);
     };
@@ -104,7 +103,7 @@ export class Hits {
     ]);
   }
 
-  /** By how much time the windows are over, on the wall. */
+  /** How far outside the windows the wall clock is. */
   #outOfHoursMs(): number {
     const [window] = this.#input.policy?.windows ?? [];
     if (!window) return -Infinity;
@@ -133,7 +132,7 @@ export class Hits {
 
   #whyNotPod({ metadata }: Raw, { deny, optIn }: DrawnPolicy): string[] {
     const { name, namespace, labels, uid } = metadata;
-    // It may have come there since the look.
+    // It may have appeared since the last read.
     if (this.#input.clock.now() - (this.#seenMs.get(uid) ?? -Infinity) <= this.#input.looksWithinMs) return [];
     const place = this.#input.platform.aws.kubernetes.get("namespaces", namespace, "")?.metadata.labels;
     return [
@@ -261,7 +260,7 @@ export class Hits {
   }
 }
 
-/** One that takes part: neither ending, nor waiting for its containers. */
+/** Neither terminating nor waiting for its containers. */
 function isThere(pod: Raw): boolean {
   return pod !== undefined && isReady(pod) && pod.metadata.deletionTimestamp === undefined;
 }
@@ -276,7 +275,7 @@ function workloadOf({ metadata }: Raw): string {
   return `${metadata.namespace}/${metadata.labels.app}`;
 }
 
-/** A fault has left its mark on it. */
+/** Whether a fault has marked it. */
 function isMarked({ metadata }: Raw): boolean {
   return Object.keys({ ...metadata.labels, ...metadata.annotations }).some((key) => key.includes("firedrill"));
 }

@@ -11,10 +11,7 @@ import { stalledAtMs, type Lived } from "./live.ts";
 import { mindsOddities } from "./minds-oddities.ts";
 import { endsFaultsOnWaking, isNotKilledForSleeping } from "./sleep.ts";
 
-/**
- * What others have ended while it was to last has not shown what the drill says, where nothing kept the undo from
- * seeing that.
- */
+/** A fault that others ended early hasn't shown what the drill claims, provided that the undo could notice. */
 function showsWhatItSays(
   { life, scenario, endedEarly }: Lived,
   run: JudgedRun | undefined,
@@ -30,13 +27,13 @@ function showsWhatItSays(
   });
 }
 
-/** Every so many lives it is tried: it takes a second judgement. */
+/** Only checked in one of this many lives, as it takes a second judgement. */
 const triedEvery = 8;
 
-/** Files that were joined, or a write that was tried again, have lines twice. */
+/** Concatenated files and retried writes have duplicate lines. */
 function countsEntriesOnce({ life, journal }: Lived, run: JudgedRun | undefined): string[] {
   if (!run || life.seed % triedEvery !== 1) return [];
-  // The last may be torn.
+  // The last line may be torn.
   const twice = journal
     .split("\n")
     .flatMap((line, index, all) =>
@@ -48,7 +45,7 @@ function countsEntriesOnce({ life, journal }: Lived, run: JudgedRun | undefined)
     : ["observations that stand in the journal twice are counted twice"];
 }
 
-/** What doesn't fit would be left out when the journal is read. */
+/** An invalid entry would be dropped when the journal is read. */
 function writesWhatItCanRead({ finalJournal }: Lived): string[] {
   return parseJournal(finalJournal, "journal").flatMap((entry) => {
     const flaw = flawOf(entry);
@@ -56,7 +53,7 @@ function writesWhatItCanRead({ finalJournal }: Lived): string[] {
   });
 }
 
-/** Whatever becomes of the clock on the wall. */
+/** Whatever happens to the wall clock. */
 function endsAfterItBegan(_lived: Lived, run: JudgedRun | undefined): string[] {
   if (!run) return [];
   const { startedAt, firstFaultAt, endedAt } = run.run;
@@ -66,35 +63,31 @@ function endsAfterItBegan(_lived: Lived, run: JudgedRun | undefined): string[] {
     : [`it began at ${startedAt}, broke something at ${firstFaultAt} and ended at ${endedAt}`];
 }
 
-/** What must be true of every life: says what is not, in words; nothing when all is. */
+/** What must be true of every life; returns the violations in words. */
 type Invariant = (lived: Lived, run: JudgedRun | undefined, entries: readonly Entry[]) => readonly string[];
 
 export interface Violation {
-  /** Which of them, by its name. */
   readonly of: string;
   readonly says: string;
 }
 
 const cuts = 4;
-/** Every so many lives, the judge is asked twice. */
+/** One in this many lives is judged twice. */
 const judgedTwice = 8;
-/** Where more of the calls go wrong, it may take longer than the simulation waits. */
+/** If more calls fail, it may take longer than the simulation waits. */
 const mostTrouble = 0.5;
-/** Credentials that are renewed after this keep nobody from undoing in time. */
+/** Credentials that are renewed within this time don't delay an undo. */
 const shortMs = 60_000;
-/** These keep the harness or its watchdog from working, or change the clock by which it is told. */
+/** These hinder the harness or its watchdog, or change the clock that the times are read from. */
 const hinders = new Set(["watchdog killed", "asleep", "disk full", "clock set"]);
-/** From when it is time until it is undone: the watchdog waits for a harness that hangs, and AWS takes a while. */
+/** From due to undone: the watchdog waits for a hanging harness, and AWS takes a while. */
 const undoneSoonMs = 60_000;
-/** From a Ctrl-C until it is undone. */
+/** From Ctrl-C to undone. */
 const undoneAtOnceMs = 12_000;
-/**
- * The platform is looked at ten times a second at the most, its firewalls included; to break and restore nine machines
- * takes some more.
- */
+/** The most reads per second, including firewalls; breaking and restoring nine machines takes some more. */
 const mostCallsASecond = 10;
 const mostCalls = 800;
-/** Most lives hold less than a quarter of it, however long they last. */
+/** Most lives use less than a quarter of this, however long they last. */
 const mostHeldBytes = 10_000_000;
 
 const invariants: readonly Invariant[] = [
@@ -129,7 +122,6 @@ const invariants: readonly Invariant[] = [
   isNotKilledForSleeping,
 ];
 
-/** @returns what is wrong with a life; empty when nothing is */
 export function violationsOf(lived: Lived): Violation[] {
   const entries = parseJournal(lived.journal, "journal");
   const run = entries.some(({ type }) => type === "run.started") ? judge(entries) : undefined;
@@ -142,7 +134,7 @@ function endsWell({ ending }: Lived): string[] {
   return ending.how === "crashed" ? [`the run ended in a way that nobody foresaw: ${ending.why}`] : [];
 }
 
-/** `firedrill plan` tells how long a drill takes at the longest; what kept the harness from working comes on top. */
+/** `firedrill plan` gives a drill's maximum duration; stalls of the harness come on top. */
 function endsInTime({ ending, tookMs, longestMs }: Lived): string[] {
   return ending.how === "ended" && tookMs > longestMs
     ? [`the run took ${seconds(tookMs)}, and was to take ${seconds(longestMs)} at the longest`]
@@ -172,9 +164,7 @@ function seesAll({ unseen }: Lived): string[] {
   return unseen.length > 0 ? [`the plan does not know of ${unseen.join(", ")}`] : [];
 }
 
-/**
- * A run that came to its end has undone all, or says with exit code 6 what it has not, and how that is done by hand.
- */
+/** A finished run has undone everything, or exits with 6 and says what is left and how to undo it by hand. */
 function tellsWhatIsLeft({ ending, stopped }: Lived, run: JudgedRun | undefined, entries: readonly Entry[]): string[] {
   if (ending.how !== "ended" || !run) return [];
   const started = entries.find(({ type }) => type === "run.started");
@@ -188,7 +178,7 @@ function tellsWhatIsLeft({ ending, stopped }: Lived, run: JudgedRun | undefined,
     : [];
 }
 
-/** Where nothing keeps it from working, it leaves nothing to people. */
+/** Unless it is hindered, it leaves nothing for people to do. */
 function leavesNothingToTheWatchdog({ life: { weather, accidents }, leftByWatchdog }: Lived): string[] {
   const isHindered =
     weather.throttledShare + weather.lostShare > mostTrouble ||
@@ -235,7 +225,7 @@ function keepsTheMajority({ scenario, majorityLostBy }: Lived): string[] {
     : [];
 }
 
-/** What the environment denies, or what has not opted in, is not hit, whoever has changed that since the plan. */
+/** What is denied or hasn't opted in is never hit, even if that changed after the plan. */
 function hitsOnlyWhatItMay({ breaches }: Lived): string[] {
   return breaches.flatMap(({ of, says }) => (of === "hitsOnlyWhatItMay" ? [says] : []));
 }
@@ -261,8 +251,8 @@ function hitsSomething({ hits, life }: Lived, run: JudgedRun | undefined): strin
 }
 
 /**
- * Where nothing keeps the harness and its watchdog from working, no fault outlives its time, or a Ctrl-C, by more than
- * the calls that undo it.
+ * Unless the harness and its watchdog are hindered, no fault outlives its time, or a Ctrl-C, by more than its undo
+ * takes.
  */
 function endsFaultsInTime({ life, finalJournal, ending, interruptedMs = Infinity }: Lived): string[] {
   const { hasWatchdog, accidents, policy } = life;
@@ -282,8 +272,8 @@ function endsFaultsInTime({ life, finalJournal, ending, interruptedMs = Infinity
     const [open] = openFaults([entry], started);
     const lastedMs = undone ? Date.parse(undone.at) - Date.parse(entry.at) : Infinity;
     const soonMs = Math.min(open!.endsAtMs, entry.t + (policy?.maxFaultMinutes ?? Infinity) * 60_000) + undoneSoonMs;
-    // Who is killed after a Ctrl-C leaves it to the watchdog; and who was stalled may have given up an injection, and
-    // waits for its last call.
+    // A harness killed after Ctrl-C leaves it to the watchdog. A stalled one may have abandoned an injection, and waits
+    // for its last call.
     const isAtOnce = ending.how === "ended" && stalledAtMs(life) === 0;
     const untilMs = isAtOnce ? Math.min(soonMs, Math.max(interruptedMs, entry.t) + undoneAtOnceMs) : soonMs;
     const allowedMs = untilMs - entry.t;
@@ -293,14 +283,14 @@ function endsFaultsInTime({ life, finalJournal, ending, interruptedMs = Infinity
   });
 }
 
-/** Who recovers writes behind what is there, without a gap. */
+/** A recovery appends to the journal without a gap. */
 function goesOnWithTheJournal({ finalJournal }: Lived): string[] {
   const seqs = parseJournal(finalJournal, "journal").map(({ seq }) => seq);
   const gap = seqs.findIndex((seq, index) => seq !== index);
   return gap === -1 ? [] : [`entry ${gap} of the journal calls itself ${seqs[gap]}`];
 }
 
-/** Of what nobody has seen anything since the fault, nobody can say that it was well. */
+/** Nothing can hold that wasn't observed after the fault. */
 function holdsOnlyWhatWasSeen(_lived: Lived, run: JudgedRun | undefined, entries: readonly Entry[]): string[] {
   const first = entries[0];
   if (!run || !first || run.run.firstFaultAt === null) return [];
@@ -320,7 +310,7 @@ function holdsOnlyWhatWasSeen(_lived: Lived, run: JudgedRun | undefined, entries
   );
 }
 
-/** Every other cut is at the end of a line, the others are anywhere in one. */
+/** Every other cut is at the end of a line; the rest are within one. */
 function isNotBetterWhenCut({ life, journal }: Lived, run: JudgedRun | undefined): string[] {
   if (!run) return [];
   const { next } = seeded(seedFor(life.seed, "cuts"));

@@ -9,7 +9,7 @@ import { serviceAt } from "./traffic.ts";
 import type { Span, Truth } from "./truth.ts";
 import { knowsGroups, knowsReadyPods, ofEtcdGroups, ofShop } from "./watched-besides.ts";
 
-/** An event, with when it was there to be read, for the first time and again; all in milliseconds of the judge. */
+/** An event, with the times at which it became readable, on the judge's clock. */
 interface Event {
   readonly key: number;
   readonly sentMs: number;
@@ -17,13 +17,13 @@ interface Event {
   readonly cameMs: readonly number[];
 }
 
-/** An event is read so much later at most. */
+/** The longest delay before an event is read. */
 const slackMs = 50;
 
 /**
- * Whether the verdict on a probe's events agrees with what has become of them.
+ * Checks the verdict on a probe's events against their real fates.
  *
- * @param startMs the judge's time when the run began, from which the fates count
+ * @param startMs the run's start on the judge's clock, which the fates count from
  */
 function contradictionOfEvents(
   { slo, part, verdict, measured, name, probe }: JudgedSlo,
@@ -76,7 +76,7 @@ function contradictionOfEvents(
   return [];
 }
 
-/** Whether an event of the same key came before it, though that was sent after this one was stored. */
+/** Whether an event of the same key arrived first, although it was sent after this one was stored. */
 function isOvertaken({ key, ackedMs, cameMs: [cameMs] }: Event, events: readonly Event[]): boolean {
   return (
     cameMs !== undefined &&
@@ -84,9 +84,9 @@ function isOvertaken({ key, ackedMs, cameMs: [cameMs] }: Event, events: readonly
   );
 }
 
-/** Moments are known to the millisecond on both sides, and answers take some. */
+/** Both sides know times to the millisecond, and answers take a few. */
 const toleranceMs = 5;
-/** They leave connections open, or unanswered. */
+/** These leave connections hanging. */
 const silencing = new Set([
   "network-deny",
   "container-signal",
@@ -96,21 +96,20 @@ const silencing = new Set([
   "process-pause",
 ]);
 /**
- * A request goes through so many proxies at most: each may be slow, and what comes too late has failed, which nobody
- * notes.
+ * The most proxies on a request's path. Each may be slow, and a late answer is a failure that the simulation doesn't
+ * record.
  */
 const mostHops = 4;
-/** What the API server tells arrives so much later at most, and what proxies hear of it. */
+/** The longest delay of a watch event, to us or to the proxies. */
 const watchToleranceMs = 50;
 
 /**
- * What is measured agrees with what the simulation knows. An outage that reaches beyond the part of the run that counts
- * may be told in whole.
+ * The measurements agree with the simulation's truth. An outage that extends beyond the SLO's window may be reported in
+ * full.
  */
 export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries: readonly Entry[]): string[] {
   if (!run || run.run.firstFaultAt === null) return [];
-  // A recovery counts from the fault, though what it has taken may be down without a break since another, or since a
-  // machine died.
+  // A recovery counts from the fault, though its target may have been down ever since another fault or a lost machine.
   const isAlone = run.faults.length === 1 && !lived.life.accidents.some(({ what }) => what === "machine lost");
   const begunMs = run.run.startMs + firstHitMs(entries);
   return run.slos.flatMap((slo) => {
@@ -133,7 +132,7 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
       lived,
       run.probes.find(({ name }) => name === slo.probe)?.streams.map(({ name }) => name) ?? [],
     );
-    // What is sent to pods that say nothing may wait until one does: it succeeds then, and late.
+    // A request to silent pods may wait until one answers, and then succeeds late.
     const isBridged = spec.kind === "http" && lived.scenario.faults.some(({ kind }) => silencing.has(kind));
     const surely = (spans: readonly Span[]): Span[] =>
       onItsClock(spans).map(({ fromMs, toMs }) => ({
@@ -159,10 +158,7 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
   });
 }
 
-/**
- * When the first call that broke something was sent, as far as that is known; else when the first fault was meant to
- * begin.
- */
+/** When the first breaking call was sent, if known; otherwise when the first fault was due. */
 function firstHitMs(entries: readonly Entry[]): number {
   const begun = new Map(entries.flatMap((entry) => (entry.type === "fault.intent" ? [[entry.fault, entry.t]] : [])));
   for (const entry of entries)
@@ -171,7 +167,7 @@ function firstHitMs(entries: readonly Entry[]): number {
   return Math.min(...begun.values());
 }
 
-/** Of each stream of a probe; none where something of it isn't known. */
+/** One per stream of a probe; none if any is unknown. */
 function truthsOf(
   spec: ProbeSpec,
   { life, pauses, absences, lags, truths }: Lived,
@@ -210,8 +206,8 @@ function truthsOf(
 }
 
 /**
- * What is back for less time than lies between two questions may be asked by none: two outages are one then. In a long
- * one that goes for all that is still no lack of data.
+ * A recovery shorter than the probe's interval may go unseen, which merges two outages. In a long outage, that goes for
+ * any gap too short to count as missing data.
  */
 function asSeen(spans: readonly Span[], { every, timeout: timeoutMs = 0 }: ProbeSpec): Span[] {
   const everyMs = every!;
@@ -225,12 +221,12 @@ function asSeen(spans: readonly Span[], { every, timeout: timeoutMs = 0 }: Probe
   return joined;
 }
 
-/** In the part of the run that counts. */
+/** Within the SLO's window. */
 function counted({ part }: JudgedSlo, spans: readonly Span[]): Span[] {
   return spans.filter((span) => span.fromMs < part!.toMs && span.toMs > part!.fromMs);
 }
 
-/** How much of a span lies in that part. */
+/** How much of a span is in the SLO's window. */
 function withinMs({ part }: JudgedSlo, { fromMs, toMs }: Span): number {
   return Math.min(part!.toMs, toMs) - Math.max(part!.fromMs, fromMs);
 }
@@ -255,7 +251,7 @@ function contradictionOfOutage(judged: JudgedSlo, truths: readonly Truth[], slac
   const isWrong = [
     verdict === "held" && surelyMs > limitMs + slackMs,
     verdict === "broken" && atMostMs < limitMs - slackMs,
-    // Of several streams the one that decides is told, which need not be the one that was down for longest.
+    // The report shows the deciding stream, which need not be the one that was down longest.
     length !== undefined &&
       lengths.every((one) => one.surelyMs > length.max + slackMs || one.atMostMs < length.min - slackMs),
   ];
@@ -267,13 +263,13 @@ function contradictionOfOutage(judged: JudgedSlo, truths: readonly Truth[], slac
 interface RecoveryInput {
   readonly slackMs: number;
   readonly spec: ProbeSpec;
-  /** Whether one fault is all that has taken anything. */
+  /** Whether a single fault caused all losses. */
   readonly isAlone: boolean;
-  /** When the first call that broke something was sent. */
+  /** When the first breaking call was sent. */
   readonly begunMs: number;
 }
 
-/** Of several faults each has its own time, and none more than there is from the first. */
+/** With several faults each has its own time, and none is longer than that from the first. */
 function contradictionOfRecovery(
   judged: JudgedSlo,
   truths: readonly Truth[],
@@ -283,7 +279,7 @@ function contradictionOfRecovery(
   const limitMs = slo.recoversWithin!;
   const endOf = (spans: readonly Span[]): number =>
     Math.max(0, ...counted(judged, spans).map(({ toMs }) => toMs - begunMs));
-  // One wrong answer alone between good ones is no outage.
+  // A single bad answer between good ones is not an outage.
   const seen = truths.flatMap(({ fails }) =>
     fails.filter((span) => withinMs(judged, span) > spec.timeout! + 2.5 * spec.every!),
   );
@@ -302,7 +298,7 @@ function contradictionOfRecovery(
     : [];
 }
 
-/** Requests are spread evenly over time, and over what they go through. */
+/** Requests are spread evenly over time and over their routes. */
 function contradictionOfAvailability(judged: JudgedSlo, truths: readonly Truth[], spec: ProbeSpec): string[] {
   const { slo, verdict, part } = judged;
   const wholeMs = (part!.toMs - part!.fromMs) * truths.length;
@@ -310,7 +306,7 @@ function contradictionOfAvailability(judged: JudgedSlo, truths: readonly Truth[]
     all
       .flatMap((spans) => counted(judged, spans))
       .reduce((sum, span) => sum + Math.max(0, withinMs(judged, span) + edgeMs), 0);
-  // What was asked just before, or just after, may have gone either way.
+  // Requests just before or just after may have gone either way.
   const surely =
     downMs(
       truths.map(({ fails }) => fails),

@@ -17,13 +17,13 @@ export interface KubeletsInput {
   tell(what: string): void;
 }
 
-/** A probe of the kubelet fails for so long before a pod isn't ready any more. */
+/** How long a readiness probe fails before the pod is unready. */
 const unreadyAfterMs = 3_000;
 const restartsAfterMs = 30_000;
-/** With the sabotage `slow-start`, a container that runs is reported ready so much later. */
+/** The extra delay under the sabotage `slow-start`. */
 const slowStartMs = 30_000;
 
-/** What kubelets do about the pods of their nodes: containers are started, looked after, and started again. */
+/** Starts, probes and restarts containers, as kubelets do. */
 export class Kubelets {
   readonly #input: KubeletsInput;
   #podsMade = 0;
@@ -58,7 +58,7 @@ export class Kubelets {
     }
     if (!isReady(node)) {
       if (isReady(pod)) this.#setReady(pod, false);
-      // Of a StatefulSet nobody can have two of one name: the old one stays until its node is gone.
+      // A StatefulSet can't have two pods of one name: the old one stays until its node is gone.
       if (pod.metadata.ownerReferences?.[0].kind === "StatefulSet") return;
       happenings.later(`evict ${uid}`, drawn.evictAfterMs, () => {
         const stillThere = this.#now(pod);

@@ -1,59 +1,53 @@
 import type { DrawnPolicy } from "./policy.ts";
 
-/** As the file of a drill has it. */
 export type DrawnDrill = Readonly<Record<string, unknown>> & { readonly faults: readonly DrawnFault[] };
 export type DrawnFault = Readonly<Record<string, unknown>> & { readonly kind: string };
 
-/** All that a seed decides: plain data, so that a life can be told and lived again. Times in milliseconds. */
+/** Everything that a seed decides, as plain data, so that a life can be printed and replayed. Times in milliseconds. */
 export interface DrawnLife {
   readonly seed: number;
   readonly platform: DrawnPlatform;
   readonly drill: DrawnDrill;
   readonly weather: Weather;
-  /** Whether somebody watches over the harness. */
   readonly hasWatchdog: boolean;
-  /** Whether its processes reach the platform through the SDKs, and not by clients in memory. */
+  /** Whether its processes use the SDKs instead of in-memory clients. */
   readonly hasRealClients?: boolean;
   readonly accidents: readonly Accident[];
-  /** What the environment file allows; all, where it is left out. */
+  /** What the environment file allows; everything by default. */
   readonly policy?: DrawnPolicy;
 }
 
 export interface DrawnPlatform {
-  /** How many etcd members each of the three zones has. */
   readonly membersByZone: readonly number[];
-  /** Whether the last of them has no vote. */
+  /** Whether the last member has no vote. */
   readonly hasLearner: boolean;
   readonly electionMs: number;
   readonly bootMs: number;
   readonly launchMs: number;
-  /** After which a group takes a machine that was stopped for dead. */
+  /** How long until a group treats a stopped machine as dead. */
   readonly healthCheckMs: number;
-  /**
-   * Groups for which people have switched off that they replace what is unhealthy: by the number of their machine, from
-   * 1.
-   */
+  /** The groups whose replacement of unhealthy machines is suspended, by machine number from 1. */
   readonly unhealed: readonly number[];
   /** Machines whose disk AWS deletes with them. */
   readonly deletesDisks: readonly number[];
-  /** In which ways it is wrong, as the lab calls them; none when left out. */
+  /** By the lab's names. */
   readonly sabotage?: readonly string[];
-  /** What a drill has to mind of it, by the names in `oddities`. */
+  /** By the names in `oddities`. */
   readonly oddities?: readonly string[];
-  /** How late AWS tells of what was changed: tags alone, or all. */
+  /** How far AWS's reads lag, for everything or only for tags. */
   readonly late: { readonly ms: number; readonly only?: "tags" } | undefined;
-  /** The machines are its nodes; undefined: there is no Kubernetes. */
+  /** Undefined without Kubernetes. */
   readonly cluster: DrawnCluster | undefined;
 }
 
 export interface DrawnCluster {
   /** From a pod's start until it is ready. */
   readonly startMs: number;
-  /** After which a node that says nothing isn't ready, and one whose machine is gone is given up. */
+  /** How long until a silent node is unready, and a node without a machine is deleted. */
   readonly silentMs: number;
-  /** After which the pods of a silent node are given up. */
+  /** How long until a silent node's pods are evicted. */
   readonly evictAfterMs: number;
-  /** How many pods of Deployment web its disruption budget lets be down; undefined: it has none. */
+  /** What Deployment web's disruption budget allows; undefined without one. */
   readonly mayBeDown: number | undefined;
   readonly enforcesPolicies: boolean;
   readonly resizes: "done" | "Infeasible" | "Deferred";
@@ -67,25 +61,25 @@ export interface DrawnCluster {
   readonly hasEvents?: boolean;
 }
 
-/** What becomes of the calls to the platform. */
+/** What happens to calls to the platform. */
 export interface Weather {
-  /** How long an answer takes at most, mostly; and how many take seconds. */
+  /** The usual maximum latency, and the share of calls that take seconds. */
   readonly answersWithinMs: number;
   readonly slowShare: number;
-  /** Refused for being too many: AWS's client tries again. */
+  /** AWS's client retries these. */
   readonly throttledShare: number;
-  /** Done, and the answer never comes: AWS's client asks for it again. */
+  /** Carried out, but the answer is lost; AWS's client retries. */
   readonly lostShare: number;
-  /** A right that is missing: the name of a method that changes something. */
+  /** The name of a changing method that is denied. */
   readonly denied: string | undefined;
-  /** When the credentials expire, and how long it takes until there are new ones. */
+  /** When the credentials expire, and how long it takes to get new ones. */
   readonly expiresAtMs: number;
   readonly expiredForMs: number;
-  /** Whether they have told of it. */
+  /** Whether the credentials state their expiry. */
   readonly tellsExpiry?: boolean;
 }
 
-/** Whether every call is answered soon, and by what is so now. */
+/** Whether every call is answered promptly, and without lag. */
 export function isFair({ weather, platform }: Pick<DrawnLife, "weather" | "platform">): boolean {
   const { slowShare, throttledShare, lostShare, denied, expiresAtMs } = weather;
   return (
@@ -101,25 +95,21 @@ export const momentInWords: Readonly<Record<Moment, string>> = {
   after: "after",
 };
 
-/**
- * At a time, or with the harness's n-th call that changes something, from 0: before it is sent, on its way, done and
- * not answered, or right after the answer.
- */
+/** At a time, or at a moment of the harness's n-th changing call, counted from 0. */
 export type Trigger = { readonly atMs: number } | { readonly atChange: number; readonly when: Moment };
 
 export type Accident = Trigger &
   (
     | { readonly what: "killed"; readonly withItsMachine: boolean }
-    /** Who recovers for the harness dies, at a change of its own. */
+    /** The recovering process dies at one of its own changes. */
     | { readonly what: "recovery killed" }
     | { readonly what: "watchdog killed" }
-    /** Somebody presses Ctrl-C. */
     | { readonly what: "interrupted" }
     /** A machine dies by itself: by its number, from 1. */
     | { readonly what: "machine lost"; readonly machine: number }
     /** A pod dies by itself: one of an app. */
     | { readonly what: "pod lost"; readonly app: string }
-    /** The harness stands still; so does its machine when it sleeps, or its disk takes nothing more. */
+    /** The harness stalls, its whole machine sleeps, or its disk is full. */
     | { readonly what: "stalled" | "asleep" | "disk full"; readonly forMs: number }
     | { readonly what: "clock set"; readonly byMs: number }
     /** Other people change something, by its name in `edits`. */

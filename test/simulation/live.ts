@@ -28,7 +28,7 @@ import { ofEtcdGroups } from "./watched-besides.ts";
 import { withOwnTime } from "./wire/own-time.ts";
 import { loadSdks } from "./wire/wire.ts";
 
-/** The machines that live, their groups, and the nodes of the cluster, by their ids and names. */
+/** The ids and names of the live machines, their groups, and the nodes. */
 function whatIsThere({ aws, cluster }: SimulatedPlatform): string[] {
   const living = [...aws.instances.values()].filter(({ state }) => state !== "terminated").map(({ id }) => id);
   return [
@@ -38,7 +38,7 @@ function whatIsThere({ aws, cluster }: SimulatedPlatform): string[] {
   ];
 }
 
-/** What was there before somebody looked, and is there still, and was not seen. */
+/** What existed before and after a read, but wasn't seen by it. */
 function unseenBy(
   { instances, groups, kubernetes }: Inventory,
   before: readonly string[],
@@ -54,21 +54,15 @@ function unseenBy(
   return before.filter((name) => now.has(name) && isAsked(name) && !seen.has(name));
 }
 
-/** After which the platform has brought back by itself what it can. */
+/** By then the platform has healed whatever it can. */
 const healsWithinMs = 20 * 60_000;
-/** For so long the watchdog is let try, in milliseconds: it would go on for ever where a right is missing. */
+/** How long the watchdog may retry: with a missing right it would go on for ever. */
 const watchdogTriesMs = 10 * 60_000;
-/**
- * For so long the undo of one fault is tried before people are called, with the calls of its injection; in
- * milliseconds.
- */
+/** How long one fault's undo is retried before people are called, plus the calls of its injection. */
 const actedWithinMs = undoWithinMs + 30_000;
-/**
- * So long who recovers looks for what a killed injection has made and not written down (`ownIds`), less the time of
- * slow calls.
- */
+/** How long a recovery searches for what a killed injection created but didn't record (`ownIds`), minus slow calls. */
 const looksForMadeMs = 5_000;
-/** To look at the memory takes as long as half a life: it is done in one of so many. */
+/** Measuring memory takes as long as half a life, so it is only done in one of this many. */
 const heldEvery = 20;
 export const fair: Weather = {
   answersWithinMs: 50,
@@ -81,13 +75,11 @@ export const fair: Weather = {
 };
 
 export interface Recovered {
-  /** What it could not undo. */
   readonly left: readonly string[];
-  /** How often it has changed something. */
   readonly changes: number;
 }
 
-/** What a life came to, with what the simulation knows to be true. */
+/** The result of a life, with the simulation's truth. */
 export interface Lived {
   readonly life: DrawnLife;
   readonly scenario: Scenario;
@@ -95,60 +87,60 @@ export interface Lived {
   /** The journal as the run left it, and after the recoveries. */
   readonly journal: string;
   readonly finalJournal: string;
-  /** The history that a probe has recorded beside it; empty where none has. */
+  /** The history that a probe recorded; empty if none did. */
   readonly recorded: string;
   /** The first in the weather of the run, the others in fair weather. */
   readonly recovered: readonly Recovered[];
-  /** What people want to be set at last, and what is. */
+  /** The settings that people want at the end, and the actual ones. */
   readonly wanted: Settings;
   readonly after: Settings;
-  /** Machines that stood still when the run had ended. */
+  /** Machines that were stopped when the run ended. */
   readonly stopped: readonly string[];
-  /** How often the run changed something, and how often that was more than a mark of its own. */
+  /** How many changes the run made, and how many were more than its own marks. */
   readonly changes: number;
   readonly hits: number;
   /** What was hit and must not have been. */
   readonly breaches: readonly Breach[];
-  /** All changes that anybody has asked for, in order. */
+  /** All requested changes, in order. */
   readonly asked: readonly string[];
   /** On the machine's clock, when the run began. */
   readonly beganMs: number;
-  /** How often something was changed before the run began. */
+  /** How many changes were made before the run began. */
   readonly changesInPlan: number;
-  /** What was there all the while, and the plan did not know of. */
+  /** What existed throughout, but the plan didn't know. */
   readonly unseen: readonly string[];
-  /** How much of memory the run held at its most, with its platform; of most lives nobody looks. */
+  /** The peak memory of the run and its platform; only measured in some lives. */
   readonly heldBytes: number | undefined;
-  /** How long the run took, and how long it was to take at the longest, in milliseconds. */
+  /** The run's actual and planned maximum duration. */
   readonly tookMs: number;
   readonly longestMs: number;
-  /** On the run's clock, when somebody wanted it to end; undefined where nobody did. */
+  /** On the run's clock; undefined if it wasn't interrupted. */
   readonly interruptedMs: number | undefined;
   /** From the beginning to the end of the last recovery. */
   readonly lastedMs: number;
   /** Faults that were still open when the watchdog had ended; none where there was no watchdog. */
   readonly leftByWatchdog: readonly string[];
-  /** On the run's clock, when others ended faults of which kind. */
+  /** Which kinds of faults others ended, and when on the run's clock. */
   readonly endedEarly: readonly { readonly kind: string; readonly atMs: number }[];
   /**
-   * On the run's clock, when etcd took no writes, when some member of it was down, and when something of the cluster
-   * was (`SimulatedCluster.truths`).
+   * On the run's clock: when etcd took no writes, when a member was down, and when part of the cluster was
+   * (`SimulatedCluster.truths`).
    */
   readonly pauses: readonly Span[];
   readonly absences: readonly Span[];
   /** When some member was down, or had not caught up. */
   readonly lags: readonly Span[];
   readonly truths: ReadonlyMap<string, Truth>;
-  /** And what became of the events that probes have published, by their ids. */
+  /** The fates of the probes' events, by id. */
   readonly events: ReadonlyMap<string, EventFate>;
   readonly calls: number;
-  /** The run's call after which no majority of etcd was left; undefined where there always was one. */
+  /** The run's call that cost etcd its majority, if any did. */
   readonly majorityLostBy: string | undefined;
   /** Who did what, when. */
   readonly story: readonly string[];
 }
 
-/** For how long the harness could do nothing, in milliseconds. */
+/** How long the harness was stalled. */
 export function stalledAtMs({ accidents }: DrawnLife): number {
   return accidents.reduce(
     (sum, accident) => sum + (accident.what === "stalled" || accident.what === "asleep" ? accident.forMs : 0),
@@ -156,9 +148,7 @@ export function stalledAtMs({ accidents }: DrawnLife): number {
   );
 }
 
-/**
- * Lives through what was drawn: a drill on a platform, and whatever else happens to both, in one thread and no time.
- */
+/** Plays out a drawn life, in one thread and in simulated time. */
 export async function live(life: DrawnLife, kinds: Kinds): Promise<Lived> {
   const scene = new Scene(life);
   if (!life.hasRealClients) return liveIn(scene, life, kinds);
@@ -275,12 +265,12 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
   }
   disk.isFull = false;
   const recovered = [await recoverIn(weather, true)];
-  // While a machine is told of that has died by itself, nobody can say more than that it doesn't answer.
+  // While AWS still lists a machine that died by itself, all that anybody can say is that it doesn't answer.
   if (accidents.some(({ what }) => what === "machine lost")) await clock.advance(life.platform.late?.ms ?? 0);
   recovered.push(await recoverIn(fair), await recoverIn(fair));
   const lastedMs = clock.now() - scene.startMs;
   await clock.advance(healsWithinMs);
-  // Nothing is under it yet, and who recovers looks for it no longer: that is for a sweep.
+  // Nothing uses it yet, and the recovery has stopped searching for it: that is left to a sweep.
   if ((life.platform.late?.ms ?? 0) > looksForMadeMs) platform.aws.deleteUnused();
   const after = platform.settings();
   const isContested = ({ edit, isOvertaken }: (typeof scene.edited)[number]): boolean =>

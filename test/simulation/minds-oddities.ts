@@ -4,7 +4,7 @@ import { earlierRun } from "./earlier-run.ts";
 import type { Lived } from "./live.ts";
 import { deniedRange, protectedIds } from "./oddities.ts";
 
-/** By oddity: what a fault does that was begun all the same, in words; undefined when it minds that. */
+/** By oddity: how a fault that was started anyway violates it; undefined if it doesn't. */
 const ignoredBy: Readonly<Record<string, (intent: EntryBodies["fault.intent"], lived: Lived) => string | undefined>> = {
   "a network ACL denies a range"({ kind, undo }, { asked }) {
     const isInForce = asked.some((change) => change.startsWith("ReplaceNetworkAclAssociation"));
@@ -39,7 +39,7 @@ const ignoredBy: Readonly<Record<string, (intent: EntryBodies["fault.intent"], l
       : undefined,
 };
 
-/** What is odd on a platform keeps a drill from what it can't do, or must not; and from nothing else. */
+/** An oddity stops a drill from doing what it can't or mustn't, and from nothing else. */
 export function mindsOddities(lived: Lived): string[] {
   const {
     life: { platform, weather },

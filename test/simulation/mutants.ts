@@ -1,4 +1,4 @@
-/** A mistake made on purpose in one place of the engine: the simulation is worth something if it finds it. */
+/** A deliberate bug in the engine, which the simulation must find. */
 export interface Mutant {
   readonly name: string;
   /** From the root of the checkout. */
@@ -177,7 +177,7 @@ export const mutants: readonly Mutant[] = [
     code: "untried(history), endedByOthers(history),",
     instead: "untried(history),",
   },
-  // These are between a client's method and the service: only lives with the real clients can show them.
+  // These lie between a client's method and the service, so only lives with the real clients reveal them.
   {
     name: "an answer that is not whole is believed",
     file: "runner/platform/aws/sdk.ts",
@@ -356,7 +356,6 @@ export const mutants: readonly Mutant[] = [
   },
 ];
 
-/** The source of a file with the mistake in it. */
 export function mutated(source: string, { name, file, code, instead }: Mutant): string {
   const [before, after, ...more] = source.split(howeverFormatted(code));
   if (before === undefined || after === undefined || more.length > 0)

@@ -8,8 +8,8 @@ import { watchingMore } from "./watched-besides.ts";
 const evicts = ({ kind }: DrawnFault): boolean => kind === "node-drain" || kind === "pod-evict";
 
 /**
- * Has evictions wait for a disruption budget while the run is to end, or the time of another fault is over: by chance
- * alone that is one life in thousands.
+ * Makes evictions wait for a disruption budget while the run is ending or another fault is due. By chance alone that is
+ * one life in thousands.
  */
 function withRefusedEvictions(life: DrawnLife, chance: Chance): DrawnLife {
   const { platform, drill } = life;
@@ -40,7 +40,7 @@ function withRefusedEvictions(life: DrawnLife, chance: Chance): DrawnLife {
   return { ...refusing, drill: { ...drill, faults } };
 }
 
-/** What people have set up, and a drill has to mind. */
+/** Something that people have set up, and that a drill must respect. */
 interface Oddity {
   readonly ofCluster?: true;
   /** Of the lives, or of those with a cluster. */
@@ -131,12 +131,12 @@ function withSpec(object: any, more: object): unknown {
   return { ...object, spec: { ...object.spec, ...more } };
 }
 
-/** Adds what a drill has to mind, and has it watch more. */
+/** Adds oddities, and more probes. */
 export function withOddities({ platform, drill, weather, ...life }: DrawnLife, chance: Chance): DrawnLife {
   const drawn = Object.entries(oddities).flatMap(([name, { ofCluster, share }]) =>
     chance.happens(share) && (!ofCluster || platform.cluster) ? [name] : [],
   );
-  // Those of the catalogue are as they are.
+  // Catalogue drills stay unchanged.
   const isOwn = drill["name"] === "drawn";
   const restartsAll = chance.happens(0.4) && drill.faults.some(({ kind }) => kind === "rollout-restart");
   const scope = chance.of(["zone", "all"]);

@@ -18,39 +18,36 @@ import { addVault, openGroup } from "./vault.ts";
 import { noteGroups } from "./watched-besides.ts";
 import { addWorkers, lostBy, workerRole } from "./workers.ts";
 
-/** As the template of AWS FIS has it. */
+/** As in the AWS FIS template. */
 const experimentMs = 5 * 60_000;
-/** The processes without which a group doesn't replace a machine that was stopped. */
+/** A group needs all of these to replace a stopped machine. */
 const replacing = ["HealthCheck", "ReplaceUnhealthy", "Terminate"];
 
-/**
- * Machines with etcd on them, each in a group that replaces it, as EC2 and Auto Scaling tell and change them. It lives
- * by itself: what was lost comes back after the times that were drawn.
- */
+/** etcd machines in Auto Scaling groups, behind EC2's API. What is lost comes back by itself after the drawn delays. */
 export class SimulatedPlatform {
   readonly aws: FakeAws;
   readonly etcd: SimulatedEtcd;
-  /** Undefined where there is no Kubernetes. */
+  /** Undefined without Kubernetes. */
   readonly cluster: SimulatedCluster | undefined;
   /** Lists and watches of its API. */
   readonly clusterApi: FakeKubernetesApi;
-  /** When some group of etcd had no machine that ran. */
+  /** When some etcd group had no running machine. */
   readonly groups: Truth = { fails: [], mayFail: [] };
   readonly #clock: SimulatedClock;
   readonly #drawn: DrawnPlatform;
   readonly #tell: (what: string) => void;
-  /** When the system of a machine has started, by its id; those that were there at first have. */
+  /** When each machine finished booting, by id; the initial ones already have. */
   readonly #startedAtMs = new Map<string, number>();
-  /** Since when rules of the firewall are there, by their names. */
+  /** When each firewall rule was added, by name. */
   readonly #ruledSinceMs = new Map<string, number>();
   readonly #happenings: Happenings;
   readonly #sabotage: Sabotage;
   /** Machines whose disk came back empty, by their names. */
   readonly #emptied = new Set<string>();
-  /** Machines that nobody has terminated by a call. */
+  /** Machines that died by themselves. */
   readonly #diedAlone = new Set<string>();
   #replaced = 0;
-  /** Hears when something has changed, once the platform has answered to it. */
+  /** Called after a change, once the platform has reacted. */
   onChanged: () => void = () => {};
 
   constructor(
@@ -112,7 +109,7 @@ export class SimulatedPlatform {
     if (drawn.cluster.hasMesh) addEdge(this.aws, this.cluster.traffic);
   }
 
-  /** A rule of the firewall holds a moment after it was put in, or late. */
+  /** A firewall rule takes effect after a delay. */
   #refuses(headers: Readonly<Record<string, string>>): boolean {
     const holdsAfterMs = this.#sabotage.has("rule-lags") ? 15_000 : 1_000;
     return [...this.aws.waf.rules.values()]
@@ -123,7 +120,7 @@ export class SimulatedPlatform {
       );
   }
 
-  /** Something was changed, by whomever: the platform answers to it. */
+  /** Makes the platform react to a change. */
   changed(): void {
     for (const { name } of [...this.aws.waf.rules.values()].flat())
       if (!this.#ruledSinceMs.has(name)) this.#ruledSinceMs.set(name, this.#clock.now());
@@ -138,7 +135,7 @@ export class SimulatedPlatform {
     this.onChanged();
   }
 
-  /** What people have set and made, by names that outlive replacements. */
+  /** What people have configured, by names that survive replacements. */
   settings(): Settings {
     const { groups, volumes, interfaces, acls, securityGroups, templates, instances } = this.aws;
     const nameOf = (id: string | undefined): string => instances.get(id ?? "")?.name ?? "";
@@ -173,15 +170,13 @@ export class SimulatedPlatform {
     };
   }
 
-  /** The names of machines that are stopped. */
   stopped(): string[] {
     return [...this.aws.instances.values()].flatMap(({ name, state }) => (state === "stopped" ? [short(name)] : []));
   }
 
   /**
-   * A machine dies by itself, as they do.
-   *
-   * @param n its number, from 1: those of etcd first
+   * Makes a machine die by itself.
+   * @param n from 1, etcd's machines first
    */
   lose(n: number): void {
     const machine = this.machineOf([...this.aws.instances.values()][n - 1]?.name ?? "");
@@ -196,7 +191,6 @@ export class SimulatedPlatform {
     return [...this.aws.instances.values()].find(({ name, state }) => name === host && state === "running");
   }
 
-  /** Those of Kubernetes. */
   #workers(): FakeInstance[] {
     return [...this.aws.instances.values()].filter(
       ({ state, tags }) => state !== "terminated" && tags["role"] === workerRole,
@@ -209,7 +203,7 @@ export class SimulatedPlatform {
     return machine !== undefined && this.#hasStarted(machine) && this.#reachOf(id) === "open";
   }
 
-  /** `closed`: nobody gets a new connection to it. */
+  /** `closed`: it refuses new connections. */
   #reachOf(id: string): "open" | "closed" | "cut off" {
     const isCutOff = this.aws.isCutOff(id);
     if (this.#sabotage.keeps("acl-stays", id, isCutOff)) return "cut off";
@@ -228,7 +222,7 @@ export class SimulatedPlatform {
     const hasDisk = [...this.aws.volumes.values()].some(({ attachment }) => attachment?.instanceId === machine.id);
     const reach = this.#reachOf(machine.id);
     const hasData = !this.#emptied.has(host);
-    // What a fault has changed on a machine, etcd doesn't survive.
+    // etcd doesn't survive a fault's changes to its machine.
     const hasEnded = this.#sabotage.keeps(
       "no-restart",
       machine.id,
@@ -241,7 +235,7 @@ export class SimulatedPlatform {
     };
   }
 
-  /** What happens to a machine by itself in the state that it is in. */
+  /** Schedules a machine's next state. */
   #care(instance: FakeInstance): void {
     const { id, state, name } = instance;
     const group = this.#groupOf(id);
@@ -284,7 +278,7 @@ export class SimulatedPlatform {
     const number = before.id.slice(2).split("r")[0]!;
     const id = `i-${number}r${this.#replaced}`;
     const tags = Object.fromEntries(Object.entries(before.tags).filter(([key]) => !key.startsWith("firedrill:")));
-    // As its launch template has it, whatever had become of the one before.
+    // From its launch template, whatever happened to its predecessor.
     const volumes = before.volumes.map((volume) => ({
       ...volume,
       deleteOnTermination: this.#drawn.deletesDisks.includes(Number(number)),
@@ -307,7 +301,7 @@ export class SimulatedPlatform {
     this.#startedAtMs.set(id, this.#clock.now() + this.#drawn.bootMs);
     this.#tell(`the group ${group.name} launches ${id}`);
     this.#happenings.later(`boot of ${id}`, this.#drawn.bootMs, () => {
-      // Its system takes the disk of the one before, as the lab's do.
+      // It takes its predecessor's disk, as in the lab.
       const disk = this.aws.volumes.get(`vol-${number}`);
       if (disk && !disk.attachment && !this.#sabotage.has("no-volume"))
         Object.assign(disk, {
@@ -319,10 +313,10 @@ export class SimulatedPlatform {
     });
   }
 
-  /** A disk is there again, with what was on it or without. */
+  /** A disk is back, with or without its data. */
   #comesBack(host: string): void {
     if (this.#sabotage.has("data-lost")) this.#emptied.add(host);
-    // Where nobody has anything, they begin anew.
+    // If all disks are empty, the cluster starts afresh.
     if (this.#emptied.size < this.#drawn.membersByZone.reduce((sum, members) => sum + members)) return;
     this.#emptied.clear();
     this.etcd.forget();

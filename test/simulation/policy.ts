@@ -1,6 +1,6 @@
 import type { Chance } from "./chance.ts";
 
-/** What an environment file says of what drills may hit, how much of it at once, and when. */
+/** What an environment file lets drills hit, how much at once, and when. */
 export interface DrawnPolicy {
   readonly optIn?: Marked;
   readonly deny?: Marked & { readonly names?: readonly string[]; readonly namespaces?: readonly string[] };
@@ -27,17 +27,17 @@ export interface DrawnLimits {
   readonly nodes?: number;
 }
 
-/** All that people have allowed for drills has it at first: machines, groups, nodes and namespaces. */
+/** The opt-in mark, initially on all machines, groups, nodes and namespaces. */
 export const permitted: Marks = { drills: "allowed" };
-/** What people have put their hands on. */
+/** Marks what somebody has claimed. */
 export const somebodys: Marks = { owner: "somebody" };
 
 /** When simulated time begins: 03:04 UTC. */
 const beginsAtMinute = 3 * 60 + 4;
-/** Most drills that are drawn may take as long. */
+/** Most drawn drills fit into this. */
 const minutesOfDrill = 8;
 
-/** One under which most drills may run. */
+/** A policy that allows most drills. */
 export function drawPolicy(chance: Chance, hasCluster: boolean): DrawnPolicy {
   const marked = (marks: Marks): Marked => ({ tags: marks, ...(hasCluster ? { labels: marks } : {}) });
   const some = <T extends object>(share: number, draw: () => T): T | object => (chance.happens(share) ? draw() : {});

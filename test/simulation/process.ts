@@ -1,19 +1,15 @@
 import type { Clock } from "../../runner/core/clock.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 
-/**
- * A process of the harness that can die or stand still at any moment: its timers don't run then, and no answer reaches
- * it.
- */
+/** A harness process that can die or freeze at any moment; its timers then stop, and no answer reaches it. */
 export interface SimulatedProcess {
   readonly clock: Clock;
-  /** Settles once it is dead. */
   readonly died: Promise<"died">;
   isDead(): boolean;
   kill(): void;
-  /** It stands still for so long; `asleep`: its whole machine does, and knows it. */
+  /** @param asleep its whole machine sleeps, and knows it */
   freeze(forMs: number, asleep?: boolean): void;
-  /** For what comes from outside: it never comes to a dead process. */
+  /** Wraps an outside event, which never reaches a dead process. */
   hears<T>(answer: Promise<T>): Promise<T>;
 }
 

@@ -3,7 +3,7 @@ import { Session, type Profiler } from "node:inspector";
 import { setFlagsFromString } from "node:v8";
 import { mutants } from "./mutants.ts";
 
-/** In the place of a mistake's name: none is made, and it is told which could have shown. */
+/** Instead of a mutant's name: plants none, and reports which ones each life could have revealed. */
 export const countingRuns = "none";
 const root = new URL("../../", import.meta.url);
 
@@ -13,10 +13,9 @@ export function optimize(isOn: boolean): void {
 }
 
 /**
- * Counts from now on what runs in this thread.
+ * Starts counting coverage in this thread.
  *
- * @returns a function that tells through the places of which mistakes it has run since it was last asked: a life can
- *   show no other
+ * @returns a function that lists the mutants whose code has run since its last call: a life can reveal no others
  */
 export function countRuns(): () => string[] {
   const places = Map.groupBy(mutants, ({ file }) => new URL(file, root).href);

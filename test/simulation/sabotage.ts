@@ -1,12 +1,12 @@
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 
-/** Calls that say yes and do nothing. */
+/** Calls that succeed and do nothing. */
 const ignored: Readonly<Record<string, string>> = {
   "volume-stays-detached": "AttachVolume",
   "launch-stays-suspended": "ResumeProcesses",
 };
 
-/** In which ways a platform is wrong, by the names that the lab has for them. */
+/** A platform's sabotages, by the lab's names. */
 export class Sabotage {
   readonly #on: ReadonlySet<string>;
   readonly #broken = new Set<string>();
@@ -22,7 +22,7 @@ export class Sabotage {
     return this.#on.has(name);
   }
 
-  /** Whether a machine is broken in that way; with the sabotage, also when all that broke it is undone. */
+  /** Whether a machine is broken in that way; under the sabotage it stays broken after the undo. */
   keeps(name: "acl-stays" | "groups-stay" | "no-restart", machine: string, isBroken: boolean): boolean {
     if (isBroken) this.#broken.add(`${name} ${machine}`);
     return isBroken || (this.has(name) && this.#broken.has(`${name} ${machine}`));

@@ -15,14 +15,11 @@ import { startProcess, type SimulatedProcess } from "./process.ts";
 import { Wire } from "./wire/wire.ts";
 import { worldFor } from "./world.ts";
 
-/** A process that lives as long as this machine, and a number that none can have. */
+/** A process id that is always alive, and one that never exists. */
 const living = 1;
 const dead = 99_999_999;
 
-/**
- * The lock of the environment, on the machine where all processes of the harness run: each can tell whether another
- * lives.
- */
+/** The environment's lock. All harness processes run on one machine, so each can tell whether another is alive. */
 class SimulatedLock {
   #held: LockRecord | undefined;
   #holder: SimulatedProcess | undefined;
@@ -51,15 +48,14 @@ class SimulatedLock {
   }
 }
 
-/** How long a disk takes to have something for good, in milliseconds. */
+/** How long an fsync takes. */
 const syncMs = 4;
 
-/** The disk on which the journal of one run is. What was not synced may be lost with the machine, from any byte on. */
+/** The journal's disk. Unsynced data may be lost with the machine, from any byte on. */
 class SimulatedDisk {
   #chunks: Buffer[] = [];
   #sizeBytes = 0;
   #syncedBytes = 0;
-  /** It takes nothing more. */
   isFull = false;
 
   text(): string {
@@ -75,13 +71,13 @@ class SimulatedDisk {
     this.#sizeBytes = bytes.length;
   }
 
-  /** The machine dies: some of what was not synced is there all the same. */
+  /** The machine dies; some unsynced data survives. */
   loseUnsynced(rng: Rng): void {
     const unsyncedBytes = this.#sizeBytes - this.#syncedBytes;
     this.#keep(this.#whole().subarray(0, this.#syncedBytes + Math.floor(rng.next() * (unsyncedBytes + 1))));
   }
 
-  /** The journal's file, as one process writes it; a second one goes on behind the first. */
+  /** One process's handle on the journal; a second one appends after the first. */
   openFor(process: SimulatedProcess): JournalSink {
     const before = createHash("sha256");
     if (this.#sizeBytes > 0) {
@@ -107,23 +103,22 @@ class SimulatedDisk {
   }
 }
 
-/** No drill, and no recovery, may take longer, in milliseconds. */
+/** No drill or recovery may take longer. */
 const longestMs = 4 * 60 * 60_000;
-/** What was looked at may have been so long ago when it is acted upon. */
+/** How stale a read may be when it is acted on. */
 const looksWithinMs = { calm: 4_000, bad: 60_000 };
-/** For so long a look and the change after it may be under way. */
+/** How long a read and the change after it may take. */
 const underWayMs = { calm: 3_000, bad: 10_000 };
 const timersAtOnce = 64;
 export const folder = "/runs/run-1";
 
-/** How a process of the harness ended: an unexpected error is its message. */
+/** An unexpected error is given by its message. */
 export type Ending =
   | { readonly how: "ended"; readonly outcome: Outcome }
   | { readonly how: "refused"; readonly why: string }
   | { readonly how: "killed" }
   | { readonly how: "crashed"; readonly why: string };
 
-/** A process of the harness with its view of the platform. */
 export interface Actor {
   readonly process: SimulatedProcess;
   readonly world: World;
@@ -134,7 +129,7 @@ function isCalm({ slowShare, throttledShare, lostShare }: Weather): boolean {
   return slowShare + throttledShare + lostShare === 0;
 }
 
-/** Where a life happens: one platform, one disk, one lock, and the story of all that happens to them. */
+/** One life's platform, disk and lock, and the story of what happens to them. */
 export class Scene {
   readonly clock = simulatedClock(undefined, undefined, timersAtOnce);
   readonly startMs = this.clock.now();
@@ -147,21 +142,19 @@ export class Scene {
   readonly #seed: number;
   readonly #policy: DrawnPolicy | undefined;
   readonly #wire: Wire | undefined;
-  /** How often the platform was called. */
   calls = 0;
   machineLostMs = -Infinity;
-  /** When the clock on the wall was set, or a pod died by itself. */
+  /** When the wall clock was set, or a pod died by itself. */
   disturbedMs = -Infinity;
   readonly #lateMs: number;
   readonly #interrupted = new AbortController();
   /** Aborted once somebody wants the run to end. */
   readonly interrupted = this.#interrupted.signal;
   interruptedMs: number | undefined;
-  /** What other people have changed. */
   readonly edited: { readonly edit: string; readonly machine: number; readonly atMs: number; isOvertaken?: true }[] =
     [];
   readonly endedEarly: { readonly kind: string; readonly atMs: number }[] = [];
-  /** The call after which no majority of etcd was left; undefined where there always was one. */
+  /** The call that cost etcd its majority, if any did. */
   majorityLostBy: string | undefined;
 
   constructor({ platform, seed, hasRealClients, policy }: DrawnLife) {
@@ -184,20 +177,16 @@ export class Scene {
     this.#interrupted.abort(new Error("interrupted"));
   }
 
-  /** For so long whoever looks, and changes something then, may not know of what has changed. */
+  /** How stale a read may be when it is acted on. */
   looksWithinMs(weather: Weather): number {
     return looksWithinMs[isCalm(weather) ? "calm" : "bad"];
   }
 
-  /**
-   * When other people last changed something, or something broke by itself, as far as the harness can know of it by
-   * now.
-   */
+  /** The last outside change or failure that the harness could know of by now. */
   changedMs(): number {
     return Math.max(this.machineLostMs, this.disturbedMs, ...this.edited.map(({ atMs }) => atMs + this.#lateMs));
   }
 
-  /** How often something was changed on the platform. */
   changes(): number {
     return this.platform.aws.changes.length;
   }
@@ -226,7 +215,7 @@ export class Scene {
       if (moment === "meanwhile" && this.changes() > told) {
         told = this.changes();
         const last = this.platform.aws.changes.at(-1);
-        // No API changes a thing only if it is as it was seen: a call that is under way can't know of it.
+        // No API has compare-and-set, so a call in flight can't know about the edit.
         for (const one of this.edited)
           if (
             this.clock.now() - one.atMs < underWayMs[isCalm(weather) ? "calm" : "bad"] &&
@@ -234,7 +223,7 @@ export class Scene {
           )
             one.isOvertaken = true;
         this.tell(`${who}: ${last}`);
-        // Whoever looked before a machine died by itself could not know.
+        // A read from before a machine died could not have known.
         if (
           hadMajority &&
           !this.platform.etcd.hasMajority() &&
@@ -279,12 +268,14 @@ export class Scene {
     return ending;
   }
 
-  /** What the run has left, by its journal. @throws NotBegun when it had not begun */
+  /**
+   * From its journal.
+   * @throws NotBegun if it had not begun
+   */
   leftRun(): LeftRun {
     return leftRunIn(this.disk.text(), folder);
   }
 
-  /** The faults that are still open. */
   openFaults(): readonly string[] {
     try {
       return this.leftRun().open.map(({ id }) => id);

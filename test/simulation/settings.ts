@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 
-/** What people have set, by the name of the thing: the same before a drill and after it. */
+/** What people have configured, by name: it must be the same after a drill. */
 export type Settings = Record<string, Record<string, unknown>>;
 
-/** Whether each thing that is not the same in `wanted` and `others` is in `found` as in `wanted`. */
+/** Whether `found` matches `wanted` wherever `wanted` and `others` differ. */
 export function hasWhatDiffers(found: Settings, wanted: Settings, others: Settings): boolean {
   return Object.entries(wanted).every(([kind, things]) =>
     Object.entries(things).every(

@@ -3,7 +3,7 @@ import { violationsOf } from "./invariants.ts";
 import type { DrawnLife, Weather } from "./life.ts";
 import { fair, live } from "./live.ts";
 
-/** Each with one thing less in it. */
+/** Variants with one thing removed. */
 function* simpler(life: DrawnLife): Generator<DrawnLife> {
   const { accidents, platform, weather, drill } = life;
   const { faults } = drill;
@@ -55,7 +55,7 @@ async function breaks(life: DrawnLife, kinds: Kinds, of: string): Promise<boolea
   try {
     return violationsOf(await live(life, kinds)).some((violation) => violation.of === of);
   } catch {
-    // A drill that can't be read any more without what was removed.
+    // The drill is invalid without the removed part.
     return false;
   }
 }

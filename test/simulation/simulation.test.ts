@@ -21,7 +21,7 @@ const { life: calm } = foundLives()[0]!;
 
 describe("a drill in simulated time", () => {
   it("is byte-identical for the same seed", async function () {
-    // The real clients take their time.
+    // The real clients are slow.
     this.timeout("3m");
     const drawn = Array.from({ length: 12 }, (_, seed) => ({ ...drawLife(seed, kinds), hasRealClients: false }));
     const real = drawn

@@ -6,7 +6,7 @@ import type { Lived } from "./live.ts";
 /** What a calm platform takes to undo it. */
 const undoneAtOnceMs = 12_000;
 
-/** A fault whose time has ended while the machine slept is undone as soon as that wakes. */
+/** A fault that became due while the machine slept is undone as soon as it wakes. */
 export function endsFaultsOnWaking({ life, finalJournal }: Lived): string[] {
   if (!isFair(life) || life.accidents.some(({ what }) => !["asleep", "pod lost", "interrupted"].includes(what)))
     return [];
@@ -16,7 +16,7 @@ export function endsFaultsOnWaking({ life, finalJournal }: Lived): string[] {
   if (!woke || started?.type !== "run.started") return [];
   return entries.flatMap((entry, index) => {
     if (entry.type !== "fault.intent" || !entry.undo || openFaults([entry], started)[0]!.endsAtMs > woke.t) return [];
-    // An injection that was cut short is undone only when its last call must have ended.
+    // An interrupted injection is only undone once its last call must have ended.
     if (
       !entries
         .slice(index)
@@ -34,8 +34,8 @@ export function endsFaultsOnWaking({ life, finalJournal }: Lived): string[] {
 }
 
 /**
- * Who sleeps can't speak: that is no reason to end it. A watchdog that comes up in place of another has not slept, as
- * its machine would have.
+ * A sleeping harness sends no heartbeats, which is no reason to kill it. Unlike on a real machine, a replacement
+ * watchdog here hasn't slept.
  */
 export function isNotKilledForSleeping({ life: { accidents }, ending }: Lived): string[] {
   const hasSlept = accidents.some(({ what }) => what === "asleep");

@@ -18,18 +18,18 @@ export interface TrafficInput {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly sabotage: Pick<Sabotage, "has">;
-  /** Whether a node's machine runs and is reached. */
+  /** Whether a node's machine runs and is reachable. */
   isUp(node: string): boolean;
   isFrozen(pod: Raw): boolean;
   /** Whether a node's machine resolves names. */
   hasNames(node: string): boolean;
   /** Whether the load balancer refuses requests with such headers. */
   refuses(headers: Readonly<Record<string, string>>): boolean;
-  /** The zone that the load balancer sends nothing to. */
+  /** The zone that traffic is shifted away from. */
   shiftedFrom(): string | undefined;
 }
 
-/** Whom a request is for, such as `accounts.bank`, and whether it may be sent twice. */
+/** A request's service, such as `accounts.bank`, and whether it may be retried. */
 interface Request {
   readonly service: string;
   readonly path: string;
@@ -46,72 +46,68 @@ export function serviceAt(url: string): string {
 /** @param sent whether the pod may have seen the request */
 type Told = (outcome: Outcome, sent?: boolean) => void;
 
-/** A pod behind a Service, as its slice names it. */
 interface Endpoint {
   readonly name: string;
   readonly namespace: string;
   readonly uid: string;
 }
 
-/** Who sends requests to the pods of Services: the linkerd of a node, or the load balancer before the cluster. */
+/** A node's linkerd, or the load balancer in front of the cluster. */
 interface Proxy {
-  /** Undefined: the load balancer, which is always there. */
+  /** Undefined for the load balancer, which is always up. */
   readonly pod: Raw;
   readonly underWay: Map<string, number>;
-  /** What it has heard last where it hears nothing more. */
+  /** Its last known endpoints, while it gets no updates. */
   readonly heard: Map<string, readonly Endpoint[]> | undefined;
-  /** When the last request that stands in line goes on. */
+  /** When the last queued request is sent on. */
   freeMs?: number;
 }
 
 const legMs = 0.5;
-/**
- * Until it is known that nobody is there, and until a pod that says nothing is given up; as the lab's linkerd has it.
- */
+/** The connect and attempt timeouts of the lab's linkerd. */
 const connectMs = 1_000;
 const attemptMs = 2_000;
 /** For a proxy to hear of a change of endpoints. */
 const heardAfterMs = 20;
-/** What a request takes of a whole processor. */
+/** The CPU time of one request. */
 const processorMs = 1;
-/** With less of a processor, in thousandths, a pod may be too slow for all that it is asked. */
+/** With fewer millicores, a pod may not keep up. */
 const littleProcessor = 100;
-/** With as many before it, as after a stall, a request may be answered too late. */
+/** With this many queued ahead, as after a stall, a request may be answered too late. */
 const manyWaiting = 20;
 const meshNamespace = "bank";
 
-/** Whom a service asks for its answer. */
+/** The services that a service calls. */
 function askedBy(service: string, path: string): readonly string[] {
   if (service === "api-gateway.bank") return [`${path.split("/")[1]}.bank`];
   return service === "payments.bank" ? ["accounts.bank"] : [];
 }
 
 /**
- * Requests, as they go through the linkerd of a node to the pods of a service, and from there to other services. Knows
- * to the moment when they could not succeed.
+ * Routes requests through a node's linkerd to a service's pods, and on to other services. Knows exactly when they could
+ * not succeed.
  */
 export class SimulatedTraffic {
   readonly #input: TrafficInput;
-  /** The ready endpoints of each service, as whoever hears of changes knows them. */
+  /** The ready endpoints of each service, as an up-to-date proxy knows them. */
   readonly #endpoints = new Map<string, readonly Endpoint[]>();
   /** By the uid of their pods. */
   readonly #proxies = new Map<string, Proxy>();
   readonly #balancer: Proxy = { pod: undefined, underWay: new Map(), heard: undefined };
-  /** All that there ever were: where a load balancer lets go of nobody, they go on getting requests. */
+  /** Including dead ones, which a sabotaged load balancer keeps using. */
   readonly #everEndpoints = new Map<string, Map<string, Endpoint>>();
   #turn = 0;
-  /** What waits for processes that stand still. */
+  /** Work that waits for paused processes. */
   #held: (() => void)[] = [];
-  /** What pods have to do, by their uids: one thing after another. */
+  /** Each pod's work queue, by uid. */
   readonly #queues = new Map<string, (() => void)[]>();
-  /** By the place that asks and the service that is asked. */
+  /** By origin and service. */
   readonly #truths = new Map<string, Truth & { readonly node: string | undefined; readonly request: Request }>();
 
   constructor(input: TrafficInput) {
     this.#input = input;
   }
 
-  /** Something was changed, by whomever. */
   react(): void {
     const { fake, clock } = this.#input;
     for (const { metadata, endpoints } of fake.all("endpointslices")) {
@@ -137,7 +133,7 @@ export class SimulatedTraffic {
     });
   }
 
-  /** Whether a pod gets answers from the services that it asks; undefined where it asks none. */
+  /** Undefined for a pod that calls no other service. */
   reachesOthers({ metadata: { labels, namespace }, spec: { nodeName } }: Raw): boolean | undefined {
     const path = "/accounts/acc_1";
     const asked = askedBy(`${labels.app}.${namespace}`, path);
@@ -151,13 +147,12 @@ export class SimulatedTraffic {
     return this.#truths;
   }
 
-  /** Sends as a process of the harness. */
   clientFor(process: SimulatedProcess): HttpClient {
     return {
       sender: ({ url, proxy, method, headers, expect }) => {
         const request = { service: serviceAt(url), path: new URL(url).pathname, isRead: method === "GET" };
         const node = proxy === undefined ? undefined : this.#nodeAt(proxy.split(":")[0]!);
-        // Also of nodes that nobody asks through, who should have.
+        // Also for nodes that should have been probed but aren't.
         for (const from of node === undefined
           ? [undefined]
           : this.#input.fake.all("nodes").map(({ metadata }) => metadata.name as string)) {
@@ -202,7 +197,7 @@ export class SimulatedTraffic {
     const { rng, sabotage } = this.#input;
     const others = this.#known(proxy, request.service).filter(({ uid }) => !tried.has(uid));
     const load = ({ uid }: Endpoint): number => proxy.underWay.get(uid) ?? 0;
-    // The less loaded of two that chance picks; who lets go of nobody takes all in turn.
+    // The less loaded of two random endpoints; round robin for a balancer that keeps dead ones.
     const endpoint = this.#keepsDead(proxy)
       ? others[(this.#turn += 1) % others.length]
       : rng.sample(others, 2).toSorted((a, b) => load(a) - load(b))[0];
@@ -245,7 +240,7 @@ export class SimulatedTraffic {
     this.#work(pod, next, lost);
   }
 
-  /** A pod does one thing after another, each as fast as its limit lets it. */
+  /** A pod works sequentially, as fast as its CPU limit allows. */
   #work(pod: Raw, then: () => void, lost: () => void): void {
     const { uid } = pod.metadata;
     const waiting = this.#queues.get(uid) ?? [];
@@ -270,8 +265,8 @@ export class SimulatedTraffic {
   }
 
   /**
-   * What a pod does after a while: later where it stands still, never where its machine is gone, and `lost` where it
-   * has ended.
+   * Runs `then` after a delay: later if the pod is paused, never if its machine is gone. Calls `lost` if the pod has
+   * ended.
    */
   #within(pod: Raw, afterMs: number, then: () => void, lost: () => void): void {
     const go = (): void => {
@@ -324,12 +319,12 @@ export class SimulatedTraffic {
     return proxy;
   }
 
-  /** Whether the linkerd of a node learns where services are. */
+  /** Whether a node's linkerd gets endpoint updates. */
   #isTold(node: string | undefined): boolean {
     return node === undefined || !this.#input.sabotage.has("mesh-needs-dns") || this.#input.hasNames(node);
   }
 
-  /** How long a linkerd holds a request back that it was told to delay: for as long, or behind all before it. */
+  /** The delay itself, or the wait behind all earlier requests. */
   #heldFor(proxy: Proxy, delayMs: number): number {
     if (!this.#input.sabotage.has("mesh-one-line")) return delayMs;
     const nowMs = this.#input.clock.now();
@@ -337,7 +332,7 @@ export class SimulatedTraffic {
     return proxy.freeMs - nowMs;
   }
 
-  /** How long a linkerd was told to hold such a request back, in milliseconds. */
+  /** The delay that a linkerd was told to add to such a request. */
   #delayOf({ pod }: Proxy, { service }: Request): number {
     const text = pod && this.#now(pod.metadata)?.metadata.annotations[delayKeys.inForce];
     if (text === undefined) return 0;
@@ -374,9 +369,9 @@ export class SimulatedTraffic {
     }
   }
 
-  /** Whether a request that is sent now succeeds, as far as that can be told: of several ways, some may work. */
+  /** Whether a request sent now succeeds; `maybe` if only some routes work. */
   #worksFrom(node: string | undefined, request: Request): "yes" | "no" | "maybe" {
-    // Whoever asks there may go elsewhere.
+    // The client may go elsewhere.
     if (node !== undefined && !this.#input.isUp(node)) return "maybe";
     const proxy = this.#proxyOf(node);
     if (!proxy || (proxy.pod && this.#input.isFrozen(proxy.pod)) || !this.#isTold(node)) return "no";
@@ -398,7 +393,7 @@ export class SimulatedTraffic {
   }
 }
 
-/** In thousandths. */
+/** In millicores. */
 function processorOf({ spec }: Raw): number {
   return Number.parseInt(spec.containers[0].resources.limits.cpu, 10);
 }

@@ -3,7 +3,7 @@ export interface Span {
   toMs: number;
 }
 
-/** Notes when something begins to be so, and when it ends. The last may not have ended. */
+/** Opens or closes a span as a condition changes. The last span may be open. */
 export function note(spans: Span[], isSo: boolean, nowMs: number): void {
   const last = spans.at(-1);
   const wasSo = last?.toMs === Infinity;
@@ -11,7 +11,7 @@ export function note(spans: Span[], isSo: boolean, nowMs: number): void {
   if (!isSo && wasSo) last.toMs = nowMs;
 }
 
-/** When something was surely down, and when it may have been, as far as whoever asks could tell. */
+/** When something was certainly down, and when it may have seemed so to a client. */
 export interface Truth {
   readonly fails: Span[];
   readonly mayFail: Span[];

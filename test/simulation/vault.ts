@@ -7,7 +7,6 @@ export const vaultRole = "vault";
 /** A security group that lets everybody in. */
 export const openGroup = "sg-open";
 
-/** Two machines behind a wall, in one group that replaces them. */
 export function addVault(aws: FakeAws): void {
   aws.securityGroups.set(openGroup, { id: openGroup, name: "launch-wizard-1", vpc: "vpc-1", tags: {} });
   const members = zones.slice(0, 2).map((zone, index) => {
@@ -46,8 +45,7 @@ export function addVault(aws: FakeAws): void {
 }
 
 /**
- * What the script says that tries connections: those to machines with the open group can be made. Undefined for other
- * scripts.
+ * The output of the connection-test script: machines with the open group are reachable. Undefined for other scripts.
  */
 export function knockedOn(aws: FakeAws, script: string): string | undefined {
   const tries = [...script.matchAll(/^try (\d+) (\S+) \d+ &$/gm)];

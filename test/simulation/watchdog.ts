@@ -6,10 +6,10 @@ import type { Actor, Scene } from "./scene.ts";
 import { undoLeft } from "./undo-left.ts";
 
 const beatEveryMs = 1_000;
-/** How many new ones a harness starts in the place of one that has died. */
+/** How many replacements a harness starts. */
 const mostNew = 3;
 
-/** The watchdog of a harness, as the real one starts it: one that dies is replaced, as long as the harness lives. */
+/** Like the real watchdog, one that dies is replaced as long as the harness lives. */
 export class SimulatedWatchdog {
   /** Aborted when the last is gone. */
   readonly lost = new AbortController();
@@ -52,14 +52,13 @@ export class SimulatedWatchdog {
     else this.lost.abort(new Error("the watchdog is gone, and its replacements keep failing"));
   }
 
-  /** Nothing is left to do. */
   end(): void {
     this.#isOver = true;
     this.#now?.hearing.hear(farewell);
     this.#now?.hearing.end();
   }
 
-  /** The harness counts as gone: what it has left is the watchdog's. */
+  /** The harness counts as gone, and the watchdog takes over. */
   leave(): void {
     if (this.#isOver) return;
     this.#isOver = true;

@@ -7,7 +7,7 @@ import type { DrawnCluster, DrawnDrill, DrawnLife } from "./life.ts";
 import { note, type Truth } from "./truth.ts";
 import { isReady } from "./workloads.ts";
 
-/** How many pods the workloads of namespace shop want when a run begins. */
+/** The desired pods in namespace shop when a run begins. */
 const wanted: Readonly<Record<string, number>> = { web: 6, agent: 6 };
 const ofAllPods = { namespace: "shop" };
 const ofAllGroups = { role: "etcd" };
@@ -15,8 +15,8 @@ export const ofEtcdGroups = "groups of etcd";
 export const ofShop = "pods of shop";
 
 /**
- * Notes when some workload of namespace shop lacked pods that are ready and answer. The API goes on telling of pods
- * whose machine is gone.
+ * Records when a workload in shop lacked pods that are ready and answer. The API still lists pods whose machine is
+ * gone.
  */
 export function noteReadyPods(
   truth: Truth,
@@ -37,7 +37,7 @@ export function noteReadyPods(
   );
 }
 
-/** Notes when some group of etcd had no machine that ran. */
+/** Records when some etcd group had no running machine. */
 export function noteGroups({ fails, mayFail }: Truth, { groups, instances }: FakeAws, nowMs: number): void {
   const isEmpty = [...groups.values()].some(
     ({ name, members }) =>
@@ -46,7 +46,7 @@ export function noteGroups({ fails, mayFail }: Truth, { groups, instances }: Fak
   for (const spans of [fails, mayFail]) note(spans, isEmpty, nowMs);
 }
 
-/** Has a drill watch its pods or groups besides. */
+/** Adds a probe of pods or groups. */
 export function watchingMore(drill: DrawnDrill, chance: Chance, cluster: DrawnCluster | undefined): DrawnDrill {
   if (!chance.happens(0.3)) return drill;
   const [name, probe] = cluster
@@ -61,8 +61,8 @@ export function watchingMore(drill: DrawnDrill, chance: Chance, cluster: DrawnCl
 }
 
 /**
- * Of this probe. What a run begins with is known where nobody has changed it before. A rollout here ends the next pod
- * in the instant in which the last is ready: whether all were there then is a matter of opinion.
+ * Whether the truth for this probe is known: nobody changed the counts before the run, and there is no rollout. A
+ * rollout here ends one pod the instant the previous is ready, so whether all were up is ambiguous.
  */
 export function knowsReadyPods({ accidents, drill }: DrawnLife, { select, atLeast }: ProbeSpec): boolean {
   if (drill.faults.some(({ kind }) => kind === "rollout-restart")) return false;
@@ -74,8 +74,8 @@ export function knowsReadyPods({ accidents, drill }: DrawnLife, { select, atLeas
 }
 
 /**
- * Of this probe, where AWS answers at once and tells of the present. A machine that an experiment has stopped counts as
- * missing until the undo has seen it run, which is some seconds after the experiment has started it again.
+ * Whether the truth for this probe is known: AWS must answer at once and without lag. A machine that an experiment
+ * stopped counts as missing until the undo sees it run, some seconds after its restart.
  */
 export function knowsGroups({ platform, weather, drill }: DrawnLife, { select }: ProbeSpec): boolean {
   if (drill.faults.some(({ kind }) => kind === "fis-experiment")) return false;

@@ -2,7 +2,6 @@ import { zones } from "../runner/sample-platform.ts";
 import type { Chance } from "./chance.ts";
 import type { DrawnCluster } from "./life.ts";
 
-/** A probe of a drill, and what has to be true of it. */
 export interface Watched {
   readonly probe: Readonly<Record<string, unknown>> & { readonly kind: string };
   readonly slo: Readonly<Record<string, unknown>>;
@@ -11,7 +10,6 @@ export interface Watched {
 const nodes = 6;
 const web = { namespace: "shop", names: ["web"] };
 
-/** What a drill may watch of a cluster, by the probe's name. */
 export const watchedOfCluster: Readonly<Record<string, (chance: Chance, cluster: DrawnCluster) => Watched>> = {
   web: (chance) => ({
     probe: { kind: "workload-available", every: "1s", select: { namespace: "shop", owner: "deployment/web" } },
@@ -44,7 +42,7 @@ export const watchedOfCluster: Readonly<Record<string, (chance: Chance, cluster:
   },
 };
 
-/** Events that are read where they are published, or where the last of their consumers tells of them. */
+/** Events are read where they are published, or after their last consumer. */
 export function watchedEvents(chance: Chance): Watched {
   const readFrom = chance.happens(0.7) ? { readFrom: "notifications.sent" } : {};
   return {
@@ -66,7 +64,7 @@ export function watchedEvents(chance: Chance): Watched {
   };
 }
 
-/** Mostly near to what it takes. */
+/** Limits that are mostly close to the real time. */
 function timed(chance: Chance): object {
   const withinMs = chance.happens(0.7) ? chance.between(500, 20_000) : chance.between(20_000, 200_000);
   return { [chance.of(["recoversWithin", "longestOutage"])]: `${withinMs}ms` };

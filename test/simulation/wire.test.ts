@@ -12,7 +12,7 @@ import { loadSdks } from "./wire/wire.ts";
 
 const { life } = foundLives().find((one) => one.life.platform.cluster)!;
 
-/** Does the work with the real clients of one process, in simulated time. */
+/** Runs the work with the real clients, in simulated time. */
 async function connected<T>(work: (world: World, scene: Scene) => Promise<T>, weather: Weather = fair): Promise<T> {
   await loadSdks();
   const scene = new Scene({
@@ -38,7 +38,7 @@ describe("the simulated platform, reached through the SDKs", () => {
       assert.deepEqual(inShort(await ec2.volumes()), inShort(await fakeEc2.volumes()));
       assert.deepEqual(await ec2.networkAcls({}), await fakeEc2.networkAcls({}));
       assert.deepEqual(await ec2.securityGroups({}), await fakeEc2.securityGroups({}));
-      // Those of load balancers are on the wire alone.
+      // Load balancer calls only exist on the wire.
       assert.deepEqual(
         (await ec2.networkInterfaces({})).filter(({ description }) => !description?.startsWith("ELB ")),
         await fakeEc2.networkInterfaces({}),

@@ -5,18 +5,17 @@ import type { DrawnLife } from "./life.ts";
 import { mutants, mutated } from "./mutants.ts";
 import { countingRuns, countRuns } from "./runs-through.ts";
 
-/** What a life of one seed came to. */
 export interface Passed {
   readonly seed: number;
-  /** What was not true; empty when all was. */
+  /** Empty if all invariants held. */
   readonly violations: readonly Violation[];
   /** How the run ended: its outcome, `refused` or `killed`. */
   readonly end: string;
-  /** The mistakes through whose places it has run, where that is counted. */
+  /** The mutants whose code it ran, if that is counted. */
   readonly runsThrough?: readonly string[];
 }
 
-// A tenth of the time goes into where errors came from, which `--seed` tells of the one life that matters.
+// Stack traces cost a tenth of the time; `--seed` gives them for the one life that matters.
 Error.stackTraceLimit = 0;
 
 const mutant = mutants.find(({ name }) => name === workerData);
@@ -29,7 +28,7 @@ if (mutant) {
   });
 }
 
-// Only now: the engine is loaded with the mistake in it.
+// Imported only now, so that the engine is loaded with the mutant in it.
 const { loadKinds } = await import("../../runner/kinds/kinds.ts");
 const { violationsOf } = await import("./invariants.ts");
 const { drawLife } = await import("./draw-life.ts");
@@ -42,7 +41,7 @@ parentPort!.on("message", (asked: number | DrawnLife) => {
   const { seed } = life;
   liveOnce(life).then(
     (passed) => parentPort!.postMessage(passed),
-    // The simulation itself has failed: that is as worth a look.
+    // The simulation itself failed, which also needs a look.
     (error: unknown) =>
       parentPort!.postMessage({
         seed,

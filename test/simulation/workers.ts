@@ -8,7 +8,6 @@ export type Machine = Pick<FakeInstance, "id" | "zone" | "address">;
 export const workerRole = "worker";
 const inEachZone = 2;
 
-/** The machines of Kubernetes: some in each zone, in one group that replaces them. */
 export function addWorkers(aws: FakeAws): void {
   const members = zones.flatMap((zone, index) =>
     Array.from({ length: inEachZone }, (_, nth) => {

@@ -5,13 +5,12 @@ import { zones } from "../runner/sample-platform.ts";
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-/** A pod that a controller makes. */
 export interface PodPlace {
   readonly name: string;
   readonly namespace: string;
   readonly labels: Record<string, string>;
   readonly owner: { readonly kind: string; readonly name: string };
-  /** Undefined: it waits for one. */
+  /** Undefined while it is unscheduled. */
   readonly node: string | undefined;
 }
 
@@ -27,9 +26,7 @@ export interface Reconciling {
 const hashLabel = "pod-template-hash";
 
 /**
- * What the controllers of workloads and Services do about what they see, in no time: pods that are missing are made,
- * those too many ended, those of an old template replaced one after another; the status says so, and slices tell who is
- * ready.
+ * What the workload and Service controllers do, instantly: scale, roll out, and update statuses and endpoint slices.
  */
 export function reconcile(input: Reconciling): void {
   const { fake } = input;
@@ -39,7 +36,6 @@ export function reconcile(input: Reconciling): void {
   for (const service of fake.all("services")) reconcileService(service, input);
 }
 
-/** Of a pod or a node. */
 export function isReady({ status }: Raw): boolean {
   return status?.conditions?.some(({ type, status: is }: Raw) => type === "Ready" && is === "True") === true;
 }
@@ -49,12 +45,12 @@ export function isRunning({ status }: Raw): boolean {
   return status.containerStatuses[0].state.running !== undefined;
 }
 
-/** It has another one when it was started again. */
+/** Changes with each restart. */
 export function containerOf({ status }: Raw): string {
   return status.containerStatuses[0].containerID;
 }
 
-/** Of the template: `abc` for the one that was there at first. */
+/** Of the template: `abc` for the initial one. */
 function hashOf({ spec }: Raw): string {
   const restarted = spec.template?.metadata?.annotations;
   return restarted === undefined || Object.keys(restarted).length === 0
@@ -75,7 +71,7 @@ function podsOf({ metadata: { name, namespace } }: Raw, kind: string, fake: Fake
   });
 }
 
-/** A name that no pod of the workload has, the least number first. */
+/** The unused pod name with the lowest number. */
 function freeName(base: string, namespace: string, fake: FakeKubernetes): string {
   for (let number = 1; ; number += 1) if (!fake.get("pods", `${base}-${number}`, namespace)) return `${base}-${number}`;
 }
@@ -114,7 +110,7 @@ function reconcileDeployment(deployment: Raw, input: Reconciling): void {
   const pods = own();
   const old = pods.filter((pod) => !isNew(pod));
   const tooMany = pods.length - wanted;
-  // While an old one is replaced by a new one, the old one stays until the other is ready.
+  // During a rollout, the old pod stays until the new one is ready.
   if (old.length > 0 && pods.filter(isReady).length > wanted) {
     fake.drop("pods", old.find((pod) => !isReady(pod)) ?? old[0]);
     return reconcileDeployment(deployment, input);
@@ -183,7 +179,7 @@ function reconcileStatefulSet(set: Raw, { fake, nodes, make }: Reconciling): voi
   });
 }
 
-/** Tells where a Service's pods are, and which of them are ready. */
+/** Updates a Service's endpoint slice. */
 function reconcileService({ metadata: { name, namespace }, spec: { selector } }: Raw, { fake }: Reconciling): void {
   const own = fake
     .all("pods")
@@ -206,7 +202,7 @@ function reconcileService({ metadata: { name, namespace }, spec: { selector } }:
   });
 }
 
-/** Writes the status down where it has changed. What its spec says is seen at once. */
+/** Writes the status if it changed. The spec is observed at once. */
 function say(
   fake: FakeKubernetes,
   resource: string,

@@ -29,7 +29,7 @@ import { knockedOn, vaultRole } from "./vault.ts";
 import type { Wire } from "./wire/wire.ts";
 import { workerRole } from "./workers.ts";
 
-/** Credentials that tell when they end, where they do. */
+/** Adds the credentials' expiry, if they state one. */
 function withSession(
   client: StsClient,
   { tellsExpiry = false, expiresAtMs }: Weather,
@@ -46,7 +46,7 @@ function withSession(
 
 type Answering = Pick<KubernetesClient, "find" | "create" | "merge" | "remove">;
 
-/** What reads and watches by itself: lists and watches of the API, and single objects as the client has them. */
+/** The connection for lists, watches and single reads. */
 function connectionFor(
   api: FakeKubernetesApi,
   client: Answering,
@@ -119,9 +119,7 @@ export function worldFor({
   const reached = async <T extends object>(client: Promise<T>, manner: Manner): Promise<T> =>
     throughWeather(await client, { ...input, manner });
   const clients = platform.etcd.clientsFor(process);
-  /**
-   * What raises and ends alarms changes something, as a call to AWS does. To end one that there can't be is a question.
-   */
+  /** Raising and clearing alarms are changes, like calls to AWS. Clearing one that can't exist is only a read. */
   const setsSpace =
     (member: EtcdMemberClient): EtcdMemberClient["setNoSpace"] =>
     async (id, ...how) => {
@@ -131,7 +129,7 @@ export function worldFor({
       changes("setNoSpace", "after");
     };
   const etcd = { ...clients, members: clients.members.map((member) => ({ ...member, setNoSpace: setsSpace(member) })) };
-  /** What is done by a command, at once: the process may die of it, as of a call to AWS. */
+  /** A command takes effect at once, and the process may die there, as at a call to AWS. */
   const onMachine = async <T>(action: string, make: () => Promise<T>): Promise<T> => {
     changes(action, "before");
     if (process.isDead()) return process.hears(new Promise<never>(() => {}));

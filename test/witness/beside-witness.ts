@@ -10,10 +10,8 @@ import { contradictions, readTestimony, type Question, type Testimony } from "./
 import { customersOf } from "./customers.ts";
 
 /**
- * Runs something while a witness asks, which shares nothing with firedrill.
- *
- * @param questions what it asks
- * @param lab where it asks; here when left out
+ * Runs something while an independent witness probes.
+ * @param lab where it probes; this machine by default
  */
 export async function besideWitness<T>(
   questions: readonly Question[],
@@ -46,10 +44,8 @@ export async function besideWitness<T>(
 }
 
 /**
- * Runs a drill in a lab while a witness asks what that lab's customers do, and fails where the report says better than
- * the witness.
- *
- * @param drill by name or path
+ * Runs a drill next to a witness that acts as the lab's customers, and fails if the report looks better than what the
+ * witness saw.
  */
 export async function witnessed<T>(
   { lab, runs, drill }: { readonly lab: string; readonly runs: RunsFolder; readonly drill: string },
@@ -65,8 +61,7 @@ export function expectTrue(report: JudgedRun, testimony: Testimony): void {
 }
 
 /**
- * It also says no worse: while a probe of the same service was certainly down for long, its witness had no good answer
- * for as long.
+ * Nor may it look worse: while a probe was certainly down for long, the witness must have had no good answer either.
  */
 export function expectAgreement(report: JudgedRun, probe: string, testimony: Testimony): void {
   expectTrue(report, testimony);

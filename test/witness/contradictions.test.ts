@@ -34,7 +34,6 @@ interface Told {
   readonly verdict?: "held" | "broken" | "inconclusive";
   /** The upper end of its figure. */
   readonly mostMs?: number;
-  /** Of its faults. */
   readonly ended?: { readonly hadEnded: readonly string[] };
   /** How many packets its faults lose. */
   readonly loss?: number;
@@ -74,19 +73,19 @@ function report({ of, slo, verdict = "held", mostMs, ended, loss }: Told): Judge
 }
 
 interface Seen {
-  /** From when to when nobody answered, in seconds. */
+  /** When nobody answered, in seconds. */
   readonly silent?: readonly [from: number, to: number];
-  /** Left out: it refused. */
+  /** Omitted for a refusal. */
   readonly tookMs?: number;
   readonly still?: readonly [from: number, to: number];
   /** Who answers after that. */
   readonly later?: string;
   readonly is?: Record<string, string>;
-  /** Another is asked too, and is silent from then to then. */
+  /** A second address, and when that was silent. */
   readonly besides?: readonly [from: number, to: number];
 }
 
-/** Of ten questions a second for a minute. */
+/** Ten questions a second for a minute. */
 function testimony(
   of: Told["of"],
   {

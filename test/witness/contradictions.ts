@@ -1,21 +1,20 @@
 import type { JudgedRun, JudgedSlo } from "../../runner/judging/judged-run.ts";
 import type { ProbeSpec } from "../../scenarios/schema.ts";
 
-/** What a witness was asked to ask, as it wrote it down. */
 export interface Question {
   readonly about: About;
   readonly at: readonly string[];
   readonly by?: string;
-  /** For what can't take ten questions a second. */
+  /** For services that can't take ten requests a second. */
   readonly everyMs?: number;
 }
 
-/** Which probes are wrong when they say that all is well while this is silent. */
+/** Which probes are wrong if they report good while this is silent. */
 export interface About {
   readonly kinds: readonly string[];
-  /** What is asked, by the keys with which probes choose it. */
+  /** The target, by the keys that probes select it with. */
   readonly is: Readonly<Record<string, string>>;
-  /** It may come back at another address: silence counts only between two answers of the same one. */
+  /** It may come back at another address, so silence only counts between two answers from the same one. */
   readonly mayMove?: boolean;
 }
 
@@ -23,7 +22,7 @@ interface Asked {
   readonly question: number;
   readonly sentMs: number;
   readonly tookMs: number;
-  /** Its answer; left out where there was none. */
+  /** Omitted if there was no answer. */
   readonly said?: string;
   readonly why?: string;
 }
@@ -33,14 +32,13 @@ export interface Stretch {
   readonly toMs: number;
 }
 
-/** The longest that nothing good came for certain, by the wall clock. */
+/** A stretch that certainly had no good answer, by the wall clock. */
 export interface Silence extends Stretch {
-  /** Without what the witness itself stood still. */
+  /** Excluding the witness's own stalls. */
   readonly leastMs: number;
   readonly why: string;
 }
 
-/** What a witness has written. */
 export interface Testimony {
   readonly everyMs: number;
   readonly questions: readonly Question[];
@@ -64,19 +62,17 @@ export function readTestimony(text: string): Testimony {
 }
 
 /**
- * A kernel sends the first packet of a connection again after that time. A witness opens one for each question,
- * firedrill keeps its own.
+ * The kernel retransmits a SYN after this time. A witness opens a connection per request, while firedrill reuses its
+ * own.
  */
 const redialMs = 1_000;
 
-/** An answer that took little longer than allowed may have been in time for others. */
+/** An answer that was only slightly late may have been in time for others. */
 const surelyLate = 1.5;
 
 /**
- * When something was silent for certain: from the first of the questions in a row that got no good answer to the last,
- * or, where they were silent, until anything was heard.
- *
- * @param timeoutMs how long an answer may take
+ * The certain silences: from the first to the last of consecutive bad requests or, if those got no answer at all, until
+ * the next answer.
  */
 export function silences(
   { everyMs, questions, asked, still }: Testimony,
@@ -85,7 +81,7 @@ export function silences(
 ): Silence[] {
   const stoodStillMs = (fromMs: number, toMs: number): number =>
     still.reduce((sum, one) => sum + Math.max(0, Math.min(toMs, one.toMs) - Math.max(fromMs, one.fromMs)), 0);
-  // What was still open when the witness lost its patience may have been answered in time by the clock of others.
+  // A request that was still open when the witness gave up may have been in time by another clock.
   const isBad = ({ sentMs, tookMs, why }: Asked): boolean =>
     (why !== undefined && why !== "silent") || tookMs - stoodStillMs(sentMs, sentMs + tookMs) > timeoutMs * surelyLate;
   const own = asked.filter((one) => one.question === question);
@@ -96,14 +92,14 @@ export function silences(
     if (index === begin) continue;
     const [before, first, last, after] = [own[begin - 1], own[begin]!, own[index - 1]!, own[index]];
     if (questions[question]!.about.mayMove && (before?.said === undefined || before.said !== after?.said)) continue;
-    // Whatever was asked from then on, nothing was heard before this; who refuses may be there right after.
+    // No later request was answered before this; a service that refuses may be back right after.
     const heardMs = Math.min(
       own.at(-1)!.sentMs,
       ...own.slice(begin).flatMap(({ sentMs, tookMs, said }) => (said === undefined ? [] : [sentMs + tookMs])),
     );
     const wasRefused = last.why !== undefined && last.why !== "silent";
     const [fromMs, toMs] = [first.sentMs, wasRefused ? last.sentMs : Math.max(last.sentMs, heardMs - everyMs)];
-    // It may have been back for a moment wherever nobody asked.
+    // It may have been back briefly between requests.
     const unaskedMs = own
       .slice(begin + 1, index)
       .reduce((sum, { sentMs }, at) => sum + Math.max(0, sentMs - own[begin + at]!.sentMs - 2 * everyMs), 0);
@@ -117,7 +113,6 @@ export function silences(
   return found;
 }
 
-/** When both were silent. */
 function together(some: readonly Silence[], others: readonly Silence[]): Silence[] {
   const unsureMs = ({ fromMs, toMs, leastMs }: Silence): number => toMs - fromMs - leastMs;
   return some.flatMap((one) =>
@@ -131,11 +126,8 @@ function together(some: readonly Silence[], others: readonly Silence[]): Silence
 }
 
 /**
- * Where a report says better than what its witness saw, by more than both may err: a figure whose upper end is too low,
- * or an SLO that is held though its limit was passed.
- *
- * @param report as `report.json` has it
- * @returns each in a sentence
+ * Where a report looks better than what its witness saw, beyond both error margins: an upper bound that is too low, or
+ * an SLO that held although its limit was exceeded. Returns a sentence for each.
  */
 export function contradictions(report: JudgedRun, testimony: Testimony): string[] {
   const { run, scenario, slos } = report;
@@ -150,7 +142,7 @@ export function contradictions(report: JudgedRun, testimony: Testimony): string[
     const asked = testimony.questions.flatMap(({ about, at }, index) =>
       isAbout(about, probe) ? [{ who: at.join(" or "), silent: silences(cut, index, probe.timeout ?? 0) }] : [],
     );
-    // A Service goes on without those that Kubernetes has taken out of it.
+    // A Service carries on without the pods that Kubernetes has removed from it.
     const seen =
       probe.kind === "endpoints" && asked.length > 0
         ? [{ who: `any of ${asked.length} pods`, silent: asked.map(({ silent }) => silent).reduce(together) }]
@@ -172,12 +164,12 @@ export function contradictions(report: JudgedRun, testimony: Testimony): string[
   return [...found, ...notInForce(report, testimony, zeroMs)];
 }
 
-/** After these faults a process answers nobody, wherever one asks from; of signals, after some. */
+/** After these faults a process answers nobody; for signals, only some of them. */
 const stopping = ["process-pause", "container-signal", "daemon-stop"];
 
 const promptMs = 1_000;
 
-/** What went on answering while a fault of a drill that held is said to have stopped it. */
+/** Targets that kept answering although a fault of a held drill supposedly stopped them. */
 function notInForce(
   { verdict, faults }: JudgedRun,
   { questions, asked, everyMs }: Testimony,
@@ -187,9 +179,9 @@ function notInForce(
   return faults.flatMap(({ id, kind, targets, injectedMs, undone }) => {
     if (!stopping.includes(kind) || injectedMs === null || !undone || undone.hadEnded) return [];
     return targets.flatMap(({ name, silenced }) => {
-      // A process is called after its machine, as `etcd on peer-3`.
+      // A process is named after its machine: `etcd on peer-3`.
       const index = questions.findIndex(({ about: { is } }) => is["target"] === name.split(" on ").at(-1));
-      // What waited in a queue is answered as soon as the process goes on, which is before it is seen restored.
+      // Queued requests are answered as soon as the process resumes, before it is seen as restored.
       const answered = asked.filter(
         ({ question, said, sentMs, tookMs }) =>
           question === index &&
@@ -199,7 +191,7 @@ function notInForce(
           sentMs + tookMs < zeroMs + undone.atMs,
       );
       const [lastedMs, answeredMs] = [undone.atMs - injectedMs, answered.length * everyMs];
-      // To be seen restored takes a while.
+      // Confirming the restore takes a while.
       if (!(silenced || kind === "process-pause") || answeredMs < lastedMs / 2) return [];
       return [
         `fault ${id} stopped ${name} for ${seconds(lastedMs)}, as it says; but it answered for ${seconds(answeredMs)} of them`,
@@ -210,10 +202,7 @@ function notInForce(
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
 
-/**
- * How long a silence was in the terms of an SLO, and how long the report lets it have been; times count from the first
- * fault.
- */
+/** A silence's length in an SLO's terms, and the most that the report allows; times count from the first fault. */
 function compared(
   { scenario, faults, waterfall, slos }: JudgedRun,
   { form, slo, verdict, times, probe }: JudgedSlo,
@@ -235,7 +224,7 @@ function compared(
     slo.from !== last.id &&
     (slo.from !== undefined || slos.some((other) => other.probe === probe && other.slo.from === last.id));
   if (form !== "recoversWithin" || !last || isOthers) return [0, 0];
-  // Between two questions it may have been away unseen.
+  // It may have been down unseen between two checks.
   if (silence.leastMs <= unseenMs(scenario.probes[probe]!)) return [0, 0];
   return [silence.toMs - last.atMs - (silence.toMs - silence.fromMs - silence.leastMs), limited(slo.recoversWithin)];
 }
@@ -243,17 +232,17 @@ function compared(
 /** Kinds of probes that ask each pod once a second at most. */
 const askPods = ["pods-ready", "workload-available", "endpoints"];
 
-/** What may fall between two questions. */
+/** The longest outage that may fall between two checks. */
 const unseenMs = ({ kind, every = 0 }: ProbeSpec): number => 2 * Math.max(every, askPods.includes(kind) ? 1_000 : 0);
 
 function isAbout({ kinds, is }: About, { kind, select = {}, ...spec }: ProbeSpec): boolean {
-  // With `atLeast` pods may be missing.
+  // `atLeast` allows missing pods.
   if (!kinds.includes(kind) || (kind !== "endpoints" && spec["atLeast"] !== undefined)) return false;
   return (
     ["url", "via", "method"].every((key) => spec[key] === is[key]) &&
     Object.entries(select).every(([key, value]) => {
       const its = is[key === "notZone" ? "zone" : key];
-      // Which zone `any` has become isn't told here.
+      // The zone that `any` resolved to isn't known here.
       if (its === undefined || (typeof value === "object" && !Array.isArray(value))) return false;
       return (String(value) === its) === (key !== "notZone");
     })

@@ -3,7 +3,7 @@ import { findDrill } from "../../scenarios/find.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 import type { Question } from "./contradictions.ts";
 
-/** Takes a write of whoever keeps something in etcd, who goes to the next member when one is silent. */
+/** Writes like an etcd client that moves to the next member when one is silent. */
 export const etcdWrites = (endpoints: readonly string[]): Question => ({
   about: { kinds: ["etcd-write"], is: { via: "any" } },
   at: endpoints.map((url) => url.replace("http:", "etcd:")),
@@ -33,10 +33,8 @@ interface Pod {
 }
 
 /**
- * What the customers of a lab ask for, as far as a drill watches it: writes, each member of etcd, the pods of its shop,
- * and its bank through each node and the balancer.
- *
- * @param drill by name or path
+ * What a lab's customers ask for, as far as the drill watches it: writes, each etcd member, the shop's pods, and the
+ * bank through each node and the balancer.
  */
 export async function customersOf(lab: string, drill: string): Promise<Question[]> {
   const { kubernetes } = await labStatus(lab);

@@ -1,11 +1,10 @@
-// A program of its own, which shares nothing with firedrill: asks services as their customers do, on a new connection
-// each time, and writes down when they answered and when not, until it is told to end.
+// A standalone program that shares nothing with firedrill: asks services as their customers do, on a new connection
+// each time, and records when they answered.
 //
-//   node witness.ts FILE '[{ "about": {…}, "at": ["http://10.0.0.1:8080/"] }]'
+// node witness.ts FILE '[{ "about": {…}, "at": ["http://10.0.0.1:8080/"] }]'
 //
-// `etcd://host:port` takes a write, `tcp://host:port` a connection, and `http://…` answers with a status below 400,
-// through the proxy `by` where there is one. Of several addresses any may answer. What a question is `about` is the
-// reader's business.
+// `etcd://host:port` must take a write, `tcp://host:port` a connection, and `http://…` must answer below 400, through
+// the proxy `by` if there is one. Any of several addresses may answer. `about` is only for the reader.
 import { appendFileSync, writeFileSync } from "node:fs";
 import { resolve4 } from "node:dns/promises";
 import { once } from "node:events";
@@ -15,10 +14,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as wait } from "node:timers/promises";
 
 const patienceMs = 8_000;
-/**
- * A customer who has waited so long also asks the next one, and so on: with five asked, the half of nine that is there
- * is among them.
- */
+/** After this long the next address is asked as well, and so on: any five of nine include one of the majority. */
 const hedgeMs = 250;
 const mostAsked = 5;
 
@@ -33,13 +29,13 @@ const [, , file = "", words = ""] = process.argv;
 const questions = JSON.parse(words) as Question[];
 /** All are asked at the pace of the slowest. */
 const everyMs = Math.max(100, ...questions.map((question) => question.everyMs ?? 0));
-/** Its own clock ticks later than that only when it gets no processor. */
+/** A later tick means that the witness itself was stalled. */
 const stillMs = everyMs + 150;
 const now = (): number => performance.timeOrigin + performance.now();
 let lines = "";
 const write = (line: object): void => void (lines += `${JSON.stringify(line)}\n`);
 
-/** Names are kept for as long as those of the lab may be. */
+/** The TTL of the lab's DNS. */
 const keptMs = 1_000;
 const known = new Map<string, { atMs: number; address: Promise<string> }>();
 async function addressOf(name: string): Promise<string> {
@@ -51,7 +47,7 @@ async function addressOf(name: string): Promise<string> {
   return address;
 }
 
-/** @returns what it said @throws when it says no, or nothing until the signal */
+/** @throws on a bad answer, or none before the signal */
 async function ask(address: string, signal: AbortSignal, by?: string): Promise<string> {
   const { protocol, host, pathname, search } = new URL(address);
   const { hostname: name, port } = new URL(by ?? address);
@@ -80,7 +76,7 @@ async function ask(address: string, signal: AbortSignal, by?: string): Promise<s
   return said;
 }
 
-/** Who answered last is asked first. */
+/** The address that answered last is asked first. */
 const preferred = questions.map(() => 0);
 
 async function askOnce({ at, by }: Question, index: number): Promise<void> {

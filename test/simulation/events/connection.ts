@@ -12,25 +12,22 @@ export interface ConnectionInput {
   readonly brokers: readonly string[];
   readonly fates: EventFates;
   standingOf(broker: string): Standing;
-  /** @throws ExpectedError when there is no such topic */
   streamOf(topic: string): SimulatedStream;
-  /** @throws ExpectedError when there is no such topic or group */
   backlog(topic: string, group: string): number;
   append(event: StoredEvent, done: (taken: Taken) => void): void;
 }
 
 const legMs = 0.5;
 const dialMs = 100;
-/** Until a broker that says nothing is left for another one. */
+/** How long until the client leaves a silent broker for another. */
 const silentMs = 2_000;
 
-/** The event log as a process of the harness has it: connected to one broker, through which all goes. */
+/** One harness process's client, connected to one broker at a time. */
 export class EventConnection implements EventLog {
   readonly #input: ConnectionInput;
   readonly #happenings: Happenings;
-  /** Undefined while it is connected to none. */
+  /** Undefined while disconnected. */
   #broker: string | undefined;
-  /** Who waits for an answer. */
   readonly #waiting = new Set<(why?: FailureKind) => void>();
   readonly #readers = new Set<() => void>();
 
@@ -40,7 +37,6 @@ export class EventConnection implements EventLog {
     this.#broker = this.#working()[0];
   }
 
-  /** Something about the brokers has changed. */
   changed(): void {
     const broker = this.#broker;
     if (broker === undefined) {
@@ -57,7 +53,6 @@ export class EventConnection implements EventLog {
     this.follow();
   }
 
-  /** There may be something to read. */
   follow(): void {
     if (this.#isConnected()) for (const read of this.#readers) read();
   }
@@ -72,7 +67,7 @@ export class EventConnection implements EventLog {
     this.#waiting.add(done);
     fates.sent(text, clock.now());
     const answer = (taken: Taken): void => {
-      // Nobody is there who could answer.
+      // Nobody can answer.
       if (taken === "lost" || !this.#isConnected()) return;
       clock.schedule(clock.now() + legMs, () => {
         if (!this.#waiting.delete(done)) return;
@@ -83,7 +78,7 @@ export class EventConnection implements EventLog {
     clock.schedule(clock.now() + legMs, () => void (this.#isConnected() && append({ topic, key, text }, answer)));
   }
 
-  /** Drills don't ask for it, and forecasts aren't simulated. */
+  /** Drills don't call this, and forecasts aren't simulated. */
   async kept(): Promise<never> {
     throw new ExpectedError("the simulated brokers do not tell who keeps what");
   }
@@ -97,7 +92,7 @@ export class EventConnection implements EventLog {
     let next = stream.length;
     let isOver = false;
     const read = (): void => {
-      // Brokers that have lost their disks count anew.
+      // Brokers that lost their disks start counting again.
       for (next = Math.min(next, stream.length); next < stream.length; next += 1) {
         const event = stream.at(next);
         if (event.topic === topic) clock.schedule(clock.now() + legMs, () => void (isOver || arrived(event.text)));

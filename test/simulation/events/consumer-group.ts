@@ -1,14 +1,14 @@
 import type { StoredEvent } from "./stream.ts";
 
 /**
- * The events of a topic, shared out among the members of a group: each key has one of them, so that its events keep
- * their order. What was taken and not acknowledged comes again when its member is gone.
+ * Shares a topic's events among a group's members by key, so that each key keeps its order. Unacknowledged events are
+ * redelivered when their member is gone.
  */
 export class ConsumerGroup {
   #waiting: StoredEvent[] = [];
   readonly #inHand = new Map<string, readonly StoredEvent[]>();
 
-  /** How many are not worked off. */
+  /** How many events are unprocessed. */
   get backlog(): number {
     return [...this.#inHand.values()].reduce((sum, { length }) => sum + length, this.#waiting.length);
   }
@@ -17,7 +17,7 @@ export class ConsumerGroup {
     this.#waiting.push(event);
   }
 
-  /** No broker has these any more. */
+  /** For events that no broker has any more. */
   forget(events: ReadonlySet<StoredEvent>): void {
     this.#waiting = this.#waiting.filter((event) => !events.has(event));
   }
@@ -35,12 +35,12 @@ export class ConsumerGroup {
     this.#inHand.delete(member);
   }
 
-  /** A member has dealt with all that it has in hand. One that was given up meanwhile has nothing to say. */
+  /** Acknowledges a member's whole batch; ignored if the member has timed out. */
   acknowledge(member: string): void {
     if (this.has(member)) this.#inHand.set(member, []);
   }
 
-  /** The next events of a member's keys; none of a key that another member still has in hand. */
+  /** The next events of a member's keys, except keys that another member still holds. */
   take(member: string, most: number): readonly StoredEvent[] {
     if (!this.has(member) || this.#waiting.length === 0) return [];
     const members = [...this.#inHand.keys()].sort();

@@ -6,12 +6,12 @@ import type { Container, Containers } from "./containers.ts";
 import { eventIn } from "./fates.ts";
 import type { StoredEvent, Taken } from "./stream.ts";
 
-/** A service that deals with each event of a topic and tells of it in another. */
+/** A service that processes each event of a topic and publishes one to another. */
 export interface Service {
   readonly app: string;
   readonly reads: string;
   readonly tells: string;
-  /** From taking events to dealing with them, in milliseconds. */
+  /** The time from taking events to processing them. */
   readonly everyMs: number;
 }
 
@@ -28,17 +28,17 @@ export interface ConsumersInput {
 
 const mostInHand = 100;
 const againMs = 250;
-/** A member that says nothing for so long is given up, and others get what it had in hand. */
+/** After this much silence, a member's batch goes to others. */
 const givenUpAfterMs = 5_000;
 
-/** The pods of a service, each with a batch in hand, which it acknowledges when all of it is dealt with. */
+/** The pods of a service. Each acknowledges its batch once all of it is processed. */
 export class Consumers {
   readonly #input: ConsumersInput;
   readonly #happenings: Happenings;
   readonly #known = new Map<string, Container>();
   /** Those that had nothing to take. */
   #idle: Container[] = [];
-  /** What waits for processes that stand still. */
+  /** Work that waits for paused processes. */
   #held: (() => void)[] = [];
 
   constructor(input: ConsumersInput) {
@@ -46,7 +46,6 @@ export class Consumers {
     this.#happenings = new Happenings(input.clock, () => this.react());
   }
 
-  /** Something was changed, by whomever. */
   react(): void {
     const { service, group, containers } = this.#input;
     for (const container of containers.of(service.app)) {
@@ -70,7 +69,6 @@ export class Consumers {
     this.wake();
   }
 
-  /** There may be something to take. */
   wake(): void {
     if (!this.#input.isServed()) return;
     for (const container of this.#idle.splice(0)) this.#when(container, () => this.#take(container));
@@ -91,7 +89,7 @@ export class Consumers {
       this.#idle.push(container);
       return this.wake();
     }
-    // It is tried again and again, and never done.
+    // It is retried for ever.
     if (eventIn(event.text) === undefined && sabotage.has("consumer-retries-forever")) return;
     if (eventIn(event.text) === undefined) return this.#dealWith(container, others);
     publish({ ...event, topic: service.tells }, (taken) => {
@@ -105,7 +103,7 @@ export class Consumers {
     clock.schedule(clock.now() + afterMs, () => this.#when(container, then));
   }
 
-  /** At once, or when the container runs again; never when it has ended. */
+  /** At once, or when the container resumes; never if it has ended. */
   #when(container: Container, then: () => void): void {
     const standing = this.#input.containers.standingOf(container);
     if (standing === "runs") then();

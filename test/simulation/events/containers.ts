@@ -7,22 +7,21 @@ type Raw = any;
 
 export interface ContainersInput {
   readonly fake: FakeKubernetes;
-  /** Whether a node's machine runs and is reached. */
+  /** Whether a node's machine runs and is reachable. */
   isUp(node: string): boolean;
   isFrozen(pod: Raw): boolean;
 }
 
-/** One life of a pod's container: what is started again is another. */
+/** One run of a pod's container; a restart is a new one. */
 export interface Container {
   readonly id: string;
   readonly pod: string;
   readonly namespace: string;
 }
 
-/** `silent`: it stands still, or nobody reaches it. */
+/** `silent`: paused or unreachable. */
 export type Standing = "runs" | "silent" | "ended";
 
-/** The containers of those who keep events, and of those who consume them. */
 export class Containers {
   readonly #input: ContainersInput;
 
@@ -30,7 +29,6 @@ export class Containers {
     this.#input = input;
   }
 
-  /** Those of an app that have not ended. */
   of(app: string): Container[] {
     return this.#input.fake
       .all("pods")
@@ -47,10 +45,7 @@ export class Containers {
     return pod !== undefined && idOf(pod) === id ? this.#standing(pod) : "ended";
   }
 
-  /**
-   * How a broker is, and its disk by an id: a new pod has a new one, with nothing on it. Undefined while there is no
-   * such pod.
-   */
+  /** A broker's state and its disk's id; a new pod has a new, empty disk. Undefined while there is no such pod. */
   broker(name: string, namespace: string): { readonly standing: Standing; readonly disk: string } | undefined {
     const pod = this.#input.fake.get("pods", name, namespace);
     return pod && { standing: this.#standing(pod), disk: pod.metadata.uid };

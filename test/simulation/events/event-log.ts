@@ -18,7 +18,7 @@ export interface EventsInput extends ContainersInput {
 /** StatefulSet `nats` in namespace `events`. */
 export const brokerSet = { namespace: "events", name: "nats", replicas: 3 } as const;
 const brokers = Array.from({ length: brokerSet.replicas }, (_, index) => `${brokerSet.name}-${index}`);
-/** What a topic's name begins with says which of them keeps it. Each is led by another broker at first. */
+/** A topic's prefix names its stream. Each stream starts with a different leader. */
 const streams = ["payments", "ledger", "notifications"];
 
 /** As in the lab; each is its own consumer group. */
@@ -27,7 +27,7 @@ const services: readonly Service[] = [
   { app: "notifications", reads: "ledger.booked", tells: "notifications.sent", everyMs: 50 },
 ];
 
-/** Events that brokers keep and services consume, all of them pods. Knows what becomes of each event of the harness. */
+/** Brokers and consumers, all of them pods. Knows the fate of each of the harness's events. */
 export class SimulatedEvents {
   readonly #input: EventsInput;
   readonly #containers: Containers;
@@ -79,24 +79,21 @@ export class SimulatedEvents {
     });
   }
 
-  /** What became of the harness's events, by their ids. */
   fates(): ReadonlyMap<string, EventFate> {
     return this.#fates.all();
   }
 
-  /** How many events of the harness are none of a probe's. */
+  /** How many of the harness's events belong to no probe. */
   strange(): number {
     return this.#fates.strange;
   }
 
-  /** Something was changed, by whomever. */
   react(): void {
     for (const stream of this.#streams.values()) stream.changed();
     for (const { pods } of this.#consumers) pods.react();
     for (const connection of this.#connections) connection.changed();
   }
 
-  /** The client of one process of the harness. */
   connect(process: SimulatedProcess): EventConnection {
     const connection = new EventConnection({
       process,

@@ -1,22 +1,21 @@
-/** What became of an event that the harness has sent. */
 export interface EventFate {
   readonly sentMs: number;
-  /** When the harness heard that it was stored; infinite when it never did. */
+  /** When the harness got the acknowledgement; infinite if it never did. */
   ackedMs: number;
-  /** When it was stored in each topic: more than once where somebody has told of it again. */
+  /** When it was stored in each topic; more than once if it was republished. */
   readonly storedMs: ReadonlyMap<string, readonly number[]>;
 }
 
-/** The harness numbers its events: which of them a text is about, undefined where it is none. */
+/** The id of the harness's event that a text is about; undefined if there is none. */
 export function eventIn(text: string): string | undefined {
   return /run-1\.[\w-]+\.\d+/.exec(text)?.[0];
 }
 
-/** Knows to the moment what becomes of the harness's events, whoever deals with them. */
+/** Knows exactly what happens to the harness's events. */
 export class EventFates {
   readonly #fates = new Map<string, EventFate & { readonly storedMs: Map<string, number[]> }>();
 
-  /** How many were sent that no probe has numbered: it can't hear of them again. */
+  /** How many were sent without a probe's number, and so can't be tracked. */
   strange = 0;
 
   all(): ReadonlyMap<string, EventFate> {

@@ -6,30 +6,27 @@ export interface StoredEvent {
   readonly text: string;
 }
 
-/**
- * What becomes of an event that somebody sends. `lost`: its leader is gone, and nobody answers; it may have been stored
- * all the same.
- */
+/** `lost`: the leader is gone and nobody answers, though the event may have been stored. */
 export type Taken = "stored" | "no leader" | "lost";
 
 export interface BrokerNow {
-  /** By an id: another one has nothing on it. */
+  /** An id; a different disk is empty. */
   readonly disk: string;
-  /** Whether it runs and the others reach it. */
+  /** Whether it runs and is reachable. */
   readonly works: boolean;
 }
 
 export interface StreamInput {
   readonly name: string;
   readonly clock: Clock;
-  /** Who keeps it. The first leads at first. */
+  /** The first is the initial leader. */
   readonly brokers: readonly string[];
   /** Undefined while there is no such broker. */
   brokerNow(broker: string): BrokerNow | undefined;
   tell(what: string): void;
-  /** A majority has it. */
+  /** Called when a majority has it. */
   stored(event: StoredEvent): void;
-  /** These were stored, and no disk has them any more. */
+  /** Called for stored events that no disk has any more. */
   forgotten(events: ReadonlySet<StoredEvent>): void;
   elected(): void;
 }
@@ -37,27 +34,24 @@ export interface StreamInput {
 interface Replica {
   readonly broker: string;
   disk: string | undefined;
-  /** How many of the events it has, from the first on. */
+  /** How many events it has, from the first on. */
   length: number;
 }
 
-/** From when a leader is missed until there is another, in milliseconds. */
+/** From losing a leader to having the next. */
 const electionMs = 5_000;
-/** For an event to get to the others, and their answer back. */
+/** The replication round trip. */
 const roundMs = 1;
 
-/**
- * A stream of events that some brokers keep together: one of them leads and takes events, and what a majority has is
- * stored.
- */
+/** A replicated stream: the leader takes events, and one counts as stored once a majority has it. */
 export class SimulatedStream {
   readonly #input: StreamInput;
   readonly #replicas: readonly Replica[];
-  /** As the leader has them; only so many of them are stored. */
+  /** The leader's log, of which only a prefix is stored. */
   readonly #events: StoredEvent[] = [];
   #stored = 0;
   #leader: Replica | undefined;
-  /** Who sent an event, and waits until so many are stored. */
+  /** Publishers that wait until this many events are stored. */
   #waiting: { readonly upTo: number; readonly done: (taken: Taken) => void }[] = [];
   #isElecting = false;
   #isCopying = false;
@@ -68,7 +62,6 @@ export class SimulatedStream {
     this.#leader = this.#replicas[0];
   }
 
-  /** How many events are stored. */
   get length(): number {
     return this.#stored;
   }
@@ -81,14 +74,12 @@ export class SimulatedStream {
     return this.#leader !== undefined;
   }
 
-  /** @param done called once */
   append(event: StoredEvent, done: (taken: Taken) => void): void {
     if (!this.#leader) return done("no leader");
     this.#waiting.push({ upTo: this.#events.push(event), done });
     this.#copy();
   }
 
-  /** Something about the brokers has changed. */
   changed(): void {
     const { brokerNow, tell, name, clock } = this.#input;
     for (const replica of this.#replicas) {
@@ -111,13 +102,13 @@ export class SimulatedStream {
     this.#copy();
   }
 
-  /** Those who reach each other, if they are more than half; none otherwise. */
+  /** The connected replicas, if they are a majority; none otherwise. */
   #majority(): readonly Replica[] {
     const there = this.#replicas.filter(({ broker }) => this.#input.brokerNow(broker)?.works);
     return there.length > this.#replicas.length / 2 ? there : [];
   }
 
-  /** Who has most leads. What the others have beyond that is void, also for those who come back later. */
+  /** The longest log wins. Whatever others have beyond it is dropped, even if they return later. */
   #elect(): void {
     const [leader] = this.#majority().toSorted((a, b) => b.length - a.length);
     if (!leader) return;
@@ -133,7 +124,7 @@ export class SimulatedStream {
     this.#input.elected();
   }
 
-  /** Those who are there get what the leader has. */
+  /** Copies the leader's log to the reachable replicas. */
   #copy(): void {
     const { clock } = this.#input;
     const leader = this.#leader;

@@ -10,7 +10,6 @@ import type { AutoScalingClient } from "../../../runner/platform/aws/auto-scalin
 import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
 import type { FakeAws } from "../../runner/faults/fake-aws.ts";
 
-/** The platform in memory, and its own clients, which change it. */
 export interface Changeable {
   readonly aws: FakeAws;
   readonly ec2: Ec2Client;
@@ -18,14 +17,14 @@ export interface Changeable {
 }
 
 export interface Change {
-  /** The client's method that it stands for: the weather denies rights by their names. */
+  /** The client method that it stands for, as the weather denies rights by those names. */
   readonly as: string;
   make(params: Params, platform: Changeable): Promise<XmlObject>;
 }
 
 const done: XmlObject = { return: true };
 
-/** An action on EC2 that answers no more than that it is done. */
+/** An EC2 action that only answers that it succeeded. */
 function plain(as: string, make: (params: Params, platform: Changeable) => Promise<unknown>): Change {
   return {
     as,
@@ -36,7 +35,7 @@ function plain(as: string, make: (params: Params, platform: Changeable) => Promi
   };
 }
 
-/** One on Auto Scaling: its answers are empty. */
+/** An Auto Scaling action, whose answer is empty. */
 function silent(as: string, make: (params: Params, platform: Changeable) => Promise<unknown>): Change {
   return {
     as,
@@ -47,7 +46,6 @@ function silent(as: string, make: (params: Params, platform: Changeable) => Prom
   };
 }
 
-/** What the calls of EC2 do to the platform in memory, by their actions. */
 const ofEc2: Readonly<Record<string, Change>> = {
   TerminateInstances: {
     as: "terminate",
@@ -72,7 +70,7 @@ const ofEc2: Readonly<Record<string, Change>> = {
     if (!attachment) throw new AwsError("IncorrectState", `Volume '${volume}' is in the 'available' state.`);
     if (attachment.instanceId !== from)
       throw new AwsError("InvalidAttachment.NotFound", `Volume '${volume}' is not attached to instance '${from}'`);
-    // A running system has it mounted, and holds on to it.
+    // A running system has it mounted.
     if (params.boolean("Force") === true) await ec2.forceDetach(volume, from);
   }),
   AttachVolume: plain("attach", (params, { ec2 }) =>
@@ -123,7 +121,7 @@ const ofEc2: Readonly<Record<string, Change>> = {
         vpc: params.required("VpcId"),
         tags: tagsIn(params, "security-group"),
       };
-      // It takes no token by which it would know a call that is made again.
+      // The call has no idempotency token.
       if ([...aws.securityGroups.values()].some(({ name }) => name === group.name))
         throw new AwsError(
           "InvalidGroup.Duplicate",
@@ -176,7 +174,7 @@ const ofAutoScaling: Readonly<Record<string, Change>> = {
   CreateOrUpdateTags: silent("tag", (params, { autoScaling }) =>
     eachGroup(params, (group, tags) => autoScaling.tag([group], tags)),
   ),
-  // Whatever their values are: the key alone decides.
+  // Only the key matters, not the value.
   DeleteTags: silent("untag", (params, { aws, autoScaling }) =>
     eachGroup(params, (group, tags) =>
       autoScaling.untag([group], pick(aws.groups.get(group)!.tags, Object.keys(tags))),

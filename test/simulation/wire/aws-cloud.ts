@@ -25,16 +25,15 @@ export const region = "eu-west-1";
 const vpcId = "vpc-1";
 const noDate = new Date(0);
 
-/** What the lab's calls that look need, of the platform in memory. */
 export interface CloudInput {
   readonly accountId: string;
-  /** By which things are in order, the same for as long as they are there. */
+  /** A stable sort key. */
   sequenceOf(id: string): number;
   readonly activities?: readonly ToldActivity[];
   readonly balancing: Balancing;
 }
 
-/** The platform in memory as the lab's AWS has its own, for the lab to describe it. */
+/** Converts the in-memory platform to the lab's AWS state, so that the lab can describe it. */
 export function cloudOf(told: Told, { accountId, sequenceOf, activities = [], balancing }: CloudInput): Cloud {
   const each = <Thing extends { readonly id: string }, Made extends object>(
     things: ReadonlyMap<string, Thing>,

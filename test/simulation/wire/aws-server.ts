@@ -12,7 +12,6 @@ import { awsManner, type Gate, type Manner, type Sent } from "../calls.ts";
 import { changes, type Changeable } from "./aws-changes.ts";
 import { cloudOf } from "./aws-cloud.ts";
 
-/** One in each zone. */
 const nodesOf = (arn: string): LoadBalancer["nodes"] =>
   nodes.map(({ zone, address }) => ({
     id: `eni-${arn.split("/").at(-2)}-${zone.at(-1)}`,
@@ -21,7 +20,7 @@ const nodesOf = (arn: string): LoadBalancer["nodes"] =>
     address,
   }));
 
-/** The load balancers in memory as the lab's AWS has its own, as far as anybody asks for them. */
+/** Converts the in-memory load balancers to the lab's state, as far as anybody reads it. */
 function balancingOf({ balancers, targetGroups }: Pick<FakeAws, "balancers" | "targetGroups">): Balancing {
   const port = 80;
   const groups = targetGroups.map(
@@ -62,7 +61,6 @@ function balancingOf({ balancers, targetGroups }: Pick<FakeAws, "balancers" | "t
   };
 }
 
-/** A request as it was read: what it asks of which service. */
 export interface AwsRequest extends Sent {
   readonly service: FormService;
   readonly name: string;
@@ -77,17 +75,17 @@ export interface AwsAnswer {
 
 const accountId = "123456789012";
 const caller = { arn: `arn:aws:iam::${accountId}:user/tester`, userId: "tester" };
-/** AWS gives fewer things at once than it is asked for where it likes, and no fewer than it lets one ask for. */
+/** AWS may return fewer items than requested, down to the smallest page that it lets one ask for. */
 const mostOnPage: Readonly<Record<string, number>> = { MaxResults: 5, MaxRecords: 2 };
 
 /**
- * The platform in memory behind AWS's own protocols. What only looks is answered by the lab's code, from the platform
- * as it is told; what changes something is done by the platform's clients in memory.
+ * The in-memory platform behind AWS's protocols. The lab's code answers reads, from the lagging state; the in-memory
+ * clients carry out changes.
  */
 export class AwsServer {
   readonly #platform: Promise<Changeable>;
   readonly #sequences = new Map<string, number>();
-  /** Of calls that make something, by the token that the SDK gives to all attempts at one. */
+  /** The results of creating calls, by the SDK's idempotency token. */
   readonly #made = new Map<string, XmlObject>();
   #answers = 0;
 
@@ -100,7 +98,6 @@ export class AwsServer {
     }));
   }
 
-  /** @param body the form that was sent */
   read(body: string): AwsRequest {
     const form = new URLSearchParams(body);
     const name = form.get("Action") ?? "";
@@ -180,7 +177,7 @@ export class AwsServer {
   }
 }
 
-/** How a service refuses what the weather doesn't let through. */
+/** How a service reports the weather's refusals. */
 export function mannerOf({ protocol }: FormService): Manner {
   const isEc2 = protocol === "ec2";
   return {
@@ -197,7 +194,7 @@ export function mannerOf({ protocol }: FormService): Manner {
   };
 }
 
-/** @throws what is no refusal, but a mistake of the simulation */
+/** @throws anything that is a bug in the simulation rather than a refusal */
 function asAwsError(error: unknown): AwsError {
   if (error instanceof AwsError) return error;
   if (!(error instanceof Error) || error.name.endsWith("Error")) throw error;

@@ -1,7 +1,4 @@
-/**
- * As much of the Kubernetes API's protocol as the simulation needs: its resources, how a request is read, and its
- * refusals.
- */
+/** As much of the Kubernetes API's protocol as the simulation needs. */
 import { chaosKinds } from "../../../runner/platform/kubernetes/api.ts";
 
 export interface Resource {
@@ -70,7 +67,6 @@ export function readRequest(method: string, url: string): RequestInfo {
 
 export type Status = Readonly<{ code: number } & Record<string, unknown>>;
 
-/** A refusal: thrown anywhere below a request, it becomes the answer. */
 export class StatusError extends Error {
   override readonly name = "StatusError";
   readonly status: Status;

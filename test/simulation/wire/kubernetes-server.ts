@@ -22,34 +22,30 @@ import {
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-/** A request as it was read. */
 export interface KubernetesRequest extends Sent {
   readonly info: RequestInfo;
   readonly body: Raw;
-  /** It wants no more than names and versions, as the checks of watches do. */
+  /** It only wants names and versions, as a watch's checks do. */
   readonly isCheck: boolean;
 }
 
 export interface KubernetesAnswer {
   readonly status: number;
-  /** A watch goes on. */
+  /** A watch's body is a stream. */
   readonly body: object | AsyncIterable<Uint8Array>;
 }
 
-/** A page has no more objects than this, whatever was asked for. */
+/** Whatever limit was requested. */
 const mostOnPage = 5;
-/** So many places in lists and watches have been forgotten when somebody comes back to them. */
+/** The share of list and watch positions that have expired when they are used. */
 const forgottenShare = 0.05;
 
-/**
- * The cluster in memory behind the protocol of its API server: with pages, places that are forgotten, and refusals as a
- * real one words them.
- */
+/** The in-memory cluster behind the API server's protocol, with pages, expired positions, and real error messages. */
 export class KubernetesServer {
   readonly #client: Promise<KubernetesClient>;
   readonly #api: FakeKubernetesApi;
   readonly #rng: Rng;
-  /** What is left of lists, by their tokens. */
+  /** The rest of each paged list, by token. */
   readonly #begun = new Map<string, { readonly items: readonly Raw[]; readonly resourceVersion: string }>();
 
   constructor({ client, api, rng }: { client: Promise<KubernetesClient>; api: FakeKubernetesApi; rng: Rng }) {
@@ -121,7 +117,7 @@ export class KubernetesServer {
       case "patch":
         return whole(await client.merge(ref, body, { dryRun }));
       case "delete": {
-        // What the query says counts only where there is no body.
+        // The query only counts if there is no body.
         const { ref: one, graceSeconds } = pod(body);
         await (resource.plural === "pods" ? client.deletePod(one, { graceSeconds }) : client.remove(ref, one.uid));
         return success;
@@ -205,7 +201,7 @@ export class KubernetesServer {
 
 const success = { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success" };
 
-/** By the names of the client's methods, which the weather may deny. */
+/** The client's method names, which the weather may deny. */
 function actionOf({ verb, target }: RequestInfo): string {
   const isPod = target?.plural === "pods";
   const names: Readonly<Record<string, string>> = {
@@ -218,14 +214,14 @@ function actionOf({ verb, target }: RequestInfo): string {
   return names[`${verb}${target?.subresource === undefined ? "" : ` ${target.subresource}`}`] ?? verb;
 }
 
-/** @throws what is no refusal, but a mistake of the simulation */
+/** @throws anything that is a bug in the simulation rather than a refusal */
 function asStatus(error: unknown, resource: Resource | undefined, name = ""): Status {
   if (error instanceof StatusError) return error.status;
   if (!(error instanceof KubernetesFailure) || !resource) throw error;
   return refusalOf(error, resource, name).status;
 }
 
-/** What the clients in memory refuse in fewer words. */
+/** Expands the in-memory clients' short errors. */
 function refusalOf({ status, reason, message }: KubernetesFailure, resource: Resource, name: string): StatusError {
   if (status === 403) return forbidden(resource, name, 'User "tester" cannot do that');
   if (status === 404) return notFound(resource, name);

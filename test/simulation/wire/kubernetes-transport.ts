@@ -4,7 +4,7 @@ import { carry, kubernetesManner, type CallsInput, type Manner } from "../calls.
 import { unauthorized } from "./kubernetes-api.ts";
 import type { KubernetesAnswer, KubernetesServer } from "./kubernetes-server.ts";
 
-/** What undici's `fetch` gives to whoever sends its requests. */
+/** What undici's `fetch` passes to a dispatcher. */
 interface Sending {
   readonly path: string;
   readonly method: string;
@@ -12,7 +12,7 @@ interface Sending {
   readonly body: AsyncIterable<Uint8Array> | null;
 }
 
-/** What it hears from them. */
+/** The dispatcher's callbacks. */
 interface Receiver {
   onRequestStart(controller: Controller, context: object): void;
   onResponseStart(controller: Controller, status: number, headers: object, statusText: string): void;
@@ -30,20 +30,14 @@ interface Controller {
   resume(): void;
 }
 
-/** Of the answers that are lost, as many come by half. */
+/** The share of lost answers that arrive truncated. */
 const halfShare = 0.5;
-/**
- * The weather is that of calls. One to the cluster may be as many requests, and its client makes none of them again by
- * itself.
- */
+/** The weather is per call. A cluster call may be this many requests, none of which its client retries. */
 const requestsInCall = 6;
-/** The client itself gives up on what takes too long. */
+/** The client has its own timeout. */
 const manner: Manner = { ...kubernetesManner, deadlineMs: Infinity, expired: unauthorized };
 
-/**
- * The kubeconfig of one process that leads to a cluster in memory: the library sends its requests as ever, and there is
- * no socket.
- */
+/** A kubeconfig that leads to the in-memory cluster: the library sends its usual requests, without a socket. */
 export async function kubeconfigInMemory(
   server: KubernetesServer,
   input: Omit<CallsInput, "manner">,
@@ -112,9 +106,9 @@ async function answer(
   for await (const chunk of body ?? []) chunks.push(chunk);
   const accept = Object.entries(headers).find(([name]) => name.toLowerCase() === "accept")?.[1] ?? "";
   const request = server.read(method, path, { accept, text: Buffer.concat(chunks).toString() });
-  // One that stands still sends nothing.
+  // A frozen process sends nothing.
   await process.hears(Promise.resolve());
-  // Watches look after themselves all the time, and are no calls that a drill makes.
+  // Watches check themselves constantly; those aren't the drill's calls.
   const counted = request.isCheck ? (): void => {} : input.counted;
   const milder = {
     ...weather,

@@ -3,15 +3,14 @@ import { syncBuiltinESMExports } from "node:module";
 import type { Clock } from "../../../runner/core/clock.ts";
 import type { Rng } from "../../../runner/core/rng.ts";
 
-/** What `setTimeout` gives, for whoever clears it. */
 interface Timer {
   readonly takeBack: () => void;
   unref(): Timer;
 }
 
 /**
- * The SDKs take their pauses and their chance from the globals, and ids come from Node: nobody can hand them others.
- * While the work goes on, those are the simulation's.
+ * The SDKs take timers and randomness from globals, and ids from Node, with no way to inject others. This swaps in the
+ * simulation's while the work runs.
  */
 export async function withOwnTime<T>(clock: Clock, rng: Rng, work: () => Promise<T>): Promise<T> {
   const { setTimeout: realSet, clearTimeout: realClear } = globalThis;

@@ -15,15 +15,15 @@ import { kubeconfigInMemory } from "./kubernetes-transport.ts";
 
 const addressInMemory = "http://aws.example.com";
 
-/** Of the SDK's request, what is needed here. */
+/** The part of the SDK's request that is needed here. */
 interface Request {
   readonly body?: unknown;
 }
 
-/** Of the answers that are lost, as many come, and are not AWS's. */
+/** The share of lost answers that arrive as something other than AWS's. */
 const spoiltShare = 0.5;
 
-/** The way to AWS for the SDK's clients of one process: with the options that the real one has, and no socket. */
+/** The SDK's link to AWS, with the real one's options and no socket. */
 async function linkInMemory(server: AwsServer, input: Omit<CallsInput, "manner">, mask: Mask): Promise<AwsLink> {
   // With plain http, nothing is read from this machine.
   const aws = {
@@ -53,7 +53,7 @@ async function linkInMemory(server: AwsServer, input: Omit<CallsInput, "manner">
 
   const handler = {
     async handle({ body }: Request, { abortSignal }: { readonly abortSignal?: AbortSignal } = {}) {
-      // One that stands still sends nothing.
+      // A frozen process sends nothing.
       await process.hears(Promise.resolve());
       const { promise: ended, reject } = Promise.withResolvers<never>();
       const takeBack = process.clock.schedule(process.clock.now() + options.requestTimeout, () =>
@@ -83,14 +83,14 @@ async function linkInMemory(server: AwsServer, input: Omit<CallsInput, "manner">
   return { credentials, requestHandler: handler as unknown as AwsLink["requestHandler"] };
 }
 
-/** The platform as it is reached by the product's own clients, through the SDKs: all is real but the sockets. */
+/** The product's own clients and the SDKs: everything is real but the sockets. */
 export class Wire {
   readonly #aws: AwsServer;
   readonly #kubernetes: KubernetesServer;
 
   constructor({ aws, clusterApi }: SimulatedPlatform, seed: number) {
     this.#aws = new AwsServer(aws);
-    // Requests take their time on the way.
+    // The transport adds the latency.
     clusterApi.tookMs = 0;
     this.#kubernetes = new KubernetesServer({
       client: aws.world().kubernetes(),
@@ -99,11 +99,10 @@ export class Wire {
     });
   }
 
-  /** The clients of one process. */
   connect(environment: Environment, input: Omit<CallsInput, "manner">): World {
     const mask = createMask();
-    // Without one, the clients look for an address in the files of this machine. That takes real time, and the
-    // simulated clock runs on.
+    // Without an endpoint, the clients read this machine's files, which takes real time while the simulated clock runs
+    // on.
     const aws = { ...environment.aws!, endpoint: addressInMemory };
     return connect(
       { ...environment, aws },
@@ -121,10 +120,7 @@ export class Wire {
   }
 }
 
-/**
- * Loads what the clients load when they are first used, and the files that the SDKs look for: none of it takes
- * simulated time.
- */
+/** Preloads the clients' lazy imports and the SDKs' files, so that none of it takes simulated time. */
 export async function loadSdks(): Promise<void> {
   const [{ loadSharedConfigFiles }] = await Promise.all([
     import("@smithy/core/config"),
