@@ -2,7 +2,6 @@ import { createRequire } from "node:module";
 import { extname } from "node:path";
 import type { AnyCommand, Group } from "./options.ts";
 
-/** A command's name, the folder whose `command.ts` exports it under that name, and its line in the help. */
 type Line = readonly [name: string, folder: string, summary?: string];
 
 /** In the order of the help. Only each group's `first` are on the first screen. */

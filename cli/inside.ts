@@ -12,7 +12,6 @@ import { userMarker, userName } from "./run/who-runs.ts";
  */
 const marker = "FIREDRILL_INSIDE";
 
-/** The environment file of the platform that this process has stepped into; undefined when it hasn't. */
 export function steppedInto(): string | undefined {
   return process.env[marker];
 }

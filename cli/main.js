@@ -24,7 +24,6 @@ if (major < 22 || (major === 22 && minor < 19)) {
   setTimeout(() => process.exit(), 2_000).unref();
 }
 
-/** Handles the frequent commands that need little of the program. */
 async function atOnce() {
   await enableCache();
   const exitCode = await answer(args[0], args.slice(1));

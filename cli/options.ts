@@ -14,7 +14,6 @@ export interface Option {
   readonly range?: readonly [least: number, most: number];
   readonly repeats?: true;
   readonly conflicts?: readonly string[];
-  /** The option without which it means nothing. */
   readonly needs?: string;
 }
 
@@ -31,11 +30,8 @@ interface Command<O extends Options = Options> {
   readonly help: string;
   /** Its arguments: `<hash> [drill]`. */
   readonly takes?: string;
-  /** Replaces the usage line that follows from `takes`. */
   readonly usage?: string;
-  /** The values of its only argument. */
   readonly choices?: readonly string[];
-  /** Names that a shell completes after it. */
   readonly completes?: "drills" | "kinds";
   readonly options: O;
   /** For a command that works on one platform: it gets the default environment file, and enters a lab before it runs. */

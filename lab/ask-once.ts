@@ -3,7 +3,6 @@ import { metadataAddress } from "./names.ts";
 
 export interface Question {
   readonly host: string;
-  /** 80 when left out. */
   readonly port?: number;
   readonly method: "GET" | "POST" | "PUT";
   readonly path: string;
@@ -62,7 +61,6 @@ export function askOnce({
   return promise;
 }
 
-/** Undefined when it is incomplete. */
 function answerIn(bytes: Buffer, connection: "open" | "closed"): Answer | undefined {
   const end = bytes.indexOf(headEnd);
   const head = bytes.toString("latin1", 0, Math.max(0, end));

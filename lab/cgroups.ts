@@ -10,7 +10,6 @@ export interface CgroupTrees {
   readonly unified: string | undefined;
 }
 
-/** @param mounts in the form of /proc/self/mounts */
 export function cgroupTrees(mounts: string = readProc("/proc/self/mounts") ?? ""): CgroupTrees {
   const all = mounts.split("\n").map((line) => line.split(" "));
   const version1 = (controller: string) =>

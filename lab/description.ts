@@ -24,10 +24,8 @@ import { buildNodes } from "./world/kubernetes.ts";
 
 export interface LabDescription {
   readonly environment: object;
-  /** Opens an HTTP connection to its AWS, in memory. */
   dialAws(): Duplex;
   readonly members: readonly { readonly name: string; readonly clientUrl: string }[];
-  /** Its Kubernetes objects by resource, such as `pods`. */
   readonly objects: Readonly<Partial<Record<string, readonly Specimen["object"][]>>>;
   close(): void;
 }
@@ -104,7 +102,6 @@ function nodesOf(aws: Aws): Node[] {
     });
 }
 
-/** The manifests, all ready, with their pods dealt out to the nodes in turn. */
 function objectsOn(nodes: readonly Node[], manifests: readonly Specimen[]): LabDescription["objects"] {
   const objects: Record<string, Specimen["object"][]> = {};
   const add = (plural: string, { metadata, ...rest }: Specimen["object"]): void => {

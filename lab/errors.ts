@@ -26,7 +26,6 @@ export class LabError extends Error {
   }
 }
 
-/** The code of a failed system call, such as `ENOENT`; undefined for anything else. */
 export function systemCode(thrown: unknown): string | undefined {
   return thrown instanceof Error && "code" in thrown && typeof thrown.code === "string" ? thrown.code : undefined;
 }

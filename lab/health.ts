@@ -12,7 +12,6 @@ export interface MemberHealth {
   readonly clusterId: string | undefined;
   readonly memberId: string | undefined;
   readonly leaderId: string | undefined;
-  /** Such as `3.4.23`. */
   readonly version: string | undefined;
   /** The whole cluster has one: no member reports healthy then. */
   readonly hasAlarm?: true;
@@ -67,7 +66,6 @@ async function memberHealth(member: Member, address: string | undefined): Promis
   }
 }
 
-/** Disarms the alarms that a drill left active. @throws when that can't be done now */
 export async function endAlarms({ members: all }: ClusterHealth): Promise<void> {
   const address = all.find(({ hasAlarm }) => hasAlarm)?.address;
   if (address === undefined) return;
@@ -76,7 +74,6 @@ export async function endAlarms({ members: all }: ClusterHealth): Promise<void> 
   for (const one of alarms) await alarm({ ...one, action: "DEACTIVATE" });
 }
 
-/** Whether the member at this address would tell its peers which cluster it is in. */
 export async function answersPeers(address: string | undefined): Promise<boolean> {
   if (address === undefined) return false;
   try {
@@ -96,7 +93,6 @@ interface Status {
 
 const answerWithinMs = 1_500;
 
-/** Auth tokens from the members of an etcd that requires a login, by address. */
 const tokens = new Map<string, string>();
 
 /** Uses etcd's JSON gateway, logging in if required: a client library would add a quarter of a second at start. */

@@ -8,16 +8,13 @@ export interface MachineSpec {
   readonly subnetId: string;
   /** The private IPv4 address chosen by EC2 from the subnet. */
   readonly address: string;
-  /** Such as `m4.large`; a label only. */
   readonly instanceType: string;
-  /** The `Name` tag, when the instance has one. */
   readonly name: string | undefined;
   readonly tags: Readonly<Record<string, string>>;
   /** The decoded user data: a shell script, run as the machine's first process. */
   readonly userData: string;
 }
 
-/** Why a machine's first process ended, when nobody stopped it. */
 export interface MachineExit {
   readonly instanceId: string;
   readonly reason: string;
@@ -71,7 +68,6 @@ export interface Hypervisor {
    * SIGKILL to everything that runs in the machine, its network gone. Resolves when nothing of it is left. Idempotent.
    */
   kill(instanceId: string): Promise<void>;
-  /** Called when a machine ends by itself (its first process exited). */
   onExit(listener: (exit: MachineExit) => void): void;
   createVolume(volumeId: string): Promise<void>;
   deleteVolume(volumeId: string): Promise<void>;
@@ -100,12 +96,10 @@ export interface Hypervisor {
   ): Promise<{ readonly exitCode: number; readonly output: string } | undefined>;
 }
 
-/** How long things take. All in milliseconds. */
 export interface Timing {
   readonly name: "fast" | "aws";
   /** From TerminateInstances to `terminated`: the processes are dead at once, the state follows. */
   readonly terminateMs: number;
-  /** How often a group compares what it has with what it wants. */
   readonly groupPeriodMs: number;
   /** From a launch activity's start to `running`. */
   readonly launchMs: number;

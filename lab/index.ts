@@ -23,6 +23,7 @@ export function labForCaller(options: Partial<LabUpOptions>): Promise<RunningLab
   return makeLab({ name, environmentFile: join(labFolder(name), "environment.yaml"), ...options });
 }
 
+/** What a new lab would contain, without starting one. */
 export async function describeLab(
   parts: Pick<WorldConfig, "kubernetes" | "specimen" | "events">,
 ): Promise<LabDescription> {
@@ -37,12 +38,12 @@ export async function labDown(name: string): Promise<void> {
   await endLab(requireLab(name));
 }
 
+/** @throws LabError if the lab isn't up or doesn't answer */
 export function labStatus(name: string): Promise<LabStatus> {
   requireLab(name);
   return askLab<LabStatus>(name, "/status");
 }
 
-/** This user's running labs. What dead ones left is swept away. */
 export const labList = (): LabEntry[] => listLabs();
 
 /** Writes a running lab's environment file into the lab's own folder, and returns its path. */
@@ -64,7 +65,6 @@ export async function labExec(name: string, argv: readonly string[], machine?: s
   return entrance(lab, argv, pid);
 }
 
-/** The console of a machine (`peer-3`, its full name or an instance id); with `follow`, new output as well. */
 export function labLogs(
   name: string,
   machine: string,

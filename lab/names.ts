@@ -38,7 +38,6 @@ export const awsAddress = "10.200.0.3";
 /** Where tools and firedrill itself run: in the VPC, but in no zone. */
 export const harnessAddress = "10.200.0.10";
 export const awsEndpoint = `http://${awsAddress}`;
-/** Where a machine asks who it is, as on AWS. */
 export const metadataAddress = "169.254.169.254";
 /**
  * Any are accepted, as the lab's AWS checks no signatures. The secret must not be a word that the lab uses, as secrets
@@ -46,7 +45,6 @@ export const metadataAddress = "169.254.169.254";
  */
 export const credentials = { accessKeyId: "lab", secretAccessKey: "any-key-opens-this-door" } as const;
 
-/** The access key that the platform's own machines sign with. */
 export const platformKey = "platform";
 
 export const environmentTag = "lab";
@@ -91,7 +89,6 @@ export const members: readonly Member[] = zones.flatMap((zone, zoneIndex) =>
   }),
 );
 
-/** The names under which AWS's services are reached inside the lab, each at {@link awsAddress}. */
 export const awsHosts: readonly string[] = [
   `ec2.${region}.amazonaws.com`,
   `autoscaling.${region}.amazonaws.com`,

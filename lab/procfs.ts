@@ -36,7 +36,6 @@ function isGone(error: unknown): boolean {
   return ["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(systemCode(error) ?? "");
 }
 
-/** The process as it can be recognised later; null when it is not there. */
 export function processRef(pid: number): ProcessRef | null {
   const stat = readStat(pid);
   return stat && { pid, startTime: stat.startTime };
@@ -92,7 +91,6 @@ export function namespaceOf(pid: number, kind: "net" | "mnt" | "pid" | "user"): 
   }
 }
 
-/** A process's open file descriptors; none when it is gone or isn't ours to look into. */
 export function openFilesOf(pid: number): string[] {
   try {
     return readdirSync(`/proc/${pid}/fdinfo`);

@@ -11,9 +11,7 @@ export class QueryError extends Error {
 }
 
 export interface QueryApi {
-  /** Such as `http://ec2.eu-west-1.amazonaws.com`. */
   readonly endpoint: string;
-  /** `ec2`, `autoscaling` or `elasticloadbalancing`. */
   readonly service: string;
   readonly version: string;
   readonly region: string;

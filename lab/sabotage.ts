@@ -32,10 +32,8 @@ export interface SabotageRegistry {
   isOn(name: SabotageName): boolean;
   amount(name: SabotageName): number;
   isDenied(right: string): boolean;
-  /** @param amount for those that take one; their default when omitted */
   set(name: SabotageName, on: boolean, amount?: number | string): void;
   clear(): void;
-  /** Called at each change; returns a function to unsubscribe. */
   onChange(listener: () => void): () => void;
   list(): SabotageState[];
 }
@@ -49,7 +47,6 @@ export function isSabotageName(name: string): name is SabotageName {
   return Object.hasOwn(sabotages, name);
 }
 
-/** An unknown sabotage, or an invalid number for it. The message says what would be accepted. */
 export class SabotageError extends Error {
   override readonly name = "SabotageError";
 }

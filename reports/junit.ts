@@ -179,7 +179,6 @@ function endCase(run: JudgedRun): TestCase[] {
   return [{ name: "the run comes to its end, and everything is undone", className: about.drill, tookMs: 0, outcome }];
 }
 
-/** The content of an element, made by {@link element} or {@link content}. */
 type Xml = string & { readonly xml: unique symbol };
 
 type Attributes = Readonly<Record<string, string | number | undefined>>;

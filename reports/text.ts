@@ -23,7 +23,6 @@ const most = { faults: 12, recoveries: 12, requests: 12, slos: 40, notes: 5, ope
 
 const widest = 60;
 
-/** Each SLO's result comes before the verdict table. */
 const signWidth = 18;
 
 export default defineFormat({

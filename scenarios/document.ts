@@ -46,6 +46,7 @@ export function loadDocument<T extends z.ZodType, R = z.output<T>>(
   return finished;
 }
 
+/** @throws ScenarioError if it is invalid or unreadable */
 export async function readDocument<T extends z.ZodType>(file: string, kind: DocumentKind<T>): Promise<z.output<T>> {
   let text: string;
   try {

@@ -64,7 +64,6 @@ async function whyNot(nameOrPath: string, error: unknown): Promise<string> {
   return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? "give a path, or a name that firedrill list drills shows" : `did you mean ${near.join(" or ")}?`}`;
 }
 
-/** The closest spelling, or else a few drills that share the most words with it. */
 function nearestDrills(name: string, names: readonly string[]): string[] {
   const near = nearest(name, names);
   if (near !== undefined) return [near];

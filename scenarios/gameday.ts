@@ -95,7 +95,6 @@ const cron = z
   })
   .describe("Minute, hour, day of the month, month and day of the week, as in a CronJob");
 
-/** A recurring slot for `firedrill gameday schedule`, which runs unattended. */
 const slotSchema = z
   .strictObject({
     name: identifier.describe("The name under which its runs are tracked"),
@@ -114,7 +113,6 @@ const slotSchema = z
   })
   .refine((slot) => (slot.drills === undefined) !== (slot.draw === undefined), { error: "give either drills or draw" });
 
-/** `gameday.yaml`: a day of drills with people watching, and drills that run on a schedule. */
 export const gamedaySchema = z
   .strictObject({
     name: identifier.describe("The name used for runs, folders and schedules"),
@@ -180,6 +178,7 @@ export function loadGameday(text: string, file: string): Gameday {
   return loadDocument(text, file, gamedayKind);
 }
 
+/** @throws ScenarioError if it is invalid or unreadable */
 export async function readGameday(file: string): Promise<Gameday> {
   return readDocument(file, gamedayKind);
 }

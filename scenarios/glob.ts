@@ -20,7 +20,6 @@ function tokensOf(glob: string): string[] {
   return glob.match(/\*\*\/|\*\*|\{[^{}]+\}|[^]/gu) ?? [];
 }
 
-/** The positions in the path that are reachable after these tokens. */
 function after(tokens: readonly string[], from: Places, path: readonly string[]): Places {
   return tokens.reduce((places, token) => step(token, places, path), from);
 }

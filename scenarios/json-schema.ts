@@ -15,7 +15,6 @@ import {
 export type JsonSchema = z.core.JSONSchema.BaseSchema;
 
 const draft = "https://json-schema.org/draft/2020-12/schema";
-/** The definition that stands for `$name`, which is accepted in place of every value. */
 const parameterReference = "parameter-reference";
 /** Keys that name parts of the drill can't be parameters. */
 const neverParameters = new Set(["name", "parameters", "kind", "id"]);

@@ -16,7 +16,7 @@ export interface Key {
 /** Friendlier names for some definitions. */
 const called: Readonly<Record<string, string>> = { "positive-duration": "duration", share: "percentage" };
 
-/** The keys that a JSON Schema of a file describes, each followed by its children. */
+/** The keys of a JSON Schema, each followed by its children. */
 export function keysOf(schema: JsonSchema, within = ""): Key[] {
   const { properties = {}, required = [] } = schema;
   return Object.entries(properties).flatMap(([key, child]) => {

@@ -197,11 +197,9 @@ function parametersOf(drill: z.output<typeof frame>, { parameters }: Substituted
 type Value = Parameter["value"];
 
 interface Substituted {
-  /** The drill with every `$name` replaced, null where it can't be. */
   readonly value: unknown;
   /** The paths where a parameter has no value; each has been reported. */
   readonly unresolved: ReadonlySet<string>;
-  /** The value of each parameter that has one, and where it is used. */
   readonly parameters: ReadonlyMap<string, { value: Value; usedAt: string[] }>;
 }
 

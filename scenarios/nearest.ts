@@ -24,7 +24,7 @@ export function suggest(word: string, known: readonly string[], what: string): s
   return meant(word, known) ?? (known.length > 0 ? `${what}: ${known.join(", ")}` : `there are no ${what}`);
 }
 
-/** The same, for a value that has to be one of a few. */
+/** Like {@link suggest}, for a value that must be one of a few. */
 export function suggestOne(word: string, known: readonly string[]): string {
   return meant(word, known) ?? `give one of ${known.join(", ")}`;
 }

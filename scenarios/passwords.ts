@@ -21,7 +21,7 @@ export function withoutPasswords(text: string): string {
   return safe;
 }
 
-/** Whether a variable, a flag or a header has a name that suggests a secret. */
+/** For the names of variables, flags and headers. */
 export function isSecretName(name: string): boolean {
   return /pass(word|wd|phrase)|(^|[^a-z])pass$|secret|token|credential|authorization|cookie|(api|access|private)[_-]?key/i.test(
     name,

@@ -6,7 +6,6 @@ import { suggest } from "./nearest.ts";
 export interface Problem {
   /** 1-based; null if the problem has no position, such as a missing file. */
   readonly at: { readonly line: number; readonly column: number } | null;
-  /** Where in the drill, what was found there, and what would be accepted. */
   readonly text: string;
 }
 
@@ -56,11 +55,9 @@ interface CheckInput {
   readonly value: unknown;
   readonly path: Path;
   readonly report: Report;
-  /** What the file is, with its article: `the drill`. */
   readonly what?: string;
   /** Places whose value is never shown, as it may be a secret. */
   readonly secret?: (path: Path) => boolean;
-  /** A better text for an unknown key of the mapping at `path`, for some keys. */
   readonly unknownKey?: (path: Path, key: string) => string | undefined;
 }
 

@@ -50,7 +50,10 @@ export async function readWhole(path: string, limitBytes: number): Promise<Buffe
   }
 }
 
-/** The same for a text. @throws FileRefused, also if it is not UTF-8 */
+/**
+ * {@link readWhole} as text.
+ * @throws FileRefused, also if it is not UTF-8
+ */
 export async function readText(path: string, limitBytes: number): Promise<string> {
   return textOf(await readWhole(path, limitBytes));
 }

@@ -300,9 +300,7 @@ export function asTracked({ formerly, ...slo }: Slo): Slo {
 
 /** What the drill language needs to know about a kind of fault or probe. */
 export interface Kind {
-  /** The keys that it adds to the common ones. */
   readonly schema: z.ZodObject;
-  /** The keys of `select` that it takes. */
   readonly selects: readonly string[];
   /** Marks a response: it breaks nothing, and belongs under `respond`. */
   readonly responds?: true;
@@ -314,7 +312,6 @@ export interface Kind {
   readonly summary?: string;
 }
 
-/** Every kind of fault and probe that a drill may name, handed in by the caller. */
 export interface Vocabulary {
   readonly faults: Readonly<Record<string, Kind>>;
   readonly probes: Readonly<Record<string, Kind>>;
@@ -331,12 +328,14 @@ export function kindsUnder(
   );
 }
 
+/** The common keys of a fault or response, plus its kind's. */
 export function faultSchema(kind: Kind): z.ZodObject {
   return remember(kind, () =>
     (kind.responds ? responseBase : faultBase).extend({ ...kind.schema.shape, select: selectOf(kind) }),
   );
 }
 
+/** The common keys of a probe, plus its kind's. */
 export function probeSchema(kind: Kind): z.ZodObject {
   return remember(kind, () => probeBase.extend({ ...kind.schema.shape, select: selectOf(kind) }));
 }
@@ -357,7 +356,7 @@ function remember(kind: Kind, make: () => z.ZodObject): z.ZodObject {
   return schema;
 }
 
-/** Everything a drill does to a platform: its faults, then its responses. */
+/** A drill's faults, then its responses. */
 export function actsOf({ faults, respond = [] }: Pick<Scenario, "faults" | "respond">): readonly FaultSpec[] {
   return [...faults, ...respond];
 }
@@ -365,7 +364,7 @@ export function actsOf({ faults, respond = [] }: Pick<Scenario, "faults" | "resp
 /** Kept outside the limits, because those go into plans, hashes and journals, where a local path doesn't belong. */
 const files = new WeakMap<object, string>();
 
-/** Remembers which file the limits of a drill or an environment came from, for messages. */
+/** Records which file these limits came from, for messages. */
 export function rememberFile(limits: object, file: string): void {
   files.set(limits, file);
 }

@@ -16,7 +16,6 @@ const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
 export type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
 
-/** A share of the matches, as a string: `50%`. */
 export const share = z
   .string()
   // Aborts, as otherwise the error for a string that isn't a percentage would only mention the pattern.

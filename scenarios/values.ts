@@ -6,7 +6,6 @@ z.config({ jitless: true });
 
 const wrongDuration = ({ input }: { input?: unknown }): string => durationRemedy(input);
 
-/** A duration with its unit, read as milliseconds. */
 export const duration = z
   .codec(z.string({ error: wrongDuration }).regex(durationPattern, { error: wrongDuration, abort: true }), z.number(), {
     decode: (text) => parseDuration(text)!,

@@ -5,7 +5,6 @@ export interface Finding {
   readonly text: string;
 }
 
-/** A drill's text as plain values, and the position of each. */
 export interface YamlTree {
   /** Maps, lists, strings, numbers, booleans and null; undefined when the text is not YAML at all. */
   readonly value: unknown;
@@ -38,7 +37,7 @@ export const unseen =
   // oxlint-disable-next-line no-control-regex -- control characters are what this is about
   /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]|\p{Surrogate}|[\u{e0000}-\u{e007f}]/u;
 
-/** A path as people write it: `faults[0].select.zone`. */
+/** Such as `faults[0].select.zone`. */
 export function pathText(path: Path): string {
   return path
     .map((key, index) => (typeof key === "number" ? `[${key}]` : `${index > 0 ? "." : ""}${String(key)}`))
@@ -46,7 +45,6 @@ export function pathText(path: Path): string {
 }
 
 export interface YamlOptions {
-  /** What the text is, with its article: `the drill`. */
   readonly what?: string;
   /** The text may hold secrets: no message quotes it. */
   readonly quiet?: boolean;

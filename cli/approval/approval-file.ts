@@ -20,7 +20,6 @@ export type ApprovalWords = z.output<typeof wordsSchema>;
 
 export interface ApprovalFile extends ApprovalWords {
   readonly hash: string;
-  /** The signed text: all lines above the signature. */
   readonly text: string;
   /** As `ssh-keygen -Y sign` writes it. */
   readonly signature: string | undefined;

@@ -12,7 +12,6 @@ export interface DrillToRun {
   /** The plan's hash; omitted when the plan is made too late for anyone to approve it. */
   readonly planHash?: string;
   readonly drill: DrillWords;
-  /** `--env <file>` or `--lab <name>`. */
   readonly platform: readonly string[];
   readonly allowProtected: string | undefined;
   readonly out: string;

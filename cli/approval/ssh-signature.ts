@@ -13,9 +13,7 @@ const limitBytes = 1024 * 1024;
 export interface Signer {
   /** Their name in the allowed signers file; undefined if there is no such file or it doesn't list the key. */
   readonly name?: string;
-  /** The fingerprint of the key: `SHA256:…`. */
   readonly key?: string;
-  /** Why the signature proves nothing. */
   readonly doubt?: string;
 }
 
@@ -100,7 +98,6 @@ async function keyFilesIn(folder: string): Promise<string[]> {
   }
 }
 
-/** Empty if it is not a readable file. */
 async function textIn(file: string): Promise<string> {
   try {
     return await readText(file, limitBytes);

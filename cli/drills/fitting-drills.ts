@@ -129,7 +129,6 @@ export interface ThingsHere {
 
 type Values = Readonly<Record<string, string>>;
 
-/** Something that a drill may break, by the parameters that name it. */
 interface Choice {
   readonly values: Values;
   /** It has a replica to spare, and a controller that replaces it. */

@@ -52,7 +52,6 @@ async function check(
   return { kind, title: drillIn(read, one, kinds, options).scenario.title };
 }
 
-/** By the keys that only one kind has; undefined for anything else. */
 async function kindOf(text: string): Promise<Kind | undefined> {
   // A line that begins like this is a top-level key: no parsing is needed to see that.
   if (/^(faults|probes|slos):/m.test(text)) return "drill";

@@ -10,7 +10,6 @@ import { mask } from "../terminal/output.ts";
 import { exitNumber, findProgram } from "../terminal/processes.ts";
 import { commandVariables } from "./lab-variables.ts";
 
-/** Lines of the command's output that the journal keeps. */
 const mostLines = 500;
 /** A command that never ends would keep the environment's lock for ever. */
 const longestMs = 6 * 60 * 60_000;
@@ -27,7 +26,6 @@ interface Surroundings {
   readonly output: NodeJS.WriteStream;
   readonly errors: NodeJS.WriteStream;
   readonly input: NodeJS.ReadStream;
-  /** Called when the command starts, and with how it ended. */
   say(text: string): void;
 }
 

@@ -8,7 +8,6 @@ import { loadScenario } from "../../scenarios/load.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { sloForms, type Scenario, type Slo } from "../../scenarios/schema.ts";
 
-/** What is measured: a command, by its recorded name, or other people's work for so many milliseconds. */
 export type Work = { readonly command: string } | { readonly forMs: number };
 
 interface Watched {
@@ -80,7 +79,6 @@ export function scenarioFor(
   );
 }
 
-/** The probes and objectives of a drill, with the work of others in place of its faults. */
 export function inPlaceOfFaults(
   { observe: _observe, ...drill }: Scenario,
   work: Work,
@@ -163,7 +161,6 @@ function objectiveIn(text: string): object {
   return value as object;
 }
 
-/** What an objective is about, without its limit: `downtime`, `error budget`. */
 function formOf(objective: object): string {
   const form = sloForms.find((one) => one in objective) ?? Object.keys(objective).join(" ");
   return form === "longestOutage" ? "downtime" : form.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

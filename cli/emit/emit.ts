@@ -116,7 +116,6 @@ async function drillsOfAll(
   return Promise.all(all.map((drill) => scenarioOf(drill, kinds)));
 }
 
-/** The game day's file and its drills that aren't in the catalogue, as paths relative to its folder. */
 function filesOf(schedule: readonly GamedaySlot[], file: string): string[] {
   const named = schedule.flatMap(({ drills = [], draw }) => [
     ...drills.map(({ drill }) => drill),

@@ -12,7 +12,6 @@ export interface EmitInput {
   readonly recurring: readonly Recurring[];
   /** The game day's file and the drills it names by path, relative to its folder. */
   readonly files: readonly EmittedFile[];
-  /** Which of them is the game day. */
   readonly gamedayFile: string;
   readonly environment: string;
   readonly version: string;

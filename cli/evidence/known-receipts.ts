@@ -5,7 +5,6 @@ import { keptReceipts, previousOf, receiptsIn, type Receipt } from "../../runner
 import { runNames } from "../../runner/recovery/index.ts";
 
 interface KnownReceipts {
-  /** The receipts that the user supplied. */
   readonly brought: readonly Receipt[];
   of(folder: string): (run: string | null) => Receipt[];
   /** One for each run or day that isn't in `here`. */

@@ -27,10 +27,8 @@ import { watchDrill, type DrillEnd, type DrillRunner } from "./drill-process.ts"
 import { restoredSince } from "./report.ts";
 
 interface ConductInput extends PeopleInput {
-  /** For a resumed day: completed steps aren't repeated. */
   readonly journal: DayJournal;
   readonly drills: DrillRunner;
-  /** The commands that stop a drill from any terminal, and that undo what this run has left. */
   readonly stopCommand: string;
   recoverCommand(run: string | null): string;
   onStep(): Promise<void>;

@@ -6,7 +6,6 @@ import { nearest } from "../../scenarios/nearest.ts";
 import { cut } from "../live/board.ts";
 import { visibleLines } from "../terminal/output.ts";
 
-/** The participants, as the program sees them: they read, answer, and type notes. */
 export interface Conversation {
   /** Shows lines, which may contain text from the platform. */
   say(text: string): void;
@@ -23,7 +22,6 @@ export interface Conversation {
   close(): void;
 }
 
-/** Without a terminal: nobody answers. */
 export function monologue(output: NodeJS.WritableStream): Conversation {
   return {
     say: (text) => void output.write(`${visibleLines(text)}\n`),

@@ -30,7 +30,6 @@ export interface Look {
 }
 
 export interface DrillEnd {
-  /** Null when it was killed. */
   readonly code: number | null;
   readonly signal: string | null;
   readonly said: readonly string[];

@@ -24,7 +24,6 @@ export interface PeopleInput {
   readonly journal: DayJournal;
   readonly conversation: Conversation;
   readonly clock: Clock;
-  /** Aborts when the day is to end: Ctrl-C, SIGTERM. */
   readonly interrupt: AbortSignal;
   /** With --yes: every answer is go, and the record says that nobody was asked. */
   readonly unattended: boolean;
@@ -51,7 +50,6 @@ export class People {
   #lead = "";
   /** Where typed notes belong: the step, and the start of its run on the day's clock. */
   #now: { readonly step: number | null; readonly runOriginMs: number | null } = { step: null, runOriginMs: null };
-  /** The keys that work while nothing is asked. */
   #keys: readonly Key[] = ["stop"];
   #press: (pressed: Pressed) => void = () => {};
 
@@ -243,7 +241,6 @@ interface AskGoInput {
   onKey(pressed: Pressed): Promise<boolean>;
 }
 
-/** The terminal is gone: no question can be answered any more. */
 export class NobodyThere extends Error {
   override readonly name = "NobodyThere";
   constructor(question: string) {

@@ -14,7 +14,6 @@ export async function readBaseline(source: string, path: string): Promise<{ base
   return { baseline: parseBaseline(await fileOn("main", path), name), source: name };
 }
 
-/** @param path a file, or a folder with a file for each drill */
 export function readBaselineAt(path: string): Baseline {
   if (!namesFolder(path)) return parseBaseline(textAt(path), path);
   const files = readdirSync(path)

@@ -39,7 +39,6 @@ import { writing } from "../terminal/output.ts";
 
 type GateOptions = OptionsOf<typeof declared>;
 
-/** What will run, all validated before anything is broken. */
 interface Prepared {
   readonly chosen: ChosenSuite;
   readonly drills: readonly LoadedDrill[];

@@ -13,7 +13,6 @@ interface GateOutput {
   end(result: GateResult, paths: readonly string[]): void;
 }
 
-/** A line for each run as it ends, and a table at the end; with `json`, one JSON object per line. */
 export async function gateOutput(
   out: NodeJS.WriteStream,
   { json, all }: { json: boolean; all: number },

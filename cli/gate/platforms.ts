@@ -10,7 +10,6 @@ import { requireMayRun } from "../trust/may-run.ts";
 
 export interface Platform {
   readonly environment: Environment;
-  /** `--env <file>` or `--lab <name>`. */
   readonly flags: readonly string[];
 }
 
@@ -85,10 +84,6 @@ function refuseOneTwice(platforms: Platforms): void {
   }
 }
 
-/**
- * `--env` and `--lab` as a gate takes them: once for the drills that name no environment, and once for each name of the
- * suite.
- */
 interface PlatformWords {
   readonly env?: readonly string[];
   readonly lab?: readonly string[];

@@ -19,7 +19,6 @@ const recordSchema = z.object({
   runs: z.array(z.object({ drill: z.string(), run: z.string(), exitCode: z.number(), measure: z.string() })),
 });
 
-/** What a gate leaves behind for `firedrill baseline update`, and for programs. */
 export type GateRecord = z.output<typeof recordSchema>;
 
 /** Sorts by time among the names of runs. */
@@ -113,7 +112,6 @@ export function gateProgress(folder: string, suite: string, drills: readonly Gat
   };
 }
 
-/** Undefined if the folder is not a gate's. */
 export function readGateProgress(folder: string): GateProgress | undefined {
   try {
     return progressSchema.parse(JSON.parse(readFileSync(join(folder, progressFile), "utf8")));

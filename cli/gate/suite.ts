@@ -47,7 +47,6 @@ async function suiteText(name: string): Promise<string | undefined> {
 export interface LoadedDrill {
   readonly drill: GateDrill;
   readonly scenario: Scenario;
-  /** As `firedrill run` takes it. */
   readonly source: string;
   readonly set: readonly string[];
 }

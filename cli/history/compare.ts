@@ -66,7 +66,6 @@ async function sideOf(text: string, out: string): Promise<Side> {
   };
 }
 
-/** A run's folder, or those of all runs of a gate. */
 function foldersOf(name: string, out: string): string[] {
   const folder = [name, join(out, name)].find(isFolder);
   if (folder === undefined) throw noSuchRun(name, out);

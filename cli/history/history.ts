@@ -79,7 +79,6 @@ function trendFileName(drill: string): string {
   return `trend-${encodeURIComponent(drill)}.html`;
 }
 
-/** Prints data as text or as JSON; or writes it as a page in the folder of runs, and prints where. */
 async function show<T extends object>(
   data: T,
   { out, json, html }: Options,

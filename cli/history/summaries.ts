@@ -5,7 +5,6 @@ import { reportOf } from "../report/judged-run.ts";
 
 export interface SummedRun {
   readonly summary: RunSummary;
-  /** What is wrong with its journal, one line each. */
   readonly problems: readonly string[];
   readonly hasEnded: boolean;
 }

@@ -11,7 +11,6 @@ import {
 } from "./experiment.ts";
 import type { Part } from "./source.ts";
 
-/** Why there is no fault for kinds that aren't about pods. */
 const refused: Readonly<Record<string, string>> = {
   PhysicalMachineChaos:
     "firedrill has its own faults for machines, selected by role, zone or tags: see network-slow, cpu-pressure and the like",

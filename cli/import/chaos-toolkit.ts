@@ -59,7 +59,6 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
     },
   },
 };
-/** The actions that undo a fault of that kind. */
 const ends: Readonly<Record<string, string>> = { start_instances: "instance-stop", uncordon_node: "node-drain" };
 
 const commands = "drill files can't run programs or call URLs; firedrill during measures a command of yours";

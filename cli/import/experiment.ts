@@ -1,6 +1,5 @@
 import { parseDuration } from "../../scenarios/duration.ts";
 
-/** A fault or a probe as a drill has it, without its name. */
 export interface Piece {
   readonly kind: string;
   readonly select?: Readonly<Record<string, unknown>>;
@@ -51,7 +50,6 @@ export function labelsIn(text: string | undefined): Record<string, string> | und
     : undefined;
 }
 
-/** A valid drill name: lowercase letters, digits and dashes. */
 export function identifierOf(text: string, otherwise: string): string {
   const name = text
     .toLowerCase()
@@ -95,7 +93,6 @@ export function repeated(
 
 const endlessMs = 5 * 60_000;
 
-/** Gives an end to faults that have none in the original. */
 export function ended(experiment: Experiment): Experiment {
   const isEndless = ({ piece, lastsMs = Infinity }: Step): boolean => lastsMs === Infinity && !isOverAtOnce(piece);
   const remarks = experiment.faults

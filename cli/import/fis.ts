@@ -63,7 +63,6 @@ const actions: Readonly<Record<string, (action: Action) => Carried>> = {
 
 const endsMachines: ReadonlySet<string> = new Set(["instance-stop", "instance-terminate", "instance-reboot"]);
 
-/** Why the other actions have no equivalent, by the prefix of their ids. */
 const refused: readonly (readonly [start: string, why: string])[] = [
   ["aws:eks:pod-", "a drill can only do this to pods through Chaos Mesh: see firedrill explain chaos-mesh"],
   ["aws:eks:inject-kubernetes-custom-resource", "it creates another tool's object: import that object itself"],
@@ -206,7 +205,6 @@ export interface Select {
 
 const zonePaths = ["Placement.AvailabilityZone", "AvailabilityZone"];
 
-/** What a template's target selects, or why it can't be selected. */
 function targetOf(target: Part): Select | string {
   const pick = pickOf(target.text("selectionMode") ?? "ALL");
   const chosen = pick === "all" ? {} : { pick };
@@ -242,7 +240,6 @@ function podsOf(target: Part, chosen: object): Select | string {
   return type === "podName" ? { namespace, names: [value] } : `pods can't be selected by ${value}, ${others}`;
 }
 
-/** `COUNT(2)`, `PERCENT(50)` or `ALL`. */
 function pickOf(mode: string): number | string {
   const [, word, number] = /^(COUNT|PERCENT)\((\d+)\)$/.exec(mode) ?? [];
   if (word === undefined) return "all";

@@ -14,7 +14,6 @@ import {
 import type { Part } from "./source.ts";
 
 interface Told {
-  /** An environment variable; undefined if it is empty. */
   value(name: string): string | undefined;
   readonly remarks: Set<string>;
 }
@@ -28,7 +27,6 @@ interface Fault {
   readonly onPods?: true;
 }
 
-/** What is done to each packet that leaves a pod, in Chaos Mesh's terms. */
 const packets: Readonly<Record<string, (value: Told["value"]) => object>> = {
   "pod-network-latency": (value) => ({
     action: "delay",
@@ -174,14 +172,12 @@ const faults: Readonly<Record<string, Fault>> = {
     },
   },
 };
-/** Former names of experiments, and variants for one application. */
 const otherNames: Readonly<Record<string, string>> = {
   "ec2-terminate-by-id": "ec2-stop-by-id",
   "ec2-terminate-by-tag": "ec2-stop-by-tag",
   "pod-cpu-hog-exec": "pod-cpu-hog",
 };
 
-/** Why the other experiments have no equivalent, by the prefix of their names. */
 const refused: readonly (readonly [start: RegExp, why: string])[] = [
   [/^(pod-|disk-fill)/, "a drill can only do this to pods through Chaos Mesh: see firedrill explain chaos-mesh"],
   [

@@ -4,7 +4,6 @@ import { isMapping, slipAt } from "../../scenarios/yaml-tree.ts";
 
 export interface Left {
   readonly line: number;
-  /** Its path: `spec.scheduler.cron` */
   readonly path: string;
   readonly why: string;
 }
@@ -19,7 +18,6 @@ export interface Part {
   readonly value: unknown;
   /** A missing part is empty. */
   at(...keys: Path): Part;
-  /** A string, or a number as a string; undefined if it is neither, or empty. */
   text(...keys: Path): string | undefined;
   texts(...keys: Path): string[];
   /** Also accepts a quoted number. */

@@ -7,7 +7,6 @@ import { lookAt, mark, type Part } from "./part.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
 
-/** What belongs to the cluster itself. */
 const ofTheCluster = /^kube-/;
 
 export async function kubernetesPart(file: string | true, options: OptionsOf<typeof init>): Promise<Part> {

@@ -5,17 +5,13 @@ import { deniedBy, type World } from "../../runner/platform/index.ts";
 import { howToGrant } from "../permissions/granting.ts";
 import { withWorld } from "../platform/connect.ts";
 
-/** An environment file as it is written, before it is read. */
 export type WrittenEnvironment = z.input<typeof environmentSchema>;
 
-/** The tag or label that lets drills hit something. */
 export const mark = { drills: "allowed" };
 
 export interface Part {
   readonly name: string;
-  /** What was found, a line each. */
   readonly saw: readonly string[];
-  /** Its keys in the environment file. */
   readonly says: Omit<WrittenEnvironment, "name">;
 }
 

@@ -104,7 +104,6 @@ export async function listLabs(json = false): Promise<void> {
   );
 }
 
-/** @param columns undefined without a terminal */
 export function labStatusText(status: LabStatus, columns?: number): string {
   const healthy = status.members.filter((member) => member.healthy).length;
   const state = !status.ready ? "coming up" : status.whole ? "healthy" : "unhealthy";

@@ -132,7 +132,6 @@ function atMost(lines: string[], rows: number): string[] {
   return lines.length <= shown + 1 ? lines : [...lines.slice(0, shown), `  ${boardLabels.more(lines.length - shown)}`];
 }
 
-/** Puts as many parts on each line as fit. */
 function flowed([first = "", ...parts]: readonly string[], columns: number, gap: string): string[] {
   const lines = [first];
   for (const part of parts) {

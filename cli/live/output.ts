@@ -8,14 +8,11 @@ import { follow, newProgress, outlookOf, type Progress } from "./progress.ts";
 
 export interface LiveOutput {
   onEntry(entry: Entry): void;
-  /** Leaves the last state on the screen. */
   end(): void;
 }
 
 export interface LiveOptions {
-  /** Prints the entries as they were read from a journal. */
   readonly json?: boolean | undefined;
-  /** Prints every log line in a terminal too. */
   readonly verbose?: boolean | undefined;
 }
 

@@ -18,7 +18,6 @@ export interface Progress {
   measures: boolean;
   firstFaultMs: number | undefined;
   lastMs: number;
-  /** Streams by name, in order of first appearance. */
   readonly streams: Map<string, StreamProgress>;
   /** `stays`: it has to be undone; a kill is over when what it hit is back. */
   readonly faults: Map<
@@ -33,7 +32,6 @@ export interface Progress {
   >;
   /** When each fault was in place, by its id: its `for`, and the faults after it, count from then. */
   readonly injectedMs: Map<string, number>;
-  /** What was hit and isn't back yet, by name, with its last seen state. */
   readonly missing: Map<string, LastSeen>;
   readonly hit: Map<string, Target>;
   ended: string | undefined;
@@ -42,7 +40,6 @@ export interface Progress {
 export interface StreamProgress {
   value: RawObservation[2];
   why: string;
-  /** The last observations' arrivals and values, oldest first. */
   recent: { atMs: number; value: RawObservation[2] }[];
 }
 
@@ -147,7 +144,6 @@ export function follow(progress: Progress, entry: Entry): void {
   }
 }
 
-/** How long the phase may still take, and what comes next, going by the drill. */
 export function outlookOf(progress: Progress, nowMs: number): Outlook {
   const { scenario, phase, phaseSinceMs } = progress;
   if (!scenario || phase === undefined || phase === "undo" || phase === "done") return {};
@@ -186,7 +182,6 @@ function stepsAhead(acts: readonly FaultSpec[], { faults, injectedMs, phaseSince
   return steps.sort((one, other) => one.inMs - other.inMs);
 }
 
-/** @param isSo a test of a target's last seen state */
 function isRestored({ faults, missing }: Progress, id: string, isSo: (last: LastSeen) => boolean = () => true): void {
   for (const name of faults.get(id)?.targets ?? []) if (isSo(missing.get(name) ?? null)) missing.delete(name);
 }

@@ -71,7 +71,6 @@ async function whatFits(environment: Environment, kinds: Kinds, platform: readon
   return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ""}; to list them: ${shellWords(["firedrill", "list", "drills", "--fits", ...platform])}`;
 }
 
-/** What the environment file should add; empty if nothing. */
 async function boundsOf(
   scenarios: readonly Scenario[],
   { world, kinds, isGranted, file }: { world: World; kinds: Kinds; isGranted: boolean; file: string },

@@ -40,7 +40,6 @@ export async function whoWeAre(environment: Environment): Promise<KnownAs> {
   return withWorld(environment, (world) => askWhoWeAre(world, environment, realClock));
 }
 
-/** The subject behind a user name from the API server. */
 export function subjectOf(user: string): Subject {
   const [, namespace, name] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
   return namespace === undefined || name === undefined ? { user } : { namespace, name };

@@ -152,7 +152,6 @@ function planJson(
   return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, expects, untried, refusals, warnings, powers, bounds }, null, 2)}\n`;
 }
 
-/** What else the rights that a drill needs would allow. */
 export function powersFor(scenario: Scenario, kinds: Kinds, environment: Environment): string[] {
   return powersOf(rightsOf([scenario], kinds, { environment, start: true }), environment);
 }
@@ -196,7 +195,6 @@ export async function lookOnly<T>(
 /** Limits that say nothing about a platform without etcd. */
 const ofEtcd = new Set(["etcdMembersDown", "quorumLoss"]);
 
-/** @param columns undefined without a terminal */
 export function planText(
   scenario: Scenario,
   environment: Environment,

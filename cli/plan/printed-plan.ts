@@ -7,7 +7,6 @@ interface PrintedPlan {
   readonly warnings: readonly string[];
 }
 
-/** Undefined if it printed nothing, or was cut off. */
 export function readPrintedPlan(text: string): PrintedPlan | undefined {
   try {
     return JSON.parse(text) as PrintedPlan;

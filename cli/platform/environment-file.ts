@@ -67,7 +67,6 @@ async function fileOfLab(lab: string): Promise<string> {
   return labEnvironmentFile(lab);
 }
 
-/** Tells the program that the lab it was given was made for it alone. */
 export const ownLabMarker = "FIREDRILL_OWN_LAB";
 
 export function ownLab(): boolean {

@@ -40,7 +40,6 @@ export async function withStores<T>(
   );
 }
 
-/** {@link recordsIn}, which also warns the user about locks held by another user. */
 export async function heldLocks(stores: readonly LockStore[]): Promise<{ store: LockStore; record: LockRecord }[]> {
   for (const store of stores) {
     const others = store.others?.();
@@ -117,7 +116,6 @@ export async function ownRuns(...folders: readonly string[]): Promise<(held: Hel
     isBelow(record, process.cwd(), ...folders) || (lock !== undefined && store.where.endsWith(lock));
 }
 
-/** Whether its records are below one of these folders of this machine. */
 export function isBelow({ folder, host }: Held["record"], ...folders: readonly string[]): boolean {
   return host === hostname() && folders.some((one) => !relative(one, folder).startsWith(".."));
 }

@@ -8,9 +8,7 @@ import { warn } from "../terminal/output.ts";
 
 export interface LabParts {
   readonly kubernetes: boolean;
-  /** linkerd and the services. */
   readonly specimen: boolean;
-  /** Brokers, over which services publish and consume events. */
   readonly events: boolean;
 }
 

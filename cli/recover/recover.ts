@@ -201,7 +201,6 @@ export async function readRun(folder: string): Promise<LeftRun | NotBegun> {
   }
 }
 
-/** The platform that the run's own command named. */
 function platformOf({ started }: LeftRun): { env?: string; lab?: string } {
   return { env: optionIn(started.command, "--env"), lab: optionIn(started.command, "--lab") };
 }

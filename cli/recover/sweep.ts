@@ -133,7 +133,6 @@ async function lockOf(
   }
 }
 
-/** Reports the Leases that probes created. @returns what a human has to delete */
 function tellOfLeases(
   left: LeftLeases | string,
   environment: Environment,

@@ -175,7 +175,6 @@ async function undoAllFaults(
   return exitCodes.held;
 }
 
-/** @returns whether nothing is left */
 async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<boolean> {
   if (!existsSync(join(folder, journalFileName)))
     throw new ExpectedError(`${folder} no longer has a journal: undo by ownership tags with firedrill recover --sweep`);
@@ -203,7 +202,6 @@ async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<bool
   }
 }
 
-/** Goes to watchdog.log in the run's folder, or to the pod's log. */
 function say(line: string): void {
   print(`${new Date(realClock.wall()).toISOString()} ${line}`);
 }

@@ -118,7 +118,6 @@ export function keyLines(
   ];
 }
 
-/** What AWS and Kubernetes have to grant. */
 function permissionRows({ iam, rbac = [], looks = [], either }: Permissions): string[][] {
   if (iam.length + rbac.length + looks.length === 0) return [["none"]];
   return [
@@ -139,7 +138,6 @@ function granted(rules: readonly RbacRule[]): string[] {
   return [...byVerbs].map(([verbs, resources]) => `${verbs}: ${resources.join(", ")}`);
 }
 
-/** In lines that fit beside an indent of two. */
 function fitted(rows: readonly (readonly string[])[], columns: number): string[] {
   return wrapped(rows, columns - 2).flat();
 }

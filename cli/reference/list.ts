@@ -76,7 +76,6 @@ interface Listed {
   readonly summary: string;
 }
 
-/** @param columns undefined without a terminal */
 export function listText(found: readonly Listed[], columns: number | undefined): string {
   return tableLines({ rows: found.map(({ name, summary }) => [name, summary]) }, columns)
     .flat()

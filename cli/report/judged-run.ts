@@ -7,7 +7,6 @@ import { ExpectedError, messageOf, privateFolder, replaceFile } from "../../runn
 import { judgeRun, reportSchema, type JudgedRun } from "../../runner/judging/index.ts";
 import { terminalColumns } from "../terminal/output.ts";
 
-/** Judges the run in a folder and puts it into words; see {@link judgeRun}. */
 export async function reportOf(
   ...where: Parameters<typeof judgeRun>
 ): Promise<{ run: JudgedRun; problems: readonly string[] }> {
@@ -50,7 +49,6 @@ export function isNoReport(error: unknown): boolean {
 
 export interface WrittenReports {
   readonly paths: readonly string[];
-  /** Why a file could not be written, one line each. */
   readonly failures: readonly string[];
 }
 
@@ -81,7 +79,6 @@ export async function closingText(run: JudgedRun, out: NodeJS.WriteStream, paths
   return `\n${formats["text"]!.render(run, await styleFor(out))}\n${paths.map((path) => `${path}\n`).join("")}`;
 }
 
-/** Colours on a terminal; undefined elsewhere. */
 export async function styleFor(out: NodeJS.WriteStream): Promise<Style | undefined> {
   if (!out.isTTY) return undefined;
   const columns = terminalColumns(out);

@@ -13,7 +13,6 @@ interface Attempt {
   readonly environment: Environment;
   readonly kinds: Kinds;
   readonly platform: readonly string[];
-  /** The drill and its environment, as `firedrill permissions` takes them. */
   readonly rights: readonly string[];
 }
 

@@ -82,7 +82,6 @@ function foldedForGitLab({ run, verdict }: JudgedRun, text: string): string {
 const run = promisify(execFile);
 const deadlineMs = 30_000;
 
-/** The drill's file and, if git knows it, the commit it belongs to. */
 export async function drillOrigin({ file, bytes, catalogueName }: DrillFile): Promise<DrillOrigin> {
   const sha256 = createHash("sha256").update(bytes).digest("hex");
   if (catalogueName !== undefined) return { path: catalogueName, sha256, commit: `firedrill ${version()}` };

@@ -13,7 +13,6 @@ export function whoRuns(platform: Platform, variables: NodeJS.ProcessEnv): RunBy
   return { user: userName(platform), host: hostname(), ...(ci && { ci }) };
 }
 
-/** `drills@ops-1` */
 export function userAtHost(platform?: Platform): string {
   return `${userName(platform)}@${hostname()}`;
 }
@@ -73,7 +72,6 @@ const systems: readonly ((
     },
 ];
 
-/** The CI job that this process is part of; undefined outside the known CI systems. */
 export function ciJob(variables: Variables): Job | undefined {
   for (const system of systems) {
     const found = system(variables);

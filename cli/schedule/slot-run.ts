@@ -33,7 +33,6 @@ interface SlotRunInput {
   readonly calendar: Calendar;
   /** The minimum time between two kills in one group; no minimum when omitted. */
   readonly betweenKillsMs: number | undefined;
-  /** See `platformKey`. */
   readonly platform: string;
   /** A broken SLO ends the slot: nobody is there to be asked. */
   readonly stopsWhenBroken: boolean;
@@ -126,7 +125,6 @@ interface Planned {
   readonly exit: number;
   readonly hash?: string;
   readonly plan?: Plan;
-  /** Why it may not run, or what went wrong. */
   readonly said: string;
 }
 

@@ -3,7 +3,6 @@ import { signs } from "../../reports/words/verdicts.ts";
 import type { Broken, Status } from "../../runner/campaigns/index.ts";
 import { holdText } from "../../runner/recovery/index.ts";
 
-/** @param columns undefined without a terminal */
 export function statusText(
   { holds, schedule, last, underWay, breaking, elsewhere, broken, unknown }: Status,
   columns?: number,

@@ -26,7 +26,6 @@ export interface NamedPlatform {
 
 export interface DrillWords {
   readonly drill: string;
-  /** `name=value`, one for each parameter that is set. */
   readonly set: readonly string[];
   /** Random when omitted. */
   readonly seed?: number | undefined;

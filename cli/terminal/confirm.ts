@@ -2,7 +2,6 @@ import { createInterface } from "node:readline";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 
-/** Asks before something is broken; see {@link askForName}. */
 export function confirmBreaking(environment: Environment, what: string, stop?: AbortSignal): Promise<void> {
   return askForName(environment, "go on", `breaking environment ${environment.name}`, what, stop);
 }

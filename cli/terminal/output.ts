@@ -51,7 +51,6 @@ export function print(text: string): void {
   process.stdout.write(`${visibleLines(mask.text(text))}\n`);
 }
 
-/** The same on standard error. */
 export function warn(text: string): void {
   process.stderr.write(`${visibleLines(mask.text(text))}\n`);
 }
@@ -76,7 +75,6 @@ export function terminalColumns({ isTTY, columns }: NodeJS.WriteStream): number 
 
 type Stream = Pick<NodeJS.WriteStream, "write">;
 
-/** Each stream's original write function, from before it was guarded. */
 const unguarded = new WeakMap<Stream, Stream["write"]>();
 
 /**
@@ -161,7 +159,6 @@ function surviveLostOutput(output: Writable, errors: Writable): void {
   }
 }
 
-/** Discards what is written, like a stream with room to spare, and calls the callback. */
 function drop(_chunk: unknown, ...rest: unknown[]): boolean {
   const done = rest.find((each) => typeof each === "function");
   if (done) process.nextTick(done);

@@ -14,7 +14,6 @@ export function thisProgram(): string[] {
 }
 
 export interface ChildEnd {
-  /** Null when it was killed. */
   readonly code: number | null;
   readonly killedBy: NodeJS.Signals | null;
 }
@@ -36,7 +35,6 @@ export async function childEnd(child: ChildProcess, stop: AbortSignal, signal: N
   }
 }
 
-/** Runs a program without input to its end, and collects its output; see {@link childEnd}. */
 export async function outputOf(
   [file = "", ...args]: readonly string[],
   stop: AbortSignal,
@@ -51,7 +49,6 @@ export async function outputOf(
   return { ...end, stdout, stderr };
 }
 
-/** Handles signals for as long as `work` takes. */
 export async function onSignals<T>(
   signals: readonly NodeJS.Signals[],
   handle: (signal: NodeJS.Signals) => void,
@@ -81,7 +78,6 @@ const mostSaid = 8;
 interface EndedProgram {
   readonly code: number | null;
   readonly signal: string | null;
-  /** Its last lines on standard error. */
   readonly said: readonly string[];
 }
 

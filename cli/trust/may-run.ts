@@ -6,7 +6,6 @@ import { isAgreed, isOwnRecord } from "./agreements.ts";
 import { programsOf, type Program } from "./programs.ts";
 import { referencesIn, secretsSentBy, whatIsReached } from "./secrets-sent.ts";
 
-/** An environment that the command line doesn't name. */
 export interface Unnamed extends ChosenEnvironment {
   /** The arguments that would name it. */
   readonly words?: string;

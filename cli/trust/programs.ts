@@ -12,7 +12,6 @@ import {
 import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
 import { shellWords } from "../terminal/arguments.ts";
 
-/** A program that an environment file would run, directly or through a file that it names. */
 export interface Program {
   /** What it is and who names it, for people; without secrets. */
   readonly says: string;

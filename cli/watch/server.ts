@@ -9,7 +9,6 @@ import { ExpectedError, messageOf } from "../../runner/core/index.ts";
 
 export type WallEvent = "now" | "picture";
 
-/** The live page, served on this machine's loopback alone. */
 export interface WallServer {
   readonly port: number;
   /** Sends the newest state to all viewers. A slow one gets it when it is ready, and skips the states in between. */
@@ -22,12 +21,10 @@ interface WallServerOptions {
   readonly port: number;
   /** Whoever knows it may stop the run. */
   readonly token: string;
-  /** Asks the run to stop; returns the reply. */
   stop(): string;
 }
 
 const mostWatchers = 200;
-/** How soon a browser that lost its connection reconnects, in milliseconds. */
 const retryMs = 1_000;
 
 interface Watcher {

@@ -10,9 +10,7 @@ import { follow, newProgress } from "../live/progress.ts";
 const silentAfterMs = 10_000;
 
 export interface Wall {
-  /** @param recorded the histories that these entries say are complete */
   take(followed: Followed, recorded?: JudgeOptions["recorded"]): void;
-  /** What a watcher sees at once, as JSON. */
   now(): string;
   /** Objectives and charts, as JSON; undefined before there is anything to judge. Takes longer, the longer the run. */
   picture(): string | undefined;

@@ -24,7 +24,6 @@ import { createWall, type Wall } from "./wall.ts";
 
 type WatchOptions = OptionsOf<typeof watch>;
 
-/** How often the page's viewers get an update, and how often the run is judged at most, in milliseconds. */
 const nowEveryMs = 500;
 const pictureEveryMs = 1_000;
 /** Judging a long run takes a while: it gets at most this share of the time. */
@@ -145,7 +144,6 @@ interface Look {
   readonly wall: Wall;
 }
 
-/** Resolves with the folder of another run once there is one; until then the page shows what comes next. */
 async function lookFor(
   folder: string | undefined,
   { out, environment, wall }: Look,

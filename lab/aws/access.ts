@@ -4,7 +4,6 @@ import { refill } from "./refill.ts";
 export interface MachineRole {
   readonly trust: string;
   readonly inline: Readonly<Record<string, string>>;
-  /** The ARNs of attached policies. */
   readonly attached: readonly string[];
 }
 
@@ -21,7 +20,6 @@ export interface Access {
   readonly buckets: Map<string, Bucket>;
 }
 
-/** The role with which machines attach their own volumes. */
 const machine: MachineRole = {
   trust: JSON.stringify({
     Version: "2012-10-17",

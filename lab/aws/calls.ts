@@ -3,7 +3,6 @@ export interface Call {
   readonly service: string;
   readonly action: string;
   readonly requestId: string;
-  /** Who signed it; undefined when nobody did. */
   readonly principal: string | undefined;
   readonly userAgent: string;
   readonly status: number;
@@ -15,7 +14,6 @@ export interface CallLog {
   add(call: Call): void;
   /** Oldest first; only the last few thousand are kept. */
   list(): Call[];
-  /** How many calls there ever were, by `service:Action`. */
   counts(): Record<string, number>;
 }
 

@@ -34,7 +34,6 @@ export interface Cloud {
   };
   /** Gives lists a stable order for pagination. */
   nextSequence(): number;
-  /** Called at each change of an instance's state: the groups and the DNS follow it. */
   instanceChanged(instance: Instance): void;
   trouble(what: string, error: unknown): void;
 }

@@ -46,7 +46,6 @@ export function renderAnswer(service: Service, action: string, result: XmlObject
   return renderXml(`${action}Response`, body, "member", service.xmlns);
 }
 
-/** @param service undefined if it isn't known which service the call was for */
 export function renderFailure(service: Service | undefined, error: AwsError, requestId: string): string {
   const { protocol = "query", xmlns } = service ?? {};
   if (protocol === "rest")

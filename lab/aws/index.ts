@@ -63,13 +63,10 @@ export interface AwsOptions {
   readonly region: string;
   readonly accountId: string;
   readonly sabotage: SabotageSwitches;
-  /** IAM policies by access key, read at each call. A key that has none may do everything. */
   readonly policies?: ReadonlyMap<string, readonly PolicyDocument[]>;
-  /** The access keys that are sessions of roles, with the role's path and name, such as `teams/drills`. */
   readonly roles?: ReadonlyMap<string, string>;
   /** Called at each change of state, including `pending`; the DNS follows this. */
   readonly onInstanceChange?: (change: InstanceChange) => void;
-  /** A background failure that no caller waits for, such as a volume that couldn't be detached. */
   readonly onTrouble?: (what: string, error: unknown) => void;
   /** What `slow-replacement` adds to a group's launch; 30 s when not given. */
   readonly slowLaunchExtraMs?: number;
@@ -105,16 +102,13 @@ export interface Aws {
    * and leaves the rest to the groups. Does nothing before `markWhole`.
    */
   reset(): void;
-  /** Makes all changes so far visible to describe calls. */
   catchUp(): void;
-  /** What differs from a healthy platform, in words; empty when healthy. */
   missing(): string[];
   status(): AwsStatus;
   snapshot(): Json;
-  /** The same without whatever changes when an instance is replaced: see `normalForm`. */
+  /** The snapshot without what changes when an instance is replaced. */
   normalForm(): Json;
   calls(): Call[];
-  /** How many calls there were, by `service:Action`. */
   callCounts(): Record<string, number>;
   /** Cancels all pending work. Running machines are not touched. */
   close(): void;

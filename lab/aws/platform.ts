@@ -21,7 +21,6 @@ export interface PlatformVolume {
 export interface PlatformSecurityGroup {
   readonly name: string;
   readonly description: string;
-  /** The name of its VPC, where that isn't the first. */
   readonly vpc?: string;
   readonly from: { readonly cidr: string } | { readonly group: string };
   readonly ports: readonly { readonly from: number; readonly to: number }[];
@@ -31,27 +30,22 @@ export interface PlatformSecurityGroup {
 export interface PlatformGroup {
   readonly name: string;
   readonly zones: readonly string[];
-  /** The names of its subnets, where they aren't those of the zones. */
   readonly subnets?: readonly string[];
-  /** Its minimum, maximum and desired capacity. */
   readonly size?: number;
   /** A shell script, not encoded. */
   readonly userData: string;
-  /** Given to the group and to its instances. */
   readonly tags: Readonly<Record<string, string>>;
   readonly instanceType?: string;
   /** The VPC's default group, when not given. */
   readonly securityGroupIds?: readonly string[];
 }
 
-/** An application load balancer in some zones, for HTTP, in front of IP targets. */
 export interface PlatformBalancer {
   readonly name: string;
   readonly zones: readonly string[];
   readonly port: number;
   readonly targetPort: number;
   readonly healthPath: string;
-  /** How long requests in flight may continue when a target is deregistered. */
   readonly drainSeconds: number;
   /** The name of the web ACL that protects it, which lets everything in at first. */
   readonly webAcl: string;

@@ -15,7 +15,6 @@ export interface Lag {
  * AWS is eventually consistent: describe calls read the state of a moment ago, while changes work on the current one.
  */
 export interface Replica {
-  /** The cloud as the call sees it. */
   seenBy(action: string, caller: Caller): Cloud;
   /** Call before a change, so that the old state stays visible for a while. */
   beforeChange(): void;
@@ -107,11 +106,9 @@ function unfound(tags: ReadonlyMap<string, unknown>): ReadonlyMap<string, unknow
   return copy;
 }
 
-/** The tags by which a filter finds a thing. */
 export const findable = <Value>(tags: ReadonlyMap<string, Value>): ReadonlyMap<string, Value> =>
   newTags.has(tags) ? new Map() : tags;
 
-/** A copy of the state that later changes don't affect. What is never changed in place is shared. */
 function copyOf(state: State): State {
   return {
     vpc: tagged(state.vpc),

@@ -87,7 +87,6 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
   }
 }
 
-/** What still differs from the baseline, in words; empty when the platform is healthy as far as AWS can tell. */
 export function missing(cloud: Cloud, baseline: Baseline): string[] {
   const { groups, volumes, instances } = cloud.state;
   const found: string[] = [];
@@ -115,7 +114,6 @@ interface NetworkBaseline {
   readonly acls: ReadonlyMap<string, Pick<NetworkAcl, "entries">>;
   readonly associations: ReadonlyMap<string, AclAssociation>;
   readonly groups: ReadonlyMap<string, Pick<SecurityGroup, "ingress" | "egress">>;
-  /** By the id of what has them. */
   readonly tags: ReadonlyMap<string, Tags>;
 }
 

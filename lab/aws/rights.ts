@@ -39,7 +39,6 @@ export const isDenied = (cloud: Cloud, caller: Caller, right: string, context: Q
   );
 };
 
-/** Whether the caller may do what a launch template asks for besides the launch. */
 export function mayLaunchWith(cloud: Cloud, caller: Caller, data: LaunchData): boolean {
   const policies = caller.userId === platformKey ? undefined : cloud.policies.get(caller.userId);
   return (

@@ -5,7 +5,6 @@ import { renderXml } from "./protocol/xml.ts";
 
 export interface BucketCall {
   readonly method: string;
-  /** As in the request: `/backups?policy`. */
   readonly url: string;
   readonly body: string;
 }
@@ -24,7 +23,6 @@ const missing = (code: string, message: string): AwsError => new AwsError(code, 
 const done: BucketAnswer = { status: 204, body: "" };
 
 type Change = Partial<Bucket>;
-/** Returns a response, or the bucket's new state. */
 type Operation = (bucket: Bucket, body: string) => BucketAnswer | Change;
 
 /** Named as in IAM and CloudTrail; S3's own API has other names for some of them. */

@@ -32,7 +32,6 @@ export const sabotages = {
 
 export type Sabotage = keyof typeof sabotages;
 
-/** The sabotages that take a number, as in `api-down:10`. */
 export const sabotageAmounts: Readonly<Partial<Record<Sabotage, SabotageAmount>>> = {
   "api-throttled": { unit: "percent", least: 1, most: 100, usual: 30 },
   "api-wrong": { unit: "percent", least: 1, most: 100, usual: 20 },
@@ -41,7 +40,6 @@ export const sabotageAmounts: Readonly<Partial<Record<Sabotage, SabotageAmount>>
   "audit-late": { unit: "seconds", least: 1, most: 3_600, usual: 60 },
 };
 
-/** The one that takes rights as IAM calls them, such as `iam:PassRole`. */
 export const sabotageOfRights = "right-denied" satisfies Sabotage;
 
 export interface SabotageAmount {
@@ -55,8 +53,6 @@ export interface SabotageAmount {
 /** Read at the moment of each decision, so that a switch works at once. */
 export interface SabotageSwitches {
   isOn(name: Sabotage): boolean;
-  /** The number that a sabotage was switched on with, or its default. */
   amount(name: Sabotage): number;
-  /** Whether users lack this right, such as `iam:PassRole`. */
   isDenied(right: string): boolean;
 }

@@ -152,7 +152,6 @@ async function answer(parts: Parts, request: IncomingMessage, requestId: string,
   return renderAnswer(service, called.action, result, requestId);
 }
 
-/** The JSON protocol, used by CloudTrail, Systems Manager and WAF: the call is named in a header. */
 async function answerJson(
   { cloud, weather, trail }: Parts,
   {
@@ -190,7 +189,6 @@ async function answerJson(
   return JSON.stringify(actions[name]!(cloud, body as object));
 }
 
-/** S3, where a call is identified by its method and path. */
 async function answerBuckets(
   { cloud, weather, replica }: Parts,
   call: BucketCall,
@@ -209,7 +207,6 @@ async function answerBuckets(
   return body;
 }
 
-/** REST with JSON, used by ARC. */
 async function answerRest(
   { cloud, weather }: Parts,
   { method = "", url = "" }: IncomingMessage,
@@ -229,7 +226,6 @@ async function answerRest(
   return JSON.stringify(zonalShiftActions[name](cloud, asked));
 }
 
-/** What was sent: the body, or the query string. */
 async function readText(request: IncomingMessage): Promise<string> {
   if (request.method === "GET") return request.url?.split("?", 2)[1] ?? "";
   const chunks: Buffer[] = [];

@@ -5,7 +5,6 @@ import { wafSettings } from "./waf/state.ts";
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 
-/** The whole state as plain JSON with its keys in order, so that two snapshots can be compared as text. */
 export function snapshot(cloud: Cloud): Json {
   return toJson(cloud.state);
 }
@@ -50,7 +49,6 @@ export function normalForm(cloud: Cloud): Json {
   });
 }
 
-/** What stays the same when a group replaces the instance. */
 const lasting = [
   "zone",
   "subnetId",

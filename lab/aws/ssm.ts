@@ -14,7 +14,6 @@ interface Invocation {
 const mostOutput = 24_000;
 const mostKept = 1_000;
 
-/** Commands of Systems Manager: those of one lab, by their ids. */
 const commands = new WeakMap<Cloud, Map<string, Invocation>>();
 
 function commandsOf(cloud: Cloud): Map<string, Invocation> {

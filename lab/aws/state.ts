@@ -28,7 +28,6 @@ export interface Instance {
   readonly interfaceAttachmentId: string;
   readonly imageId: string;
   readonly instanceType: string;
-  /** The ARN of its instance profile. */
   readonly profileArn: string | undefined;
   readonly userData: string;
   /** EC2 calls may not terminate it. Its group may, and so may its own operating system. */
@@ -37,7 +36,6 @@ export interface Instance {
   disableApiStop: boolean;
   readonly launchIndex: number;
   securityGroupIds: readonly string[];
-  /** The groups that it was launched with. */
   readonly firstSecurityGroupIds: readonly string[];
   readonly tags: Tags;
   state: InstanceState;
@@ -62,7 +60,6 @@ export interface FurtherInterface {
   readonly subnetId: string;
   readonly vpcId: string;
   readonly zone: string;
-  /** An IPv6 address. */
   readonly address: string;
   readonly description: string;
   readonly securityGroupIds: readonly string[];
@@ -93,7 +90,6 @@ export interface Volume {
   /** The ARN of a customer's key; undefined for AWS's own, which needs no grant. */
   readonly kmsKeyId: string | undefined;
   readonly tags: Tags;
-  /** Sabotage has made it impossible to attach. */
   stuck: boolean;
   state: VolumeState;
   attachment: Attachment | undefined;
@@ -158,7 +154,6 @@ export interface AclAssociation {
   readonly aclId: string;
 }
 
-/** One rule of a security group: what may come from, or go to, one place. */
 export interface FlowRule {
   /** `-1`, `tcp`, `udp`, `icmp` or a number, as AWS writes it here. */
   readonly protocol: string;
@@ -181,7 +176,6 @@ export interface SecurityGroup {
   readonly tags: Tags;
 }
 
-/** What an instance is launched from: the part of RunInstances that a launch template can hold as well. */
 export interface LaunchData {
   readonly imageId?: string | undefined;
   readonly instanceType?: string | undefined;
@@ -194,7 +188,6 @@ export interface LaunchData {
   readonly securityGroupIds?: readonly string[] | undefined;
   /** The most that a spot instance may cost, in dollars an hour; absent for on-demand instances. */
   readonly spotMaxPrice?: string | undefined;
-  /** The ARNs of licence configurations. */
   readonly licences?: readonly string[] | undefined;
   readonly tags?:
     | readonly { readonly resourceType: string; readonly tags: readonly (readonly [string, string])[] }[]
@@ -287,7 +280,6 @@ export interface Group {
 
 export interface State {
   readonly vpc: Vpc;
-  /** Further VPCs, each peered with that one. */
   readonly peers: readonly Vpc[];
   readonly subnets: Map<string, Subnet>;
   readonly networkAcls: Map<string, NetworkAcl>;

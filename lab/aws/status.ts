@@ -12,7 +12,6 @@ export interface AwsStatus {
     readonly zone: string;
     readonly address: string;
     readonly state: InstanceState;
-    /** Its user data has been started. */
     readonly booted: boolean;
     readonly group: string | undefined;
   }[];
@@ -32,9 +31,7 @@ export interface AwsStatus {
   readonly balancers: readonly {
     readonly name: string;
     readonly zones: number;
-    /** Those that its DNS name leads to. */
     readonly addresses: readonly string[];
-    /** The states of its targets, each `healthy`, `draining` and so on. */
     readonly targets: readonly string[];
   }[];
 }

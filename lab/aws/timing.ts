@@ -32,7 +32,6 @@ export const aws: Timing = {
 
 export const profiles: Readonly<Record<Timing["name"], Timing>> = { fast, aws };
 
-/** What the sabotage `slow-replacement` adds to every launch of a group, unless the lab says otherwise. */
 export const slowLaunchExtraMs = 30_000;
 
 /** AWS keeps a terminated instance visible for about an hour. */

@@ -8,7 +8,6 @@ const quickestMs = 1_000;
 /** Delays, throttling and corrupted responses. Deterministic: the same in each lab, call by call. */
 export interface Weather {
   isDown(): boolean;
-  /** Delays or throttles a call. Throws the throttling error of EC2 or of the other services. */
   hit(service: Service): Promise<void>;
   /** The response to send: unchanged, or something that a proxy between caller and API might return. */
   spoil(answer: RawAnswer): RawAnswer;

@@ -4,7 +4,6 @@ import type { Cloud } from "./cloud.ts";
 import type { LoadBalancer, ZonalShift } from "./load-balancing/state.ts";
 import { AwsError } from "./protocol/errors.ts";
 
-/** The parameters from the path, the query string and the body, by name. */
 export type Asked = Readonly<Record<string, string | undefined>>;
 
 const notFound = (): AwsError => new AwsError("ResourceNotFoundException", "The specified resource was not found", 404);
@@ -123,7 +122,6 @@ export const zonalShiftActions = {
 
 type Name = keyof typeof zonalShiftActions;
 
-/** By method and path: the names of the path's parameters, and the success status if it isn't 200. */
 const routes: readonly {
   readonly method: string;
   readonly path: RegExp;

@@ -100,7 +100,6 @@ interface Written {
   readonly enter?: ProcessRef;
 }
 
-/** What the file said before, if it is this lab's. */
 function beforeOf(path: string, { pid, startTime }: ProcessRef): Written | undefined {
   if (!existsSync(path)) return undefined;
   const written = parse(readFileSync(path, "utf8")) as Written | null;

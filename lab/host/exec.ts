@@ -14,11 +14,6 @@ export interface Entrance {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/**
- * A program inside a lab: its network, its files and its processes.
- *
- * @param machine the id in the world of a machine's first process, for a program on that machine
- */
 export function entrance(lab: LabEntry, argv: readonly string[], machine?: number): Entrance {
   const command = [...(machine === undefined ? [] : onMachine(machine)), ...pointed(argv)];
   const { args, variables } = entering(worldProcess(lab), command, { seesProcesses: true });
@@ -79,7 +74,6 @@ function pointed(argv: readonly string[]): readonly string[] {
   return [program, "--endpoint-url", awsEndpoint, ...args];
 }
 
-/** What makes `etcdctl`, `aws` and firedrill itself find this lab. */
 function labVariables(lab: LabEntry, argv: readonly string[]): Record<string, string> {
   // etcdctl refuses to run when it gets its endpoints, or its user, in both ways.
   const named = argv.some((argument) => argument.startsWith("--endpoints"));

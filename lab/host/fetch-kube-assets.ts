@@ -21,13 +21,11 @@ export interface Release {
 
 export interface Fetching {
   readonly release?: Release;
-  /** Where the programs go. Existing ones are replaced. */
   readonly folder: string;
   readonly say: (line: string) => void;
   readonly signal?: AbortSignal | undefined;
   /** The base URL of Kubernetes releases, with a trailing slash. */
   readonly from?: string;
-  /** null where it isn't installed. */
   readonly micromamba?: string | null;
 }
 

@@ -13,9 +13,7 @@ import { belongsToUs, runtimeFolder } from "./registry.ts";
 import { canRun, firstLine, programPath, runVersion } from "./requirements.ts";
 
 export interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micromamba"> {
-  /** The folder that the user names, relative to the working folder, or absolute. */
   readonly folder?: string | undefined;
-  /** Overrides the folders that are searched for programs. */
   readonly path?: string;
 }
 
@@ -39,7 +37,6 @@ export async function findKubeAssets({ folder, path = programPath, ...fetching }
   );
 }
 
-/** The first folder with all programs of a supported release; the others are ignored. */
 function findFolder(folders: readonly string[]): KubeAssets | undefined {
   for (const folder of folders) {
     if (!kubePrograms.every((program) => canRun(join(folder, program)))) continue;
@@ -72,7 +69,6 @@ export function checkKubeAssets(folder: string): KubeAssets {
   return { folder: path, version };
 }
 
-/** Asks each program for its version. @returns that of kube-apiserver, and why they can't be used together */
 function askAll(folder: string): { version: string; problems: string[] } {
   const versions = kubePrograms.map((program) => ({ program, ...askVersion(join(folder, program)) }));
   const [apiServer] = versions;
@@ -106,7 +102,6 @@ interface Answer {
   readonly problem?: string;
 }
 
-/** Asks a program for its version: all Kubernetes programs answer with one line, such as `Kubernetes v1.33.1`. */
 function askVersion(path: string): Answer {
   const answer = runVersion(path);
   const { error, stdout } = answer;

@@ -169,7 +169,6 @@ export async function askLab<T>(
   throw refusal(JSON.parse(text) as Refusal);
 }
 
-/** What the lab writes to a path that streams, piece by piece. */
 export async function* streamLab(
   name: string,
   path: string,

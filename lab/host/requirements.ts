@@ -13,7 +13,6 @@ const programs = [
   { name: "mount", debian: "mount", fedora: "util-linux" },
 ] as const;
 
-/** For a lab with events. */
 const eventServer = { name: "nats-server", debian: "nats-server", fedora: "nats-server" } as const;
 
 /** Ordinary users' paths often leave out where `ip` and `nft` are. */
@@ -45,7 +44,6 @@ export function canRun(path: string): boolean {
   }
 }
 
-/** What is asked of the system; tests replace it. */
 export interface System {
   readonly platform: string;
   has(program: string): boolean;
@@ -136,7 +134,6 @@ export interface EtcdProgram {
   readonly etcd: string;
   /** The etcdctl beside it; null where there is none, and the system's is used. */
   readonly etcdctl: string | null;
-  /** Such as `3.5.16`. */
   readonly version: string;
 }
 
@@ -173,7 +170,6 @@ export function checkEtcd(path: string): EtcdProgram {
   return { etcd, etcdctl: etcdctl === undefined ? null : realpathSync(etcdctl), version };
 }
 
-/** The same for the event broker. @returns its real path */
 export const checkNats = (path: string): string => check(path, aNatsServer).program;
 
 /** With an older one, an event that was in flight when a broker hung may never reach a consumer. */
@@ -227,9 +223,7 @@ const unusable = (path: string, { name, option, oldest }: Kind, problem: string)
 interface Made {
   readonly specimen: boolean;
   readonly events: boolean;
-  /** The SSH server that its machines run; null where they have none. */
   readonly sshd: string | null;
-  /** The nats-server that its brokers run instead of the system's. */
   readonly nats: string | null;
 }
 

@@ -37,16 +37,11 @@ export interface LabUpOptions {
   readonly specimen?: boolean;
   /** Three brokers for the specimen's events. Implies the specimen. */
   readonly events?: boolean;
-  /**
-   * A folder with the programs of a Kubernetes release, which masters run; by default they are searched for or fetched.
-   */
   readonly kubeAssets?: string | undefined;
   /** With IPv6 in the VPC, at the API level only. */
   readonly ipv6?: boolean;
-  /** The etcd that its members run; the installed one by default. */
   readonly etcd?: string | undefined;
   readonly etcdAuth?: boolean;
-  /** The nats-server that its brokers run; the installed one by default. */
   readonly nats?: string | undefined;
   /** Where the environment file goes; `environments/lab.yaml` below the working folder for the lab named "lab". */
   readonly environmentFile?: string;
@@ -59,9 +54,7 @@ export interface RunningLab {
   readonly name: string;
   readonly environmentFile: string;
   readonly process: ProcessRef;
-  /** Resolves when the lab has ended, whoever ended it. */
   readonly ended: Promise<void>;
-  /** Ends it. Resolves when nothing of it is left. */
   end(): Promise<void>;
   /** Lets it live on when this process ends. */
   stay(): Promise<void>;
@@ -225,7 +218,6 @@ function startWorld(
   }
 }
 
-/** The same cache of compiled programs that this process uses, if it uses one. */
 function compileCache(): NodeJS.ProcessEnv {
   const folder = getCompileCacheDir();
   return folder === undefined ? {} : { NODE_COMPILE_CACHE: dirname(folder) };
@@ -286,7 +278,6 @@ function logTail(name: string): string {
   return existsSync(path) ? readFileSync(path, "utf8").trimEnd().split("\n").slice(-15).join("\n") : "(it left no log)";
 }
 
-/** Ends a lab. Resolves when nothing of it runs any more. */
 export async function endLab(entry: LabEntry): Promise<void> {
   const family = familyOf(entry.process.pid);
   try {

@@ -5,7 +5,6 @@ import type { SabotageRegistry } from "../sabotage.ts";
 import { apiHost, mesh } from "./names.ts";
 import type { ClusterSecrets } from "./secrets.ts";
 
-/** A load balancer for TCP, like AWS's: it knows which targets answer, and drops those that don't. */
 export interface LoadBalancer {
   healthy(): string[];
   close(): void;
@@ -15,12 +14,10 @@ export interface LoadBalancerOptions {
   readonly host: string;
   readonly port: number;
   readonly targetPort: number;
-  /** The addresses of the machines that are registered now. */
   readonly targets: () => readonly string[];
   readonly checkEveryMs: number;
   /** Asked before a target gets its first connections: an API server listens long before it serves. */
   readonly isReady: (address: string) => Promise<boolean>;
-  /** Joins a client with a target, and ends the client's connection when the target has ended its own. */
   readonly relay: (client: Socket, server: Socket) => void;
 }
 
@@ -29,7 +26,6 @@ const answerWithinMs = 1_000;
 
 interface Target {
   healthy: boolean;
-  /** In a row. */
   failures: number;
   /** A slow target isn't asked again before it has answered. */
   checking?: Promise<void> | undefined;

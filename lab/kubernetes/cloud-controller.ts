@@ -22,7 +22,6 @@ const volumes = defineResource<KubeObject & { spec: object }>("v1", "PersistentV
 export interface CloudController {
   readonly client: Client;
   readonly timing: Pick<ClusterTiming, "cloudPeriodMs" | "collectsPods">;
-  /** Whether an instance is gone for good. */
   readonly isGone: (instanceId: string) => Promise<boolean>;
   readonly log: (line: string) => void;
 }

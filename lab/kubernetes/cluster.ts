@@ -95,7 +95,6 @@ export async function hasLeader(client: Client, name: Exclude<KubeProgram, "kube
   }
 }
 
-/** @returns null when nothing is */
 function whatIsMissing(
   all: readonly NodeGlance[],
   podList: readonly Pod[],

@@ -6,13 +6,10 @@ import { usualPath } from "./kubelet/runtime/root-folder.ts";
 
 /** Instead of a container image: a program of the host, run in its own root. */
 export interface Image {
-  /** Looks like an image reference, without a tag. */
   readonly name: string;
-  /** What runs when the pod doesn't say. */
   readonly entrypoint: readonly string[];
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Files that the image brings, by their paths. */
   readonly files: Readonly<Record<string, string>>;
   /** Files and folders of the machine that appear in it, read-only. */
   readonly mounts?: readonly { readonly source: string; readonly target: string }[];
@@ -78,7 +75,6 @@ export const etcd: Image = {
 const runtime = "/opt/firedrill/runtime";
 const install = "/opt/firedrill/install";
 
-/** This firedrill itself, for the parts that run in the cluster. */
 export const firedrill: Image = {
   name: "firedrill/firedrill",
   entrypoint: [
@@ -95,7 +91,6 @@ export const firedrill: Image = {
   sizeBytes: 250_000_000,
 };
 
-/** The server that the user gave, or the one that is installed on this machine. */
 export const nats: Image = {
   name: "docker.io/library/nats",
   entrypoint: [...underInit.entrypoint, "nats-server"],
@@ -136,7 +131,6 @@ const shell: Image = {
 
 export const linkerd = nodeProgram("lab/linkerd", "specimen/linkerd/main");
 
-/** The services of the specimen: the argument says which. */
 export const specimen = nodeProgram("lab/specimen", "specimen/services/main");
 
 /**

@@ -9,7 +9,6 @@ const serverNames = [
   ...[apiAddress, "127.0.0.1", "172.20.0.1"],
 ];
 
-/** The cluster's own CA, a certificate for its servers, and a token for each of its components. */
 export async function makeSecrets(): Promise<ClusterSecrets> {
   const { ca, cert, key } = await createClusterCertificates(serverNames);
   return {

@@ -18,7 +18,6 @@ export const kubeletPort = 10_250;
 /** ClusterIPs are allocated from here and routed nowhere. */
 export const serviceCidr = "172.20.0.0/16";
 
-/** Auto Scaling Groups, and the `Name` tags of their instances. */
 export const masterGroup = `master.${clusterDomain}`;
 export const workerGroup = `worker.${clusterDomain}`;
 export const masterCount = 3;
@@ -42,10 +41,8 @@ export const users = {
 export type ClusterUser = keyof typeof users;
 
 export interface ClusterTiming {
-  /** A kubelet renews its Lease this often. */
   readonly leaseRenewMs: number;
   readonly leaseDurationSeconds: number;
-  /** A kubelet writes the status of its Node this often when nothing changes. */
   readonly nodeStatusMs: number;
   /** Without a sign of life for this long a Node's conditions are Unknown. */
   readonly monitorGraceMs: number;
@@ -131,16 +128,13 @@ export const brokers = {
   monitorPort: 8222,
 } as const;
 
-/** The name of each broker's pod, which stays the same for good. */
 export const brokerHosts: readonly string[] = Array.from(
   { length: brokers.replicas },
   (_, index) => `${brokers.name}-${index}.${brokers.name}.${brokers.namespace}.svc.cluster.local`,
 );
 
-/** The services that do nothing but consume events. */
 export const consumers = { ledger: 2, notifications: 2 } as const;
 
-/** The specimen workloads that a cluster begins with. */
 export const shop = {
   namespace: "shop",
   web: { name: "web", replicas: 6, minAvailable: 4, image: "lab/web", port: 8080 },

@@ -51,7 +51,6 @@ export interface LabelSelector {
   matchExpressions?: LabelSelectorRequirement[];
 }
 
-/** A condition in a status; its time fields differ by kind. */
 export interface Condition {
   type: string;
   status: "True" | "False" | "Unknown";
@@ -100,7 +99,6 @@ export interface Container {
   env?: EnvVar[];
   ports?: ContainerPort[];
   resources?: ResourceRequirements;
-  /** Whether a change of its resources restarts it. */
   resizePolicy?: { resourceName: string; restartPolicy: string }[];
   readinessProbe?: Probe;
   livenessProbe?: Probe;
@@ -173,9 +171,7 @@ export interface ContainerStatus {
   imageID: string;
   containerID?: string;
   started?: boolean;
-  /** The requests that its kubelet has set aside for it. */
   allocatedResources?: Record<string, string>;
-  /** The resources that are enforced now. */
   resources?: ResourceRequirements;
 }
 

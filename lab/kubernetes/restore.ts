@@ -33,7 +33,6 @@ const cleared: readonly Resource[] = [
 ];
 
 const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
-/** What the cluster itself puts into each of its namespaces. */
 const ownedByCluster = ["ConfigMap kube-root-ca.crt", "Service kubernetes"];
 
 /** Uncordons nodes, deletes extra objects, and resets the specimens. The controllers repair the rest. */

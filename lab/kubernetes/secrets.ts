@@ -10,7 +10,6 @@ export interface ClusterSecrets {
   /** Of the API servers, and of the kubelets. */
   readonly serverCertificate: string;
   readonly serverKey: string;
-  /** By the part that uses it. */
   readonly tokens: Readonly<Record<ClusterUser, string>>;
   /** What tokens of service accounts are signed with; PEM. */
   readonly serviceAccountKeys: { readonly privateKey: string; readonly publicKey: string };
@@ -22,7 +21,6 @@ export const secretsFile = join(secretsFolder, "secrets.json");
 export const readSecrets = (): ClusterSecrets => JSON.parse(readFileSync(secretsFile, "utf8")) as ClusterSecrets;
 
 interface KubeconfigFacts {
-  /** Of the cluster, the user and the context. */
   readonly name: string;
   readonly server: string;
   /** PEM. */

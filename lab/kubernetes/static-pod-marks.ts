@@ -17,8 +17,6 @@ export const marks = {
   mirror: "kubernetes.io/config.mirror",
 } as const;
 
-/** Whether the API has this pod only as the mirror of one that a kubelet runs by itself. */
 export const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[marks.mirror] !== undefined;
 
-/** Whether its kubelet has this pod from a file on its machine. */
 export const isStatic = (pod: Pod): boolean => pod.metadata.annotations?.[marks.source] === "file" && !isMirror(pod);

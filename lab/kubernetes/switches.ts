@@ -3,7 +3,6 @@ import { metadataAddress } from "../names.ts";
 import { pause } from "../time.ts";
 import { messageOf } from "../errors.ts";
 
-/** The lab's sabotage switches, as far as they concern a Kubernetes machine. */
 export interface Switches {
   isOn(name: string): boolean;
   close(): void;

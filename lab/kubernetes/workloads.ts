@@ -147,17 +147,12 @@ export const specimens: readonly Specimen[] = [
   },
 ];
 
-/** A workload whose pods all have to be ready. They have its name in their label `app`. */
 export interface ExpectedWorkload {
   readonly namespace: string;
   readonly name: string;
   readonly pods: number;
 }
 
-/**
- * The workloads among these objects: as many pods as a Deployment or a StatefulSet says, and one of a daemon on each
- * worker.
- */
 export function workloadsIn(objects: readonly Specimen[]): ExpectedWorkload[] {
   return objects.flatMap(({ resource, object: { metadata, spec } }) => {
     const { name, namespace = "" } = metadata;

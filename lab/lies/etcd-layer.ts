@@ -19,9 +19,7 @@ export interface EtcdLayerOptions {
 }
 
 export interface EtcdLies {
-  /** Reads are answered as they were a while ago. */
   readonly staleReads: boolean;
-  /** Watches drop an event now and then. */
   readonly watchGap: boolean;
 }
 
@@ -34,7 +32,6 @@ const preface = "PRI * HTTP/2.0";
 const paths = { range: "/etcdserverpb.KV/Range", watch: "/etcdserverpb.Watch/Watch" } as const;
 /** A response to the same request from this long ago is replayed. */
 const pastMs = 500;
-/** How many requests are remembered, and how many responses for each. */
 const remembered = { questions: 500, answers: 40 };
 /** One in this many watch responses with events is dropped. */
 const leaveOutEvery = 7;
@@ -104,7 +101,6 @@ function handOn(
   handBack(stream, there, isLeftOut);
 }
 
-/** When one side closes, so does the other. */
 function tie(stream: ServerHttp2Stream, there: ClientHttp2Stream): void {
   stream.on("error", () => there.close(constants.NGHTTP2_CANCEL));
   stream.on("close", () => there.close(constants.NGHTTP2_CANCEL));
@@ -197,7 +193,6 @@ const prefixBytes = 5;
 const eventsField = 11;
 const kinds = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
 
-/** The complete messages of a stream, prefixes included, and what is left. */
 export function framesIn(bytes: Buffer): { readonly frames: readonly Buffer[]; readonly left: Buffer } {
   const frames: Buffer[] = [];
   let at = 0;

@@ -17,7 +17,6 @@ import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolu
 
 export interface LabHypervisor extends Hypervisor {
   machines(): readonly Machine[];
-  /** The machine that has this address, as its primary or a secondary one. */
   machineAt(address: string): MachineSpec | undefined;
   volumesOf(instanceId: string): readonly string[];
   consoleOf(instanceId: string): Console | undefined;
@@ -157,9 +156,7 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
 }
 
 interface AddressRoutes {
-  /** These addresses are behind this machine from now on, replacing its previous ones. */
   set(machine: MachineSpec, addresses: readonly string[]): Promise<void>;
-  /** The machine is gone, and its addresses with it. */
   drop(machine: MachineSpec): Promise<void>;
   of(instanceId: string): readonly string[];
 }
@@ -212,7 +209,6 @@ async function quietly(change: (lines: readonly string[]) => Promise<unknown>, l
   }
 }
 
-/** Whether a machine can reach AWS, from which its agent fetches commands. */
 const asksAws = `timeout 2 bash -c 'exec 3<> /dev/tcp/${awsAddress}/80' 2> /dev/null`;
 const again = "sleep 0.3";
 

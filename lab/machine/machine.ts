@@ -27,7 +27,6 @@ const devices = ["null", "zero", "full", "random", "urandom", "tty"];
 /** The router's end of the machine's cable; names of network devices have at most 15 characters. */
 const cableName = (instanceId: string): string => `v${instanceId.replace(/^i-/, "").slice(-14)}`;
 
-/** Starts a machine: its namespaces, its cable, its user data. */
 export async function startMachine(spec: MachineSpec, console: Console): Promise<Machine> {
   const { bridge, router } = networkOf(spec.address);
   makeFolder(spec);
@@ -132,7 +131,6 @@ function environment(): NodeJS.ProcessEnv {
   return { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/root", LANG: "C.UTF-8" };
 }
 
-/** The last lines that a machine wrote, within fixed bounds. */
 export interface Console {
   write(chunk: Buffer | string): void;
   text(): string;

@@ -42,7 +42,6 @@ export async function plug(volumeId: string, instanceId: string, device: string)
   await command("mount", ["-n", "--bind", contentOf(volumeId), target]);
 }
 
-/** Empties a volume that no running machine has. */
 export function eraseVolume(volumeId: string): void {
   if (removeContent(volumeId)) addSparseFolder(volumeId);
 }
@@ -55,7 +54,6 @@ function removeContent(volumeId: string): boolean {
   return content !== join(paths.volumes, volumeId);
 }
 
-/** Where the copies are that {@link copyVolumes} has made. */
 const copies = `${paths.volumes}-before`;
 
 /**
@@ -153,13 +151,11 @@ function mountsOf(volumeId: string, pid: number): Mount[] {
  */
 const isOwnMount = ({ place }: Mount): boolean => !place.startsWith("/dev/") && !place.startsWith(`${paths.machines}/`);
 
-/** The processes of the machine whose first one this is: all that share its PID namespace. */
 function processesIn(first: number): number[] {
   const namespace = namespaceOf(first, "pid");
   return listProcesses().filter((pid) => namespaceOf(pid, "pid") === namespace);
 }
 
-/** Whether a process has a file of one of these mounts open. */
 function holds(pid: number, mounts: readonly Mount[]): boolean {
   return openFilesOf(pid).some((fd) => {
     const mount = /^mnt_id:\s*(\d+)$/m.exec(readProc(`/proc/${pid}/fdinfo/${fd}`) ?? "")?.[1];

@@ -8,13 +8,11 @@ const program = [
   `${paths.app}/lab/aws/load-balancing/node/main${extension}`,
 ];
 
-/** Where the nodes of load balancers are told what to do. */
 export const balancerSocket = `${paths.tools}/balancers`;
 
 /** The program of the nodes, as a command that loads it and does nothing. */
 export const balancerPrograms: readonly string[][] = [[...program, "--check"]];
 
-/** What a node runs; when its program ends, it is started again. */
 export const balancerUserData = (id: string): string => `#!/bin/sh
 # The node ${id} of a load balancer
 export NODE_NO_WARNINGS=1 NODE_COMPILE_CACHE=${paths.cache}

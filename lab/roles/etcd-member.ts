@@ -9,7 +9,6 @@ const bootProgram = `lab/roles/etcd-member-boot${import.meta.url.endsWith(".ts")
 export const etcdMemberPrograms: readonly string[][] = [[paths.node, `${paths.app}/${bootProgram}`, "--check"]];
 
 export interface BootPatience {
-  /** How long a new machine tries to get its volume before it starts without. */
   readonly deadlineMs: number;
   readonly retryMs: number;
 }

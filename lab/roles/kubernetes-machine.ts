@@ -20,7 +20,6 @@ export const kubernetesPrograms = [masterProgram, workerProgram].map((program) =
   "--check",
 ]);
 
-/** The user data of a master: it keeps API server, controller manager and scheduler running. */
 export const kubernetesMasterUserData = (timing: Timing, { version }: KubeAssets): string =>
   userData("kubernetes-master", masterProgram, timing, version);
 

@@ -69,7 +69,6 @@ const proxyPod: PodSpec = {
   ],
 };
 
-/** What the proxies read, with every sabotage off. */
 export const proxyConfig: Specimen = {
   resource: configMaps,
   object: {
@@ -111,10 +110,8 @@ const proxies: readonly Specimen[] = [
   },
 ];
 
-/** Services that publish or consume events, where there are brokers. */
 export const dealsWithEvents: readonly string[] = ["payments", "feed", ...Object.keys(consumers)];
 
-/** Which share of its requests the gateway sends to new versions. */
 const shift = { name: bank.gateway, key: "SHIFT" };
 
 const env = (name: string) => [

@@ -29,7 +29,6 @@ export async function meshTrouble(client: Client, proxies: readonly string[]): P
   return null;
 }
 
-/** @returns undefined when it doesn't answer */
 async function viewOf(proxy: string): Promise<View | undefined> {
   try {
     const response = await fetch(`http://${proxy}/admin/metrics/prometheus`, {
@@ -43,7 +42,6 @@ async function viewOf(proxy: string): Promise<View | undefined> {
   }
 }
 
-/** @param metrics in Prometheus' text format */
 export function parseView(metrics: string): View {
   const view = new Map<string, string[]>();
   for (const [, service] of metrics.matchAll(/^rt:client:loadbalancer:size\{.*?service="([^"]+)"/gm))

@@ -5,7 +5,6 @@ import type { BalancerFleet, NodeHealth, NodePlace, NodeSettings } from "../aws/
 import { clearMachine, createConsole, killMachine, startMachine, type Machine } from "../machine/machine.ts";
 import { balancerSocket, balancerUserData } from "../roles/balancer.ts";
 
-/** How often to check whether clients can reach a node, and the timeout for that. */
 const knockEveryMs = 1_000;
 const answerWithinMs = 1_000;
 /** This many consecutive failures mark it unreachable. */

@@ -28,12 +28,11 @@ export function command(program: string, args: readonly string[], input = ""): P
   });
 }
 
-/** Several lines for `ip -batch`: one process for all of them. */
 export function ip(lines: readonly string[]): Promise<string> {
   return command("ip", ["-batch", "-"], batch(lines));
 }
 
-/** The same, then more lines in a network namespace. All in one shell: each process costs Node 30 ms of CPU time. */
+/** Runs `ip -batch` here, then in a network namespace. All in one shell: each process costs Node 30 ms of CPU time. */
 export function ipHereAndIn(namespace: string, here: readonly string[], inside: readonly string[]): Promise<string> {
   const script = 'printf %s "$2" | ip -batch -; printf %s "$3" | ip -n "$1" -batch -';
   return command("sh", ["-ec", script, "sh", namespace, batch(here), batch(inside)]);

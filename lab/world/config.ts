@@ -10,19 +10,14 @@ export interface WorldConfig {
   readonly kubernetes: boolean;
   readonly specimen: boolean;
   readonly events: boolean;
-  /** The programs that its masters run; null without Kubernetes. */
   readonly kubeAssets: KubeAssets | null;
   readonly ipv6: boolean;
-  /** The etcd that all run instead of the system's. */
   readonly etcd: EtcdProgram | null;
   readonly etcdAuth: boolean;
-  /** The nats-server that its brokers run instead of the system's. */
   readonly nats: string | null;
-  /** The SSH server that its machines run; null where they have none. */
   readonly sshd: string | null;
   /** The lab's own folder outside: state, log and control socket. */
   readonly folder: string;
-  /** The folder that holds the folders of all labs. */
   readonly runtime: string;
   readonly node: string;
   readonly app: string;
@@ -41,7 +36,6 @@ export const keptLog = ({ runtime, name }: Pick<WorldConfig, "runtime" | "name">
 /** The file in the lab's folder with the changes to its AWS, one CloudTrail record per line. */
 export const cloudTrailFile = "cloudtrail.ndjson";
 export const kubernetesAuditFolder = "kubernetes-audit";
-/** Where the lab's folder has the keys to its machines, and the configuration for `ssh`. */
 export const sshFolder = "ssh";
 export const sshConfigFile = join(sshFolder, "config");
 export const kubeconfigFile = "kubeconfig";

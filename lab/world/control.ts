@@ -13,7 +13,6 @@ export interface ControlApi {
   readonly streams: Readonly<Record<string, ControlStream>>;
 }
 
-/** A failure caused by the client: sent back with its code and message. */
 export class ControlError extends Error {
   readonly code: string;
   constructor(code: string, message: string) {

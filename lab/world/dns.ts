@@ -25,7 +25,6 @@ export interface Lookup {
   readonly answers: readonly Answer[];
 }
 
-/** The records of the VPC's DNS: instances by their `Name` tag, the etcd service, and AWS's own endpoints. */
 export interface DnsZone {
   lookup(name: string, type: string): Lookup;
   /** The instance now answers to this name, whoever had it before. */
@@ -108,7 +107,6 @@ const datagramBytes = 512;
 const noSuchName = 3;
 const notImplemented = 4;
 
-/** Answers for `zone` on port 53 of `address`, over UDP and TCP. Resolves when it listens. */
 export async function serveDns(zone: DnsZone, address: string, log: (line: string) => void): Promise<void> {
   const datagrams = createSocket("udp4");
   datagrams.on("message", (message, from) => {

@@ -71,7 +71,6 @@ export async function buildEdge(aws: Aws, client: Client, log: (line: string) =>
   follow().catch((error: unknown) => log(`edge: ${String(error)}`));
 }
 
-/** What keeps customers from being served in all zones; null when nothing does. */
 export function edgeTrouble(aws: Aws): string | null {
   const found = aws.status().balancers.find(({ name }) => name === edge.balancer.name);
   if (!found) return "the load balancer is gone";

@@ -110,7 +110,6 @@ function hopeless(lab: Lab, cluster: ClusterHealth): [id: string, name: string][
   });
 }
 
-/** Ends all machines, empties all volumes, and lets the groups start again. */
 async function rebuild(lab: Lab): Promise<void> {
   // Until the volumes are empty nobody may start on them.
   lab.sabotage.set("no-replacement", true);

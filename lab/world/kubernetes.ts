@@ -37,7 +37,6 @@ const impatientMs = 4_000;
 
 const checkEveryMs = { fast: 500, aws: 5_000 } as const;
 
-/** Hands the secrets out, opens the API's one address, and begins to launch masters and workers. */
 export async function startKubernetes(lab: Lab, aws: Aws, assets: KubeAssets): Promise<LabKubernetes> {
   const secrets = await makeSecrets();
   mkdirSync(secretsFolder, { recursive: true });

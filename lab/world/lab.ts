@@ -27,14 +27,11 @@ export interface Lab {
 }
 
 export interface LabKubernetes {
-  /** As an administrator of the cluster. */
   readonly client: Client;
-  /** The same, for status checks: times out well before their caller does. */
+  /** For status checks: times out well before their caller does. */
   readonly impatientClient: Client;
   readonly specimens: readonly Specimen[];
   readonly specimenSabotage: SpecimenSabotage | undefined;
-  /** Whether the pods are as `stuck-terminating` wants them. */
   areFinalizersApplied(): boolean;
-  /** The addresses of the masters that answer. */
   masters(): readonly string[];
 }

@@ -19,10 +19,8 @@ export function installRoot(program: string, exists: (path: string) => boolean =
 /** Where machines and pods see the folder that firedrill and its packages are installed in. */
 const install = "/run/firedrill/install";
 
-/** Where they see Node, with the libraries next to it. */
 const runtime = "/run/firedrill/runtime";
 
-/** Where firedrill itself is in there; a program that runs in a machine only has to look at its own location. */
 function ownPlace(): string {
   const own = resolve(import.meta.dirname, "../..");
   return own.startsWith(`${install}/`) || own === install ? own : join(install, relative(installRoot(own), own));
@@ -67,7 +65,6 @@ export const paths = {
 export interface WorldFolders {
   /** The lab's own folder outside, which must stay reachable although `/run` is replaced. */
   readonly lab: string;
-  /** The folder that holds the folders of all labs. */
   readonly runtime: string;
   readonly node: string;
   readonly app: string;
@@ -139,7 +136,6 @@ for file in resolv.conf nsswitch.conf hosts; do
 done
 `;
 
-/** Makes the world's own view of the file system: its `/run`, its volumes' disk, its resolver settings. */
 export async function arrangeMounts(folders: WorldFolders): Promise<void> {
   if (!lstatSync("/etc/resolv.conf", { throwIfNoEntry: false })) {
     throw new Error(

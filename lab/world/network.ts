@@ -66,7 +66,6 @@ ${networks.map(({ bridge, cidr }) => `    oifname ${bridge} ip saddr ${cidr} acc
 }
 `;
 
-/** Builds the VPC in the world's root network namespace, which is its router. */
 export async function buildNetwork(): Promise<void> {
   setKernel("/proc/sys/net/ipv6/conf/all/disable_ipv6", "1");
   setKernel("/proc/sys/net/ipv6/conf/default/disable_ipv6", "1");

@@ -1,4 +1,3 @@
-/** What happens while the lab comes up, for whoever asks, from the beginning. */
 export type ProgressEvent =
   | { readonly type: "step"; readonly text: string; readonly afterMs: number }
   | { readonly type: "ready"; readonly afterMs: number }

@@ -18,7 +18,6 @@ const lookEveryMs = 150;
 export const wholeWithinMs = (timing: Timing): number =>
   60_000 + 3 * (timing.launchMs + timing.bootMs + timing.attachMs);
 
-/** Waits until the machines of all members run, for as long as the members may take. */
 export async function waitUntilMachinesRun(lab: Lab): Promise<void> {
   const deadline = performance.now() + wholeWithinMs(lab.timing);
   for (;;) {
@@ -49,7 +48,6 @@ export async function waitUntilWhole(lab: Lab): Promise<ClusterHealth> {
   }
 }
 
-/** Enables auth on a healthy etcd, for `lab up --etcd-auth`; a rebuilt one has none yet. */
 export async function wantLogin({ zone }: Lab): Promise<void> {
   await enableAuth(zone.addressOf(members[0]!.name)!);
 }

@@ -87,7 +87,6 @@ async function switchSabotage(lab: Lab, text: string, on: boolean): Promise<Sabo
   return lab.sabotage.list();
 }
 
-/** The console of one machine, named as {@link machineNamed} takes it; with `follow`, new output as well. */
 function consoleStream(lab: Lab): ControlStream {
   return (params) => {
     const console = lab.hypervisor.consoleOf(machineNamed(lab, params.get("machine") ?? ""))!;

@@ -8,7 +8,6 @@ import { dealsWithEvents, proxyConfig } from "../specimen/manifests.ts";
 import { wrongAnnotation, wrongs } from "../specimen/services/event-settings.ts";
 import { messageOf } from "../errors.ts";
 
-/** The programs of the specimen, each as a command that loads it and does nothing. */
 export const specimenPrograms = (): string[][] => [linkerd, services].map((image) => [...programOf(image), "--check"]);
 
 export interface SpecimenSabotage {

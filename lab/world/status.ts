@@ -10,7 +10,6 @@ import type { Lab } from "./lab.ts";
 import { paths } from "./mounts.ts";
 
 export interface MemberStatus {
-  /** `peer-3` */
   readonly name: string;
   readonly zone: string;
   readonly address: string | null;
@@ -24,16 +23,13 @@ export interface LabStatus {
   readonly name: string;
   readonly timing: string;
   readonly ready: boolean;
-  /** All members are healthy and agree on a leader, now. */
   readonly whole: boolean;
   /** Hexadecimal; null while nobody answers. */
   readonly clusterId: string | null;
   readonly etcd: EtcdStatus;
   readonly members: readonly MemberStatus[];
   readonly sabotage: readonly SabotageState[];
-  /** A configuration with which `ssh` can log in to its machines, from inside; null where they have no SSH server. */
   readonly sshConfig: string | null;
-  /** Null in a lab without Kubernetes. */
   readonly kubernetes:
     | (ClusterStatus & {
         readonly kubeconfig: string;
@@ -47,7 +43,6 @@ export interface LabStatus {
 }
 
 export interface EtcdStatus {
-  /** As they report it, such as `3.4.23`; null while none answers. */
   readonly version: string | null;
   /** The file that it comes from; null for the one that is installed. */
   readonly program: string | null;
@@ -55,7 +50,6 @@ export interface EtcdStatus {
 }
 
 export interface ApiServerStatus {
-  /** As it reports it, such as `v1.36.2`; null while it doesn't answer. */
   readonly version: string | null;
   readonly assets: string;
 }

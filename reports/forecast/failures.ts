@@ -11,7 +11,6 @@ export interface Told {
   readonly lost?: readonly string[];
 }
 
-/** A column of the what-if table. */
 export interface Failure {
   readonly title: string;
   of(service: ServiceForecast): Told;

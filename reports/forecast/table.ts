@@ -14,7 +14,6 @@ const gap = 2;
 /** Wraps titles onto two lines, so that columns are little wider than their cells. */
 const headWidth = 12;
 
-/** The what-if table: as many failures as fit side by side, and a line below for each of the others. */
 export function whatIfTable(forecast: Forecast, style: Style): string[] {
   const { services, controlPlane, mesh } = forecast;
   if (services.length === 0) return [];

@@ -10,7 +10,6 @@ import { drillCommand, headline, standing } from "./words.ts";
 /** As many as fit a terminal; the page and the JSON have the rest. */
 const shownRisks = 8;
 
-/** A risk's text goes next to its severity. */
 const besideSeverity = 8;
 
 /** A forecast for the terminal: the headline, the risks, then the table. */

@@ -10,7 +10,6 @@ export function shortNames({ places }: Pick<Forecast, "places">): (name: string)
   return (name) => (counts.get(cut(name)) === 1 ? cut(name) : name);
 }
 
-/** What a failure leaves of a service, short enough for a table. */
 export function cellText(
   { state, left, back, afterMs }: Pick<Cell, "state" | "left" | "back" | "afterMs">,
   wants: number,
@@ -93,7 +92,7 @@ function anyOfThem({ smallest }: Pick<ServiceForecast, "smallest">, places: Fore
 }
 
 /**
- * The same in a few words.
+ * {@link leastFailure} in a few words.
  * @param short from {@link shortNames}
  */
 export function smallestText(
@@ -120,7 +119,6 @@ export function smallestText(
 
 const longNames = 32;
 
-/** `etcd machines`, `nodes` */
 function kindOf(names: readonly string[], places: Forecast["places"]): string {
   const own = places.filter(({ name }) => names.includes(name));
   const role = own[0]?.roles?.find((one) => own.every(({ roles = [] }) => roles.includes(one)));

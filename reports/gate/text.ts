@@ -14,6 +14,7 @@ export function nameOfRun({ drill, round }: PlannedRun): string {
   return drill.repeat === 1 ? drill.id : `${drill.id} ${round}/${drill.repeat}`;
 }
 
+/** One line for a finished run. */
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
   const { exitCode, tookMs } = ended;
   const why = whyOf(ended);

@@ -30,7 +30,6 @@ export function signOfTime({ finding }: ComparedTime): string {
   return finding === "slower" ? "✗" : finding === "too few runs" ? "?" : "✓";
 }
 
-/** What became slower than the baseline by more than noise. */
 export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[] {
   return comparison?.times.filter(({ slower }) => slower) ?? [];
 }

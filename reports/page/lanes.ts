@@ -120,7 +120,6 @@ export function anchorAt(position: number, edge = 3): "start" | "middle" | "end"
   return position > 100 - edge ? "end" : "middle";
 }
 
-/** A chart's time axis, and the id of the grid that all its lanes show behind them. */
 export interface View {
   readonly axis: Axis;
   readonly gridId: string;
@@ -195,7 +194,6 @@ export function drawable(segments: JudgedStream["segments"], axis: Axis): Judged
 const stripPx = 14;
 const bracketPx = 18;
 
-/** A stream of observations as a strip, with its outages and their error bars below. */
 export function streamLane(view: View, stream: JudgedStream, name: Content, label: string, detail?: Content): Markup {
   const { axis } = view;
   const strip = drawable(stream.segments, axis).map((segment) =>
@@ -251,7 +249,6 @@ interface BracketText {
   readonly text: string;
   readonly x: number;
   readonly anchor: "start" | "middle" | "end";
-  /** What it covers, in percent of the width. */
   readonly from: number;
   readonly to: number;
 }

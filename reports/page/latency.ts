@@ -80,7 +80,6 @@ export function percentileStairs(
   );
 }
 
-/** The most common length of a slice. */
 export function usualGapMs(slices: readonly Pick<LatencySlice, "atMs">[]): number {
   const gaps = slices
     .slice(1)
@@ -99,7 +98,6 @@ function inWords(slices: readonly LatencySlice[]): string {
 const slower = 1.5;
 /** If no second was this much slower, there is nothing to show. */
 const worthShowing = 3;
-/** The factor at which each shade begins. */
 const shades = [slower, 3, 10, 30] as const;
 /** Times below this say more about this machine than about the platform. */
 const leastMs = 1;

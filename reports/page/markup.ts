@@ -78,7 +78,6 @@ export function andMore(more: number, item: string, of?: string): Content {
   );
 }
 
-/** A table that scrolls sideways where the page is too narrow for it. */
 export function plainTable(columns: readonly Column[], rows: Content, look?: string): Markup {
   return html`<div class="scroll"><table class="plain${look !== undefined && ` ${look}`}" role="table">
 ${tableHead(columns)}

@@ -145,7 +145,6 @@ const looks: ReadonlyMap<string, string> = new Map(
 const other = "fail-8";
 const notSent = "not sent, or not heard";
 
-/** What the upper end of the scale may be, as a share. */
 const scaleEnds = [0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1];
 /** So that no failure is lost. */
 const leastPx = 1.5;
@@ -256,7 +255,6 @@ const limitParts = ["p50", "p99", "p99.9", "max"] as const;
 
 /** Buckets per decade, as in the judge. */
 const perDecade = 10;
-/** The share of a slice's requests at which each shade begins. */
 const shades = [0, 0.05, 0.15, 0.3, 0.5] as const;
 
 /**
@@ -417,7 +415,6 @@ function limitLines({ axis }: View, limits: readonly Limit[]): readonly Markup[]
 
 interface DrawnRequests {
   readonly name: string;
-  /** Those in view. */
   readonly slices: readonly RequestSlice[];
   readonly latencies: readonly LatencySlice[];
   readonly slos: readonly JudgedSlo[];
@@ -431,7 +428,6 @@ function failedIn({ failed }: RequestSlice): number {
   return Object.values(failed).reduce((sum, count) => sum + count, 0);
 }
 
-/** How many were to be sent. */
 export function dueIn(slice: RequestSlice): number {
   return slice.ok + failedIn(slice) + slice.unknown;
 }

@@ -136,7 +136,6 @@ function changeCell(change: Change | null, figure: ComparedFigure | null, { unit
   });
 }
 
-/** Where the time went, for each side that became slower. */
 function grownLines({ grown, sides, rows }: RunsComparison): string[] {
   return grown.flatMap((step, index) =>
     step && rows.some(({ kind, changes }) => kind === "slo" && changes[index]?.finding === "slower")

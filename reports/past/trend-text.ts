@@ -10,7 +10,6 @@ import { signs } from "../words/verdicts.ts";
 
 const usualWidth = 40;
 const leastWidth = 10;
-/** The room needed next to a bar besides its time: when the run began, its sign, and the gaps. */
 const besideBar = 23;
 const eighths = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"] as const;
 const mostRuns = 30;

@@ -34,6 +34,7 @@ const phaseWords: Readonly<Record<PhaseName, string>> = {
   done: "done",
 };
 
+/** The phase in one word, for the wall's largest letters. */
 export function phaseWord({ phase, ended, measures }: Pick<WallState, "phase" | "ended" | "measures">): string {
   if (ended) return "ended";
   if (measures && phase === "inject") return "measuring";
@@ -133,6 +134,7 @@ const signOf = {
 } as const;
 const rank: readonly Standing[] = ["broken", "at risk", "not known yet", "fine so far"];
 
+/** The SLOs, worst first. */
 export function slosMarkup(run: JudgedRun, badProbes: ReadonlySet<string>): Markup {
   const isBroken = run.faults.length > 0;
   const ended = run.run.outcome !== null;
@@ -146,6 +148,7 @@ export function slosMarkup(run: JudgedRun, badProbes: ReadonlySet<string>): Mark
   })}</ul>`;
 }
 
+/** The report's charts so far. */
 export function chartsMarkup(run: JudgedRun): Markup {
   return timeline(run, { axis: axisOf(run), gridId: "wall-grid" });
 }

@@ -62,13 +62,14 @@ export function tableLines(
   ]);
 }
 
+/** A table indented by two characters, to go below a title. */
 export function indentedTable(table: Table, columns: number | undefined, widest = Infinity): string[] {
   return tableLines(table, columns === undefined ? undefined : columns - gap, widest)
     .flat()
     .map((line) => `${" ".repeat(gap)}${line}`.trimEnd());
 }
 
-/** A sentence wrapped to the terminal's width; on one line without a terminal. */
+/** Wraps to the terminal's width; one line without a terminal. */
 export function sentenceLines(text: string, columns: number | undefined): string[] {
   return columns === undefined ? [text] : brokenUp(text, columns);
 }

@@ -50,7 +50,6 @@ export function whyFinished({ drills }: DayFacts): string {
     : `nothing is left to do, but ${listedInProse(died)} ${was(died.length)} cut off and not watched to the end`;
 }
 
-/** The reasons that a day's journal gives for ending early, or for skipping a drill. */
 export const dayReasons = {
   noGo: "no-go for the day",
   noGoAfterCutOff: "no-go after a drill that was cut off",
@@ -90,6 +89,7 @@ export function nextLine(coming: string, when: string): string {
   return `next${when && `, ${when} UTC`}: ${coming}`;
 }
 
+/** The summary at the end of a day. */
 export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
   const end = dayEnd(day);
   return [
@@ -176,6 +176,7 @@ function whenText(wallMs: number, timeZone: string | undefined): string {
   return `${utc} (${there} in ${timeZone})`;
 }
 
+/** Introduces a day and its plan. */
 export function openingText(
   { gameday, environment, seed, steps, unattended }: DayBodies["day.started"],
   folder: string,

@@ -84,12 +84,10 @@ export function reportLink({ runId }: DayDrill): string | null {
   return runId !== null && /^\d{8}T\d{6}Z-[a-z0-9-]+$/.test(runId) ? `../${runId}/report.html` : null;
 }
 
-/** Drills that may have left a fault in place. */
 export function leftBroken({ drills }: JudgedDay): readonly DayDrill[] {
   return drills.filter(({ mayBeLeft }) => mayBeLeft);
 }
 
-/** `10:21:33`, in UTC. */
 export function momentTime({ at }: DayMoment): string {
   return Number.isNaN(Date.parse(at)) ? at : new Date(at).toISOString().slice(11, 19);
 }
@@ -157,7 +155,6 @@ function whyNoVerdict({ state, because: moment }: DrillFacts): string {
   return moment.entry.type === "step.skipped" ? whySkipped(moment.entry, moment.noGo) : endOf(moment.entry);
 }
 
-/** `Sam: the dashboards are red; Kim`. */
 function saidNo(answers: readonly Answer[]): string {
   return clauses(...answers.map(({ who, why }) => `${who}${because(why)}`));
 }

@@ -41,7 +41,6 @@ function moreInWords({ now, before }: NonNullable<Difference["more"]>): string {
   return [...(now > 0 ? [`${now} more now`] : []), ...(before > 0 ? [`${before} more before`] : [])].join(" and ");
 }
 
-/** Where the time went, in half a sentence. */
 export function grownInWords({ fault, step, byMs }: GrownStep): string {
   return `the step that grew most: ${visible(step)} after ${visible(fault)}, by ${time(byMs)}`;
 }
@@ -54,7 +53,6 @@ export function comparisonNote(note: ComparisonNote): string {
     : `they are from different environments: ${note.environments.join(", ")}`;
 }
 
-/** For an auditor: each SLO that was broken, with what was measured and why. */
 export function weaknessLines({ broken, headline }: Pick<WeaknessFound, "broken" | "headline">): string[] {
   return broken.length === 0
     ? [headline]

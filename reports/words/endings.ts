@@ -156,7 +156,6 @@ export function absenceInWords(absence: Absence): string {
   }
 }
 
-/** @param calls of the run, if the note may be about them */
 export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
   switch (note.code) {
     case "recorded":

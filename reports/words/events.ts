@@ -31,7 +31,6 @@ export function eventsOf(run: JudgedRun): RunEvent[] {
     .sort((left, right) => left.atMs - right.atMs);
 }
 
-/** At most this many events, the most important ones, in chronological order. */
 export function cutEvents(events: readonly RunEvent[], most: number): Cut<RunEvent> {
   const rank = ({ kind }: RunEvent): number => eventKinds.indexOf(kind);
   const { shown, more } = cut(
@@ -178,7 +177,6 @@ export function outcomeOfWork({ exitCode, toMs }: MeasuredWork): string {
   return exitCode === undefined ? "ended" : exitCode === 0 ? "succeeded" : `failed with exit code ${exitCode}`;
 }
 
-/** The same, and when: `failed with exit code 3 after 19.1 s`. */
 export function endOfWork(work: MeasuredWork): string {
   return `${outcomeOfWork(work)}${work.toMs === null ? "" : ` after ${time(work.toMs - work.fromMs)}`}`;
 }

@@ -96,7 +96,6 @@ export function caveatsOf(run: RunFacts): string[] {
   });
 }
 
-/** Why a run proves less than its drill says, as a clause. */
 export function doubtInWords(doubt: Doubt, run: RunFacts): string {
   const fault = "fault" in doubt ? actsOf(run).find(({ id }) => id === doubt.fault)! : undefined;
   switch (doubt.code) {
@@ -217,7 +216,6 @@ function isRolling(id: string): boolean {
   return id.includes("/");
 }
 
-/** @param faults of one kind */
 function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const [{ kind, id, lastsMs }] = faults as [FaultFacts];
   const targets = mainTargets(faults);

@@ -10,6 +10,7 @@ import { time } from "../../runner/core/durations.ts";
 import type { Cause, JudgedCounterexample, JudgedFinding, JudgedRun } from "../../runner/judging/index.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 
+/** Adds the words to a consistency finding. */
 export function findingInWords({ counterexample, ...finding }: Finding): JudgedFinding {
   const worded = counterexample && {
     says: violationInWords(counterexample.violation),
@@ -201,6 +202,7 @@ export function counterexamples(
   );
 }
 
+/** One line per operation of a counterexample. */
 export function operationLines({ operations }: JudgedCounterexample): readonly string[] {
   return operations.map(({ client, callMs, returnMs, text, impossible, line }) => {
     const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;

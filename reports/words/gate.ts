@@ -13,6 +13,7 @@ import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { clauses } from "./sentences.ts";
 
+/** Adds the words to a gate's facts. */
 export function gateInWords(
   driven: Driven,
   conclusion: Conclusion,
@@ -88,7 +89,6 @@ function headlineOf(
   }
 }
 
-/** For a run without a verdict of its own. */
 export function lastWordsOf({ lastWords, cutShortAfterMs }: EndedRun): string {
   return cutShortAfterMs === undefined
     ? lastWords

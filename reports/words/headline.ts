@@ -307,7 +307,6 @@ function latencyOf(percentile: string): string {
       : `the ${percentile} latency`;
 }
 
-/** The members of etcd that didn't answer when they were last asked. */
 function membersDown({ milestones, plan }: RunFacts): { down: readonly string[]; of: number } {
   const last = new Map(
     milestones.flatMap(({ facet, subject, state }) => (facet === "member" ? [[subject, state] as const] : [])),

@@ -27,6 +27,7 @@ export function lineTeller(stamp: "date and time" | "time" = "date and time"): L
   };
 }
 
+/** Prefixes a line with an entry's time. */
 export function stamped(
   said: string,
   entry: Entry,
@@ -133,7 +134,6 @@ export interface Step {
 
 /** What is ahead of a run, as far as it is known. */
 export interface Outlook {
-  /** Until the phase ends as planned. */
   readonly leftMs?: number;
   /** Until a phase that waits for the platform times out. */
   readonly atMostMs?: number;
@@ -175,6 +175,7 @@ export const boardLabels = {
   more: (count: number): string => `and ${count} more`,
 } as const;
 
+/** Announces a new phase where there is no board. */
 export function phaseLine(phase: PhaseName, measures: boolean, outlook: Outlook): string {
   const now = [phaseInWords(phase, measures), timeLeftInWords(outlook)].filter(Boolean).join(", ");
   return outlook.next ? `${now}; next: ${nextInWords(outlook.next)}` : now;

@@ -100,7 +100,6 @@ export function criticalPath({ steps, slowest }: Recovery): string | null {
   return `${step.step} (${time(step.tookMs)}${share})`;
 }
 
-/** How long after its fault a response took effect, and whether it did. */
 export function inForceInWords({ to, inForce, effect, error }: JudgedResponse): string {
   if (error !== null) return `failed: ${error}`;
   if (inForce) return `took effect ${measuredTime(inForce)} after fault ${to}${because(effect?.says)}`;

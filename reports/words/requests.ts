@@ -106,7 +106,6 @@ function sum(counts: Readonly<Record<string, number>>): number {
 }
 
 export interface TotalRequests {
-  /** Such as `pay, all 6`. */
   readonly name: string;
   readonly good: number;
   readonly bad: number;

@@ -103,7 +103,6 @@ export function measuredOf({ measure, form }: SloFacts): string {
   }
 }
 
-/** The duration that decides an SLO, and its limit; undefined where no duration does. */
 export function againstLimit({
   measure,
   slo,

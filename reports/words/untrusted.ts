@@ -31,7 +31,6 @@ function spelled(character: string): string {
     .join("");
 }
 
-/** A line of CSV after RFC 4180. Cells with text from outside go through {@link csvText}. */
 export function csvLine(cells: readonly string[]): string {
   return `${cells.join(",")}\r\n`;
 }

@@ -39,7 +39,6 @@ export function exitMeaning(code: number): string {
   }
 }
 
-/** Faults, and responses to them, that may still be in place. */
 export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
 }
@@ -106,7 +105,6 @@ export function scoreText(value: number | null): string {
   return value === null ? "unknown" : `${Math.round(value * 100)}%`.replace("-", "−").replace("−0%", "0%");
 }
 
-/** A score with the SLO that decides it, or why there is none. */
 export function scoreInWords({ value, slo, basis }: ScoreFacts): string {
   if (value === null)
     return `not known: ${basis === "slo-unknown" ? `“${slo!}” is inconclusive` : basis === "no-slo" ? "there is no SLO" : "the run is inconclusive"}`;
@@ -118,7 +116,6 @@ interface Fact {
   readonly says: string;
 }
 
-/** Who ran it, which drill, which plan, and approved by whom; empty for a journal that doesn't say. */
 export function responsibility({ run }: JudgedRun): Fact[] {
   const { by, drillFile, planHash, approval } = run;
   return [

@@ -38,7 +38,7 @@ describe("the simulated platform, reached through the SDKs", () => {
       assert.deepEqual(inShort(await ec2.volumes()), inShort(await fakeEc2.volumes()));
       assert.deepEqual(await ec2.networkAcls({}), await fakeEc2.networkAcls({}));
       assert.deepEqual(await ec2.securityGroups({}), await fakeEc2.securityGroups({}));
-      // Load balancer calls only exist on the wire.
+      // Load balancers' interfaces only exist behind the real clients.
       assert.deepEqual(
         (await ec2.networkInterfaces({})).filter(({ description }) => !description?.startsWith("ELB ")),
         await fakeEc2.networkInterfaces({}),

@@ -5,7 +5,6 @@ import type { Activity, Group, Subnet } from "../state.ts";
 /** Per group; AWS keeps six weeks of them. */
 const mostActivities = 200;
 
-/** A moment as it appears in causes: to the second, in UTC. */
 export const causeTime = (at: Date = new Date()): string => `${at.toISOString().slice(0, 19)}Z`;
 
 export function beginActivity(

@@ -4,7 +4,6 @@ import { isGoing, terminateInstance } from "../ec2/lifecycle.ts";
 import type { Group, GroupMember, Instance, Subnet } from "../state.ts";
 import { beginActivity, causeTime, endActivity, takeCause } from "./activities.ts";
 
-/** The members that count towards the desired capacity. */
 export function standing(group: Group): GroupMember[] {
   return [...group.members.values()].filter((member) => member.lifecycle !== "Terminating");
 }

@@ -15,7 +15,6 @@ const known = ["LookupAttributes", "StartTime", "EndTime", "EventCategory", "Max
 const largestPage = 50;
 const secondMs = 1_000;
 
-/** An event's values for each lookup attribute; resources are found in its parameters and response. */
 const attributes: Readonly<Record<string, (record: TrailRecord) => readonly string[]>> = {
   EventId: ({ eventID }) => [eventID],
   EventName: ({ eventName }) => [eventName],

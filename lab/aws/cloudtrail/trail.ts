@@ -48,7 +48,6 @@ export function createTrail(cloud: Cloud, file: string | undefined): Trail {
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 type JsonObject = { readonly [name: string]: Json };
 
-/** A record as CloudTrail delivers it to buckets, and as `LookupEvents` has it in `CloudTrailEvent`. */
 export interface TrailRecord {
   readonly eventVersion: string;
   readonly userIdentity: {
@@ -89,7 +88,6 @@ interface Answered {
   readonly sourceAddress: string;
   readonly userAgent: string;
   readonly requestId: string;
-  /** The form parameters; JSON bodies have none. */
   readonly params: Params | undefined;
   readonly result: XmlObject | undefined;
   readonly error: { readonly code: string; readonly message: string } | undefined;
@@ -176,7 +174,6 @@ function parameter(protocol: Answered["protocol"], name: string, value: string |
   ];
 }
 
-/** What EC2's lists are called in its records, and a plain value in them. */
 const ec2Lists: Readonly<Record<string, readonly [list: string, one: string]>> = {
   InstanceId: ["instancesSet", "instanceId"],
   ResourceId: ["resourcesSet", "resourceId"],

@@ -37,7 +37,6 @@ export function freeAddressCount(state: State, subnet: Subnet): number {
   return subnet.cidr === undefined ? 0 : lastHostOf(subnet.cidr) - firstHost + 1 - usedAddresses(state, subnet).size;
 }
 
-/** All addresses of an instance's interface, the primary one first. */
 export const addressesOf = (instance: Instance): readonly string[] => [
   instance.address,
   ...instance.secondaryAddresses,

@@ -64,7 +64,6 @@ async function letGo(cloud: Cloud, volume: Volume, attachment: Attachment): Prom
   return true;
 }
 
-/** Empties what is attached to a machine that is switched off. */
 export async function eraseVolumes(cloud: Cloud, { id }: Instance): Promise<void> {
   const held = [...cloud.state.volumes.values()].filter(({ attachment }) => attachment?.instanceId === id);
   await Promise.all(held.map((volume) => cloud.hypervisor.eraseVolume(volume.id)));

@@ -66,7 +66,6 @@ export function isSameRule(a: FlowRule, b: FlowRule): boolean {
 
 const keyOf = ({ protocol, from, to }: FlowRule): string => `${protocol} ${from ?? ""} ${to ?? ""}`;
 
-/** A rule in the words of EC2's errors. */
 export function describeRule({ protocol, from, to, peer }: FlowRule): string {
   const whom = "cidr" in peer ? peer.cidr : "ipv6Cidr" in peer ? peer.ipv6Cidr : peer.groupId;
   const ports = from === undefined ? "" : `, from port: ${from}, to port: ${to}`;

@@ -8,7 +8,6 @@ import { checkGroups, vpcOf } from "./lookup.ts";
 export interface LaunchOptions {
   readonly subnet: Subnet;
   readonly count: number;
-  /** Given to each instance on top of those of the launch data. */
   readonly tags: Tags;
   readonly extraLaunchMs?: number;
 }

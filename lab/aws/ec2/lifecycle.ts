@@ -13,14 +13,12 @@ export interface LaunchRequest {
   readonly imageId: string;
   readonly instanceType: string;
   readonly profileArn: string | undefined;
-  /** Decoded. */
   readonly userData: string;
   readonly disableApiTermination: boolean;
   readonly disableApiStop: boolean;
   readonly securityGroupIds: readonly string[];
   readonly tags: Tags;
   readonly launchIndex: number;
-  /** On top of the profile's launch time. */
   readonly extraLaunchMs?: number;
 }
 
@@ -139,7 +137,6 @@ const byUser = {
   message: "Client.UserInitiatedShutdown: User initiated shutdown",
 };
 
-/** Whether the operating system may shut down before its power is cut. */
 export type Ending = "orderly" | "power-cut";
 
 /** Its processes end now, and the state follows. Idempotent. */
@@ -173,7 +170,6 @@ function end(
   });
 }
 
-/** The machine's first process ended by itself: the instance stops. */
 export function machineExited(cloud: Cloud, instanceId: string): void {
   const instance = cloud.state.instances.get(instanceId);
   if (instance === undefined || instance.state !== "running" || instance.rebooting) return;
@@ -240,7 +236,6 @@ function change(cloud: Cloud, instance: Instance, state: InstanceState, reason: 
   cloud.instanceChanged(instance);
 }
 
-/** As in "User initiated (2026-03-01 12:00:00 GMT)". */
 function gmt(): string {
   return `${new Date().toISOString().slice(0, 19).replace("T", " ")} GMT`;
 }

@@ -167,7 +167,6 @@ function aclView(cloud: Cloud, acl: NetworkAcl): XmlObject {
   };
 }
 
-/** The ACL that comes with a VPC and lets everything through, associated with all of its subnets. */
 export function defaultAcl(
   vpc: Vpc,
   subnetIds: Iterable<string>,

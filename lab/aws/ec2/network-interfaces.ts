@@ -9,7 +9,6 @@ import { holdGroups, networkChanged } from "./enforcement.ts";
 import { subnetNamed } from "./launch.ts";
 import { checkGroups } from "./lookup.ts";
 
-/** The instances that still have their primary interface. */
 const interfacesOf = (cloud: Cloud): Instance[] =>
   [...cloud.state.instances.values()].filter((instance) => instance.state !== "terminated");
 
@@ -161,7 +160,6 @@ export function groupSet(cloud: Cloud, instance: Instance): XmlObject[] {
   }));
 }
 
-/** The interface of an instance, as much of it as DescribeInstances shows. */
 export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
   const ipv6Address = ipv6AddressOf(cloud.state, instance);
   const dnsName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${cloud.region}.compute.internal`;
@@ -200,7 +198,6 @@ export const networkInterfaceActions: Actions = {
   ModifyNetworkInterfaceAttribute: modifyNetworkInterfaceAttribute,
 };
 
-/** An instance's secondary interfaces, in device order. */
 export const furtherInterfacesOf = ({ state }: Cloud, { id, state: is }: Instance): FurtherInterface[] =>
   is === "terminated"
     ? []

@@ -19,7 +19,6 @@ function ipv6Blocks({ id, ipv6Cidr }: Vpc | Subnet): XmlObject[] {
   ];
 }
 
-/** The VPCs that are reached from this one: the first from all others, and all others from the first. */
 const neighboursOf = ({ state }: Cloud, vpc: Vpc): readonly Vpc[] =>
   vpc.id === state.vpc.id ? state.peers : [state.vpc];
 

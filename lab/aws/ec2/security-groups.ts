@@ -69,7 +69,6 @@ const deleteSecurityGroup: Action = {
   },
 };
 
-/** An interface has it, or another group's rule refers to it. */
 function isNeeded(cloud: Cloud, group: SecurityGroup): boolean {
   const { instances, interfaces, securityGroups } = cloud.state;
   const placed = [...instances.values()].filter(({ state }) => state !== "terminated");
@@ -159,7 +158,6 @@ function groupView(cloud: Cloud, group: SecurityGroup): XmlObject {
   };
 }
 
-/** The group that comes with a VPC: its members may talk to each other, and to everybody else. */
 export function defaultGroup(vpcId: string, ipv6: boolean): SecurityGroup {
   const id = newId("sg");
   return {

@@ -12,7 +12,6 @@ export function tagSet(tags: ReadonlyMap<string, string>): Xml {
   return [...tags].map(([key, value]) => ({ key, value }));
 }
 
-/** The tags under `Tag.1.Key`, `Tag.1.Value`, checked by AWS's rules. */
 export function readTags(params: Params): [string, string][] {
   return params.list("Tag").map((tag) => {
     const key = tag.required("Key");
@@ -29,7 +28,6 @@ function checkTagKey(key: string): void {
   if (key.length > 127) throw invalidParameterValue("Tag key exceeds the maximum length of 127 characters");
 }
 
-/** All tags that `TagSpecification.n` of a creating call gives to one type of resource. */
 export function readTagSpecifications(params: Params, resourceType: string, name = "TagSpecification"): Tags {
   const tags: Tags = new Map();
   for (const specification of params.list(name)) {

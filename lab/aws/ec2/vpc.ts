@@ -6,7 +6,6 @@ import { defaultGroup } from "./security-groups.ts";
 
 type Network = Pick<State, "vpc" | "peers" | "subnets" | "networkAcls" | "aclAssociations" | "securityGroups">;
 
-/** A VPC that is peered with the first, without IPv6. Its subnets have its name. */
 export interface PeerVpc {
   readonly name: string;
   readonly cidr: string;

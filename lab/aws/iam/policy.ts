@@ -1,5 +1,4 @@
 export interface Question {
-  /** Such as `ec2:StopInstances`. */
   readonly action: string;
   /** An ARN; `*` where AWS can't restrict the action. */
   readonly resource: string;
@@ -40,7 +39,6 @@ export function decisionOn(policies: readonly PolicyDocument[], question: Questi
   return matching.some(({ Effect }) => Effect === "Allow") ? "allowed" : "implicitDeny";
 }
 
-/** Every condition key that some statement asks for, whatever it is about. */
 export function conditionKeys(policies: readonly PolicyDocument[]): string[] {
   const conditions = policies
     .flatMap(({ Statement }) => Statement)

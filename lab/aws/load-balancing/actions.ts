@@ -4,7 +4,6 @@ import { balancerActions, listenerActions } from "./balancers.ts";
 import { balancerAt, groupAt, listenerAt, pairs, readTags } from "./lookup.ts";
 import { targetActions, targetGroupActions } from "./target-groups.ts";
 
-/** What an ARN names: a load balancer, a listener or a target group. */
 function taggedAt(cloud: Cloud, arn: string): { readonly tags: Map<string, string> } {
   if (arn.includes(":targetgroup/")) return groupAt(cloud, arn);
   return arn.includes(":listener/") ? listenerAt(cloud, arn) : balancerAt(cloud, arn);

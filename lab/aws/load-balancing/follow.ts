@@ -60,7 +60,6 @@ export function followBalancers(cloud: Cloud): void {
   cloud.timers.every(lookEveryMs, arrange);
 }
 
-/** The zone that traffic is moved away from. */
 function shiftedFrom(cloud: Cloud, balancer: LoadBalancer): string | undefined {
   const shift = cloud.sabotage.isOn("shift-ignored") ? undefined : shiftOf(cloud, balancer);
   return (
@@ -156,7 +155,6 @@ const unused: Pick<Target, "state" | "reason" | "description"> = {
   description: "Target group is not configured to receive traffic from the load balancer",
 };
 
-/** @returns undefined before a node has reported */
 function mostOf(found: readonly TargetHealth[]): Pick<Target, "state" | "reason" | "description"> | undefined {
   const [unhealthy, healthy] = (["unhealthy", "healthy"] as const).map((state) =>
     found.filter((one) => one.state === state),

@@ -5,7 +5,6 @@ import type { Params } from "../protocol/params.ts";
 import type { Xml } from "../protocol/xml.ts";
 import type { Attributes, Listener, LoadBalancer, TargetGroup } from "./state.ts";
 
-/** @param path such as `targetgroup/web` */
 export const newArn = ({ region, accountId }: Cloud, path: string): string =>
   `arn:aws:elasticloadbalancing:${region}:${accountId}:${path}/${randomBytes(8).toString("hex")}`;
 

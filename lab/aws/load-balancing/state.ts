@@ -3,7 +3,6 @@ import { refill } from "../refill.ts";
 
 type Tags = Map<string, string>;
 
-/** A resource's attributes by key, such as `deregistration_delay.timeout_seconds`. */
 export type Attributes = Map<string, string>;
 
 export interface LoadBalancer {
@@ -14,7 +13,6 @@ export interface LoadBalancer {
   readonly scheme: "internal" | "internet-facing";
   readonly vpcId: string;
   readonly securityGroupIds: readonly string[];
-  /** One in each of its zones. */
   nodes: readonly NodePlace[];
   readonly attributes: Attributes;
   readonly tags: Tags;
@@ -40,7 +38,6 @@ export interface HealthCheck {
 }
 
 export interface Target {
-  /** An instance, or an address. */
   readonly id: string;
   readonly address: string;
   readonly port: number;
@@ -60,7 +57,6 @@ export interface TargetGroup {
   readonly targetType: "instance" | "ip";
   check: HealthCheck;
   readonly attributes: Attributes;
-  /** By their ids and ports. */
   readonly targets: Map<string, Target>;
   readonly tags: Tags;
 }

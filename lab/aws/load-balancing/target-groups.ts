@@ -30,7 +30,6 @@ const checkParameters = [
   "Matcher",
 ];
 
-/** The health check with a call's changes applied. */
 function readCheck(params: Params, before: HealthCheck): HealthCheck {
   const protocol = params.string("HealthCheckProtocol") ?? "HTTP";
   if (protocol !== "HTTP")
@@ -190,7 +189,6 @@ function namedIn(params: Params, group: TargetGroup): Named[] {
   }));
 }
 
-/** Where a target is. @throws `InvalidTarget` when it is nowhere in the VPC */
 function placeOf(
   { state }: Cloud,
   { id }: Named,

@@ -64,10 +64,8 @@ export function ec2Page<Item>(
   return pageOf(items, keyOf, params.integer("MaxResults", { min: 5, max: 1000 }) ?? 1000, params.string("NextToken"));
 }
 
-/** For each filter name, the values an item has under it; an item matches when one of them is asked for. */
 export type FilterTable<Item> = Readonly<Record<string, (item: Item) => readonly (string | undefined)[]>>;
 
-/** In all filters of a call. */
 const mostValues = 200;
 
 /** All filters must match, each with one of its values. `*` and `?` are wildcards unless escaped with a backslash. */

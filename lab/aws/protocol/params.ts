@@ -5,7 +5,6 @@ interface Node {
   readonly children: Map<string, Node>;
 }
 
-/** The parameters by name, each a string, a structure, or a list whose entries are named by their numbers. */
 export interface ParamTree {
   readonly [name: string]: string | ParamTree;
 }
@@ -67,7 +66,6 @@ export class Params {
     return value;
   }
 
-  /** Throws as `required` when the list has no entry. */
   requireList(name: string): void {
     if (this.#entries(name).length === 0) throw this.#missing(name);
   }
@@ -112,7 +110,6 @@ export class Params {
     );
   }
 
-  /** A nested structure; reads as empty when absent. */
   child(name: string): Params {
     const node = this.#node.children.get(name) ?? { children: new Map<string, Node>() };
     return new Params(this.protocol, node, `${this.#path}${name}.`);

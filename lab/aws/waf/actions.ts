@@ -123,7 +123,7 @@ function find<T extends Known>(things: ReadonlyMap<string, T>, { ARN, Id, Name }
   return found;
 }
 
-/** The same, for a change: the caller must have seen the previous one. */
+/** The caller must have seen the previous change. */
 function findToChange<T extends Known>(things: ReadonlyMap<string, T>, asked: Asked): T {
   const found = find(things, asked);
   if (found.lockToken === asked.LockToken) return found;
@@ -168,7 +168,6 @@ function rangesIn({ Addresses = [], IPAddressVersion = "IPV4" }: Asked): readonl
   return Addresses;
 }
 
-/** A web ACL's read-only fields. */
 const toldOnly = [
   "Capacity",
   "LabelNamespace",

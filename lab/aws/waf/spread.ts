@@ -16,11 +16,9 @@ interface Past {
   readonly settings: FirewallSettings | undefined;
 }
 
-/** The rules that each load balancer's nodes apply: web ACLs as they were a moment ago. */
 export class SpreadingRules {
   readonly #past = new Map<string, Past[]>();
 
-  /** @param index which of its nodes, from 0 */
   at(cloud: Cloud, balancer: LoadBalancer, index: number): FirewallSettings | undefined {
     const past = this.#past.get(balancer.arn) ?? [];
     this.#past.set(balancer.arn, past);

@@ -25,7 +25,6 @@ export interface IpSet extends Locked {
 export interface Waf {
   readonly acls: Map<string, WebAcl>;
   readonly ipSets: Map<string, IpSet>;
-  /** The ARN of the web ACL of each resource that has one. */
   readonly associations: Map<string, string>;
 }
 

@@ -50,7 +50,6 @@ function tokenFile(tokens: ClusterSecrets["tokens"]): string {
 interface ApiServerFacts {
   /** The 33 of Kubernetes 1.33. */
   readonly minor: number;
-  /** Client URLs of etcd's members, without TLS. */
   readonly etcd: readonly string[];
   readonly address: string;
   readonly port: number;
@@ -137,7 +136,6 @@ function clientFlags(
   };
 }
 
-/** As Go reads durations. */
 const duration = (ms: number): string => `${ms}ms`;
 
 function flags(values: Readonly<Record<string, string | number | boolean>>): string[] {

@@ -1,11 +1,9 @@
-/** The programs of a Kubernetes release that a master runs, each a file of this name in one folder. */
 export const kubePrograms = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 export type KubeProgram = (typeof kubePrograms)[number];
 
 export interface KubeAssets {
   /** Outside of the lab. */
   readonly folder: string;
-  /** Of its kube-apiserver, such as `v1.33.1`. */
   readonly version: string;
 }
 

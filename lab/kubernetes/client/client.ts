@@ -5,7 +5,6 @@ import { collectionPath, type Resource } from "./resources.ts";
 export type ClientOptions = ConnectionOptions;
 
 export interface Selection {
-  /** All namespaces when left out. */
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
@@ -25,7 +24,6 @@ export interface List<T> {
 
 export interface WatchOptions extends Selection {
   readonly resourceVersion: string;
-  /** After this long the server ends the watch. */
   readonly timeoutSeconds: number;
   readonly signal: AbortSignal;
 }
@@ -45,7 +43,6 @@ export type PatchType = "merge" | "json" | "strategic";
 export interface Client {
   get<T extends KubeObject>(resource: Resource<T>, at: ObjectReference): Promise<T>;
   list<T extends KubeObject>(resource: Resource<T>, options?: ListOptions): Promise<List<T>>;
-  /** @param object its namespace is where it is created */
   create<T extends KubeObject>(resource: Resource<T>, object: Draft<T>): Promise<T>;
   /** Puts the whole object; a conflict when it was changed since it was read. */
   update<T extends KubeObject>(resource: Resource<T>, object: T): Promise<T>;
@@ -56,7 +53,6 @@ export interface Client {
     patch: unknown,
     subresource?: string,
   ): Promise<T>;
-  /** Creates a subresource: the `token` of a service account, for example. */
   createSubresource(resource: Resource, at: ObjectReference, subresource: string, body: unknown): Promise<unknown>;
   /** Returns the object if it lingers, otherwise a Status. */
   delete(resource: Resource, at: ObjectReference, options?: DeleteOptions): Promise<unknown>;
@@ -68,7 +64,6 @@ export interface Client {
     resource: Resource<T>,
     options: WatchOptions,
   ): AsyncGenerator<WatchEvent<T>, void, undefined>;
-  /** Any other path, such as discovery. */
   raw(method: string, path: string, body?: unknown): Promise<unknown>;
   close(): void;
 }

@@ -4,14 +4,11 @@ import { messageOf } from "../../errors.ts";
 import type { KubeObject } from "../objects.ts";
 
 export interface ConnectionOptions {
-  /** Such as `https://10.200.1.30:6443`. */
   readonly server: string;
   readonly token: string;
-  /** The certificate authority of the server, PEM. */
   readonly ca: string;
   /** The name in its certificate, where that isn't the one in `server`. */
   readonly servername?: string;
-  /** Identifies the caller in the server's log. */
   readonly userAgent?: string;
   /** How long an answer may take; 10 s by default. Streams have no such limit. */
   readonly timeoutMs?: number;
@@ -26,7 +23,6 @@ export interface Call {
   readonly timeoutMs?: number;
 }
 
-/** HTTPS to one API server: a bearer token, keep-alive connections, JSON both ways. */
 export interface Connection {
   /** @throws ApiError for an error response, ConnectionError for none */
   call(call: Call): Promise<unknown>;
@@ -182,7 +178,6 @@ export function isAlreadyExists(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "AlreadyExists";
 }
 
-/** The object was changed by somebody else since it was read, or a precondition does not hold. */
 export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.code === 409 && error.reason !== "AlreadyExists";
 }

@@ -9,7 +9,6 @@ import { keyOf, type Resource } from "./resources.ts";
 export interface Handlers<T extends KubeObject> {
   added?(object: T): void;
   changed?(object: T, before: T): void;
-  /** @param object as it was last known */
   deleted?(object: T): void;
 }
 
@@ -17,7 +16,6 @@ export interface Handlers<T extends KubeObject> {
 export interface Informer<T extends KubeObject> {
   /** By `namespace/name`, or the name alone. */
   readonly store: ReadonlyMap<string, T>;
-  /** Fulfilled when the first list is in the store. */
   readonly synced: Promise<void>;
   /** Objects already in the store are reported to the handlers as added. */
   on(handlers: Handlers<T>): void;
@@ -27,7 +25,6 @@ export interface Informer<T extends KubeObject> {
 export interface InformerOptions extends Selection {
   /** Pauses before trying again, doubled each time; 200 ms to 1 s by default. */
   readonly backOff?: { readonly minMs: number; readonly maxMs: number };
-  /** How long one watch lasts; 5 to 10 minutes by default. */
   readonly watchSeconds?: () => number;
   readonly log?: (line: string) => void;
 }

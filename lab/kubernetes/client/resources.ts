@@ -10,9 +10,7 @@ import type {
   ServiceAccount,
 } from "../objects.ts";
 
-/** A resource of the API: where its objects are, and what they are called. `T` is the type of its objects. */
 export interface Resource<T extends KubeObject = KubeObject> {
-  /** Such as `v1` or `apps/v1`. */
   readonly apiVersion: string;
   readonly kind: string;
   readonly plural: string;
@@ -39,14 +37,12 @@ export const configMaps = defineResource<ConfigMap>("v1", "ConfigMap", "configma
 export const events = defineResource<KubeEvent>("v1", "Event", "events");
 export const leases = defineResource<Lease>("coordination.k8s.io/v1", "Lease", "leases");
 
-/** The path of a collection; of all namespaces when none is given. */
 export function collectionPath(resource: Resource, namespace?: string): string {
   const root = resource.apiVersion.includes("/") ? `/apis/${resource.apiVersion}` : `/api/${resource.apiVersion}`;
   const scope = resource.namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : "";
   return `${root}${scope}/${resource.plural}`;
 }
 
-/** The key of an object in a store: `namespace/name`, or the name alone. */
 export function keyOf(object: KubeObject): string {
   const { namespace, name } = object.metadata;
   return namespace ? `${namespace}/${name}` : name;

@@ -13,7 +13,6 @@ export interface AddressPool {
 export interface AddressPoolOptions {
   readonly ec2: QueryApi;
   readonly interfaceId: string;
-  /** Addresses that the interface has from before. */
   readonly initial: readonly string[];
   readonly cooldownMs: number;
   readonly log: (line: string) => void;

@@ -4,7 +4,6 @@ import { dirname } from "node:path";
 /** The output of one run of a container, in the runtimes' format: time, stream, `F` for a full line, text. */
 export interface ContainerLog {
   write(stream: "stdout" | "stderr", chunk: Buffer): void;
-  /** The container has ended; its followers are done. */
   end(): void;
   read(): LogLine[];
   /** Called with each line from now on, until the log ends or the returned function is called. */

@@ -9,7 +9,6 @@ export interface PodFacts {
   readonly zone: string;
 }
 
-/** Reads the data of a ConfigMap or a Secret; undefined when there is none of this name. */
 export type DataSource = (kind: "ConfigMap" | "Secret", name: string) => Promise<Record<string, string> | undefined>;
 
 export class ConfigError extends Error {
@@ -113,7 +112,6 @@ export function dataSource(client: Client, namespace: string): DataSource {
   };
 }
 
-/** A token for the pod's service account, bound to the pod. */
 export async function serviceAccountToken(
   client: Client,
   pod: Pod,

@@ -25,17 +25,14 @@ export interface KubeletOptions {
   readonly impatientClient: Client;
   readonly ec2: QueryApi;
   readonly node: NodeIdentity;
-  /** Addresses that the machine's interface has besides its own. */
   readonly secondaryAddresses: readonly string[];
   readonly timing: ClusterTiming;
-  /** The lab's folder in the trees of control groups. */
   readonly cgroup: string;
   readonly sabotage: KubeletContext["sabotage"];
   readonly log: (line: string) => void;
 }
 
 export interface Kubelet {
-  /** The pods on this node, by `namespace/name`. */
   pod(namespace: string, name: string): PodWorker | undefined;
 }
 

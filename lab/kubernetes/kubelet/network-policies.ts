@@ -11,7 +11,6 @@ export const networkPolicies = defineResource<NetworkPolicy>(
 );
 
 export interface PolicyAgent {
-  /** The pods of this node, or their addresses or labels, have changed. */
   changed(): void;
 }
 
@@ -99,13 +98,11 @@ export interface PolicyPod {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly address: string;
-  /** Its ports that have a name. */
   readonly ports: Readonly<Record<string, number>>;
 }
 
 interface PolicyWorld {
   readonly policies: readonly NetworkPolicy[];
-  /** The pods of this node, which the rules are for. */
   readonly local: readonly PolicyPod[];
   readonly pods: readonly PolicyPod[];
   readonly namespaces: readonly { readonly name: string; readonly labels: Readonly<Record<string, string>> }[];
@@ -153,7 +150,6 @@ function typesOf({ spec }: NetworkPolicy): readonly ("Ingress" | "Egress")[] {
   return spec.policyTypes ?? (spec.egress ? ["Ingress", "Egress"] : ["Ingress"]);
 }
 
-/** What a policy lets through, as matches. */
 function linesOf(policy: NetworkPolicy, type: "Ingress" | "Egress", pod: PolicyPod, world: PolicyWorld): string[] {
   const { peer } = directions[type];
   const rules =

@@ -16,7 +16,6 @@ export interface RegistrationOptions {
 }
 
 export interface Registration {
-  /** Resolves with the Node when the API has it. */
   readonly registered: Promise<Node>;
   close(): void;
 }

@@ -6,11 +6,9 @@ import { containersOf, initContainersOf } from "./spec.ts";
 import { messageOf } from "../../errors.ts";
 
 export interface PodResize {
-  /** What a container of the pod is given, whether it has started or not. */
   allocated(container: string): ResourceRequirements;
   /** Gives the containers what the newest spec asks for, where possible. @returns whether its status changed */
   look(pod: Pod): boolean;
-  /** What a status says of it; nothing when all is done. */
   conditions(): Pick<Condition, "type" | "status" | "reason" | "message">[];
 }
 
@@ -65,7 +63,6 @@ export function createPodResize({ first, allocatable, neighbours, containers }: 
     return undefined;
   }
 
-  /** Whether a container's enforced resources differ from its allocated ones. */
   function lags(): boolean {
     return [...containers].some(
       ([name, { view }]) =>

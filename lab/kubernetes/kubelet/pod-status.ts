@@ -28,7 +28,6 @@ export interface PodView {
   readonly hostIp: string;
   readonly podIp: string | undefined;
   readonly startTime: string;
-  /** Its network is there: containers may start. */
   readonly networkReady: boolean;
   readonly initialized: boolean;
   /** By name; missing where a container hasn't been looked at yet. */
@@ -36,7 +35,6 @@ export interface PodView {
   readonly initContainers: ReadonlyMap<string, ContainerView>;
   /** Nothing of it will start again. */
   readonly over: boolean;
-  /** What its containers are given, by name. */
   allocated(container: string): ResourceRequirements;
   readonly resize: readonly Pick<Condition, "type" | "status" | "reason" | "message">[];
 }
@@ -159,7 +157,6 @@ function containerStatus(
   };
 }
 
-/** Whether a status in the API matches the kubelet's, in all fields that the kubelet owns. */
 export function saysTheSame(theirs: PodStatus | undefined, own: PodStatus): boolean {
   if (theirs?.phase !== own.phase || (own.podIP !== undefined && theirs?.podIP !== own.podIP)) return false;
   const told = (status: PodStatus | undefined): string =>
@@ -180,7 +177,6 @@ export function saysTheSame(theirs: PodStatus | undefined, own: PodStatus): bool
   return told(theirs) === told(own) && states(theirs) === states(own);
 }
 
-/** Writes pod statuses to the API: the newest of each, in order, for as long as it takes. */
 export interface StatusWriter {
   put(pod: Pod, status: PodStatus): void;
   last(uid: string): PodStatus | undefined;

@@ -26,7 +26,6 @@ export interface PodWorker {
    * Ends it: its containers within their grace period, then its network, then its object. Only the first call counts.
    */
   terminate(graceSeconds: number): void;
-  /** Resolves when nothing of it is left. */
   readonly ended: Promise<void>;
 }
 

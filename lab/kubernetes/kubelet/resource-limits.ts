@@ -5,7 +5,6 @@ import { messageOf } from "../../errors.ts";
 import { readQuantity } from "../quantity.ts";
 import type { ContainerSpec } from "./spec.ts";
 
-/** Enforces the limits of one kubelet's containers, where the system allows it. */
 export interface ResourceLimits {
   /** @param run names this run of the container among all on the node. @returns undefined when nothing is enforced */
   hold(container: ContainerSpec, run: string): Cgroup | undefined;
@@ -51,7 +50,6 @@ export interface Cgroup {
   holds(limit: keyof Limits): boolean;
   /** Changes the limits that are enforced for the run. @throws the kernel's error */
   change(limits: Limits): void;
-  /** How many of its processes the kernel has killed because there was too little memory. */
   oomKills(): number;
   /**
    * To be called when the run has ended. Processes started from outside may need a moment more: then it is removed a
@@ -64,7 +62,6 @@ interface Group {
   readonly path: string;
   /** By the files that they are written to, in this order. An optional one is skipped if the kernel doesn't have it. */
   readonly settings: readonly { file: string; value: string; optional?: boolean }[];
-  /** Where the kernel counts its kills. */
   readonly counter: string | undefined;
   /** For version 2: the controllers that its ancestors must delegate. */
   readonly controllers: readonly string[];
@@ -80,7 +77,6 @@ const againMs = 2_000;
 /** The prefix of the files that enforce a limit, in both versions. */
 const prefixes: Readonly<Record<keyof Limits, string>> = { memoryBytes: "memory.", cpus: "cpu." };
 
-/** The limits that a container's spec sets; undefined when it sets none. */
 export function limitsOf(limits: Readonly<Record<string, string>> = {}): Limits | undefined {
   const amount = (name: string): number | undefined =>
     readQuantity(limits[name]) > 0 ? readQuantity(limits[name]) : undefined;

@@ -26,7 +26,6 @@ class Refusal extends Error {
   }
 }
 
-/** Serves what API servers pass on: logs of containers and programs run in them. */
 export async function serveKubelet(
   kubelet: Kubelet,
   { host, port, tls, log }: KubeletServerOptions,

@@ -1,6 +1,5 @@
 import type { Container, Pod } from "../objects.ts";
 
-/** The parts of a pod's spec that only its kubelet looks at. */
 export interface VolumeMount {
   name: string;
   mountPath: string;
@@ -46,7 +45,6 @@ export const initContainersOf = (pod: Pod): ContainerSpec[] => pod.spec.initCont
 /** `web-1_shop(8dea13ab-…)`: how kubelets refer to a pod. */
 export const inWords = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`;
 
-/** The seconds that a pod has to end by itself. */
 export function graceOf({ metadata, spec }: Pod): number {
   return metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? 30;
 }

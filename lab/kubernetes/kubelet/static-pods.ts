@@ -12,7 +12,6 @@ import { startPodWorker, type PodWorker } from "./pod-worker.ts";
 import { containersOf, graceOf, initContainersOf, volumesOf } from "./spec.ts";
 
 export interface StaticPods {
-  /** The one of this key, `namespace/name`, that runs or is ending. */
   running(key: string): Pod | undefined;
   keys(): string[];
 }
@@ -21,7 +20,6 @@ export interface StaticPodOptions {
   readonly context: KubeletContext;
   /** The workers of all pods of this kubelet, by uid: those of static pods are put into it. */
   readonly workers: Map<string, PodWorker>;
-  /** A static pod of this key has come or gone. */
   readonly changed: (key: string) => void;
 }
 
@@ -71,7 +69,6 @@ export function startStaticPods({ context, workers, changed }: StaticPodOptions)
 interface FolderOptions {
   readonly folder: string;
   readonly node: string;
-  /** All static pods that the folder asks for; called at the start and when that changes. */
   readonly changed: (pods: readonly Pod[]) => void;
   readonly signal: AbortSignal;
   readonly log: (line: string) => void;
@@ -82,7 +79,6 @@ const lookEveryMs = 500;
 interface Known {
   /** Distinguishes one version of a file from the next. */
   readonly stamp: string;
-  /** Undefined when no pod can be made of it. */
   readonly pod: Pod | undefined;
 }
 
@@ -216,21 +212,17 @@ function neededOfApi(pod: Pod): string | undefined {
 }
 
 interface Mirrors {
-  /** Something about the static pod of this key, or about its mirror, has changed. */
   look(key: string): void;
 }
 
 interface MirrorOptions {
   readonly client: Client;
   readonly node: string;
-  /** The static pod of this key that runs, or is about to. */
   readonly running: (key: string) => Pod | undefined;
-  /** The pod of this key that the API has. */
   readonly stored: (key: string) => Pod | undefined;
   readonly log: (line: string) => void;
 }
 
-/** Whether the API's pod is the mirror of this exact static pod. */
 export const isMirrorOf = (mirror: Pod, pod: Pod): boolean =>
   mirror.metadata.annotations?.[marks.mirror] === pod.metadata.annotations?.[marks.hash];
 

@@ -12,7 +12,6 @@ export interface VolumeSources {
    * outlives its pods.
    */
   readonly claims: string;
-  /** A token of the pod's service account. */
   token(audience: string | undefined, expirationSeconds: number | undefined): Promise<string>;
 }
 
@@ -110,7 +109,6 @@ async function dataFiles(
   });
 }
 
-/** Where a container sees the volumes. @throws ConfigError for a volume that the pod doesn't have */
 export function mountsOf(container: ContainerSpec, volumes: ReadonlyMap<string, string>): Mount[] {
   return (container.volumeMounts ?? []).map(({ name, mountPath, readOnly = false }) => {
     const folder = volumes.get(name);

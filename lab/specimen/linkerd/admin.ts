@@ -8,9 +8,6 @@ export interface Admin {
   readonly active: () => number;
 }
 
-/**
- * The admin server of the proxy: `/admin/ping` is 200 once it can serve, `/admin/metrics/prometheus` is for Prometheus.
- */
 export function createAdminServer({ metrics, directory, active }: Admin): Server {
   return createServer((request, response) => {
     const answer = (status: number, text: string): void => {
@@ -66,7 +63,6 @@ type Labels = Readonly<Record<string, string>>;
 export interface Metrics {
   count(name: string, labels?: Labels): void;
   observe(name: string, ms: number, labels?: Labels): void;
-  /** @param gauges values that are read at scrape time */
   text(gauges: readonly { readonly name: string; readonly labels: Labels; readonly value: number }[]): string;
 }
 

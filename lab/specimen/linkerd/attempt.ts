@@ -10,7 +10,6 @@ export interface Outgoing {
   readonly body: IncomingMessage | undefined;
 }
 
-/** Why there is no answer, as the metrics name it. */
 export type Failure =
   | "refused"
   | "unreachable"

@@ -6,7 +6,6 @@ import type { ConfigMap, Pod } from "../../kubernetes/objects.ts";
 export const configName = "linkerd-config";
 
 export const configKeys = {
-  /** It never retries a request. */
   noRetries: "no-retries",
   /** It doesn't start while a service has no endpoints: the bug of October 2017. */
   crashOnEmptyEndpoints: "crash-on-empty-endpoints",
@@ -48,9 +47,6 @@ export const delayAnnotations = {
 } as const;
 
 interface Delays {
-  /**
-   * How long a request for this service (`accounts.bank`) is held back, in milliseconds; drawn afresh for each request.
-   */
   forRequest(service: string): number;
   close(): void;
 }
@@ -106,7 +102,6 @@ export function followDelays(client: Client, namespace: string, name: string, lo
   };
 }
 
-/** Undefined if it is invalid. */
 function readDelay(text: string): Asked | undefined {
   try {
     const { ms, services, percent } = JSON.parse(text) as Partial<Asked>;

@@ -8,11 +8,9 @@ import {
   type FailureAccrualOptions,
 } from "./failure-accrual.ts";
 
-/** Where services are: follows their Endpoints, and keeps a balancer for each that was asked for. */
 export interface Directory {
   /** A service that isn't there has a balancer without endpoints. */
   balancerOf(destination: Destination): Balancer;
-  /** All that were asked for, by `service.namespace` with their port. */
   balancers(): ReadonlyMap<string, Balancer>;
 }
 
@@ -81,7 +79,6 @@ interface Destination {
 
 export interface Target {
   readonly destination: Destination;
-  /** What the service gets as its Host header. */
   readonly authority: string;
   /** The origin form of the address: path and query. */
   readonly path: string;
@@ -158,7 +155,6 @@ function lessLoaded(endpoints: readonly Endpoint[]): Endpoint | undefined {
 
 /** One address of a service: its connections, its requests in flight, and its circuit breaker. */
 export interface Endpoint {
-  /** `10.200.1.40:8080` */
   readonly address: string;
   readonly host: string;
   readonly port: number;
@@ -171,7 +167,6 @@ export interface Endpoint {
 
 export interface EndpointOptions {
   readonly accrual: FailureAccrualOptions;
-  /** Idle connections that are kept. */
   readonly mostIdle: number;
   /** After this time an idle connection is closed: before the service does so itself. */
   readonly idleMs: number;

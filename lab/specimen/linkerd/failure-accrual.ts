@@ -1,6 +1,5 @@
 export interface FailureAccrualOptions {
   readonly failures: number;
-  /** The pause before a dead one is tried again: the first, and the longest. */
   readonly backOff: { readonly minMs: number; readonly maxMs: number };
 }
 

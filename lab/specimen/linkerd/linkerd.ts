@@ -17,9 +17,7 @@ export interface LinkerdOptions
     Pick<ProxyOptions, "namespace" | "budget" | "totalTimeoutMs" | "connectTimeoutMs" | "attemptTimeoutMs">,
     EndpointOptions {
   readonly client: Client;
-  /** Where its own pods are, and its ConfigMap. */
   readonly ownNamespace: string;
-  /** Its own pod, whose annotations it follows; undefined: none. */
   readonly podName?: string | undefined;
   readonly host: string;
   /** 0: any free port. */

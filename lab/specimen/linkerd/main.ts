@@ -10,7 +10,6 @@ import { usualRetryBudget } from "./retry-budget.ts";
 const { values } = parseArgs({
   options: {
     namespace: { type: "string", default: "default" },
-    /** How long a dead endpoint is left alone, at first and at the longest. */
     "backoff-min-ms": { type: "string", default: String(usualFailureAccrual.backOff.minMs) },
     "backoff-max-ms": { type: "string", default: String(usualFailureAccrual.backOff.maxMs) },
     "total-timeout-ms": { type: "string", default: "10000" },
@@ -27,7 +26,6 @@ const log = (line: string): void => void process.stdout.write(`linkerd: ${line}\
 const { KUBERNETES_SERVICE_HOST: apiHost = "kubernetes.default.svc", KUBERNETES_SERVICE_PORT: apiPort = "443" } =
   process.env;
 
-/** How long requests in flight get when the pod is terminated. */
 const drainMs = 2_000;
 
 const start = (): Promise<Linkerd> =>

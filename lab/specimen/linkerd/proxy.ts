@@ -26,7 +26,6 @@ export interface ProxyOptions extends AttemptTimeouts {
   readonly isWithoutRetries: () => boolean;
   readonly needsDns: () => boolean;
   readonly isOneLine: () => boolean;
-  /** How long a request for a service is held back before it is sent, in milliseconds. */
   readonly delayOf: (service: string) => number;
 }
 
@@ -77,11 +76,9 @@ interface Routing {
   readonly response: ServerResponse;
   readonly target: Target;
   readonly balancer: Balancer;
-  /** Its name in metrics. */
   readonly service: string;
   readonly budget: RetryBudget;
   readonly options: ProxyOptions;
-  /** Waits this long, and for the requests ahead of it. */
   readonly holdBack: (delayMs: number) => Promise<void>;
 }
 
@@ -239,7 +236,6 @@ const deadlineHeader = "l5d-ctx-deadline";
 interface Deadline {
   /** How much time is left; never more than the total timeout. */
   readonly leftMs: number;
-  /** For the next hop. */
   readonly header: string;
 }
 
@@ -268,7 +264,6 @@ function traceHeaders(given: IncomingHttpHeaders): Record<string, string> {
   return { ...made, "l5d-reqid": trace.slice(-16) };
 }
 
-/** The trace id, in hex; undefined when no header has it. */
 function traceOf(given: IncomingHttpHeaders): string | undefined {
   const { "x-b3-traceid": b3, traceparent, "l5d-ctx-trace": linkerd } = given;
   if (typeof b3 === "string" && /^(?:[0-9a-f]{16}|[0-9a-f]{32})$/.test(b3)) return b3;

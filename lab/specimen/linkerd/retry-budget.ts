@@ -3,7 +3,6 @@ export interface RetryBudgetOptions {
   readonly minRetriesPerSec: number;
   /** And this share of the requests: 0.2 is one in five. */
   readonly percentCanRetry: number;
-  /** How long a request counts. */
   readonly ttlMs: number;
 }
 
@@ -12,9 +11,7 @@ export const usualRetryBudget: RetryBudgetOptions = { minRetriesPerSec: 10, perc
 
 /** Keeps retries from becoming most of the load on a service that is in trouble. */
 export interface RetryBudget {
-  /** A request came, for the first time. */
   deposit(nowMs: number): void;
-  /** @returns false when there is none left */
   withdraw(nowMs: number): boolean;
 }
 

@@ -3,7 +3,6 @@ import { notFound, type Service, type Surroundings } from "./service.ts";
 /** What can be reached from outside, by the first part of the path. */
 const routes = ["accounts", "cards", "pots", "feed", "payments"];
 
-/** The request and response headers that are passed on. */
 const passed = {
   up: ["content-type", "idempotency-key", "accept"],
   down: ["content-type", "x-served-by", "x-version", "idempotent-replayed", "l5d-err"],

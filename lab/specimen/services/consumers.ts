@@ -40,7 +40,6 @@ export function paymentIn(text: string): { readonly id: string; readonly account
 interface ConsumeOptions {
   readonly topic: string;
   readonly group: string;
-  /** How often it processes new events. */
   readonly everyMs: number;
   /** @throws Unfit for an event that it can never process */
   take(text: string, bus: EventBus): Promise<void>;

@@ -47,7 +47,6 @@ export const feed = ({ mesh, events }: Surroundings): Service => {
 
 const jsonOf = ({ body }: MeshAnswer): unknown => JSON.parse(body.toString());
 
-/** @returns undefined for an event that is not a payment */
 function paidIn(text: string): Paid | undefined {
   try {
     const { account, amountPence } = JSON.parse(text) as Partial<Paid>;

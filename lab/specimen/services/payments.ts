@@ -51,7 +51,6 @@ export const payments = ({ mesh, events }: Surroundings): Service => {
   };
 };
 
-/** @returns undefined when it isn't one */
 function paymentIn(body: Buffer): Payment | undefined {
   let given: Partial<Payment> | null;
   try {

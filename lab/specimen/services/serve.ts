@@ -7,7 +7,6 @@ export interface ServeOptions {
   readonly host: string;
   /** 0: any free port. */
   readonly port: number;
-  /** Identifies this pod in its responses. */
   readonly pod: string;
   readonly version: string;
   readonly log: (line: string) => void;
@@ -23,7 +22,6 @@ const mostBodyBytes = 65_536;
 /** Requests still in flight after this time are cut off. */
 const finishMs = 2_000;
 
-/** Serves a service over HTTP, with `/healthz` beside it. */
 export async function serve(service: Service, { host, port, pod, version, log }: ServeOptions): Promise<Served> {
   let draining = false;
 
@@ -81,7 +79,6 @@ export async function serve(service: Service, { host, port, pod, version, log }:
   };
 }
 
-/** @returns undefined when it is too long */
 async function bodyOf(incoming: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
@@ -92,7 +89,6 @@ async function bodyOf(incoming: IncomingMessage): Promise<Buffer | undefined> {
   return sizeBytes > mostBodyBytes ? undefined : Buffer.concat(chunks);
 }
 
-/** @returns undefined for a path that isn't well formed */
 function segmentsOf(path: string): Asked["segments"] | undefined {
   try {
     return path.split("?")[0]!.split("/").filter(Boolean).map(decodeURIComponent);

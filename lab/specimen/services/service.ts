@@ -34,7 +34,6 @@ export interface EventSurroundings {
   use(work: (bus: EventBus) => Promise<void>): void;
   readonly wrong: ReadonlySet<Wrong>;
   readonly log: (line: string) => void;
-  /** Called before the process ends. */
   onEnd(finish: () => Promise<void>): void;
 }
 
@@ -68,7 +67,6 @@ export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }
 
-/** What has to go from hop to hop: deadline and trace. */
 const isContext = (name: string): boolean =>
   name.startsWith("l5d-ctx-") || name.startsWith("x-b3-") || name === "traceparent" || name === "tracestate";
 
@@ -113,7 +111,6 @@ export function createMesh(proxy: { readonly host: string; readonly port: number
 /** Every possible account exists: its data is derived from its number, the same in every pod. */
 export const isAccount = (id: string | undefined): id is string => id !== undefined && /^acc_[a-z0-9]{1,32}$/.test(id);
 
-/** @returns a whole number from 0 up to, but excluding, `below` */
 export function numberFrom(text: string, below: number): number {
   return createHash("sha256").update(text).digest().readUInt32BE() % below;
 }

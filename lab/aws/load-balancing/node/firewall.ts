@@ -8,7 +8,6 @@ export interface FieldToMatch {
   readonly Method?: object;
 }
 
-/** When a rule matches, in WAFv2's terms: exactly one of these. */
 export interface Statement {
   readonly ByteMatchStatement?: {
     /** Base64. */
@@ -38,7 +37,6 @@ export interface FirewallRule {
 
 export interface FirewallSettings {
   readonly blocks: boolean;
-  /** In the order in which they are tried. */
   readonly rules: readonly FirewallRule[];
   /** Ranges of addresses, by the ARNs of IP sets. */
   readonly ipSets: Readonly<Record<string, readonly string[]>>;
@@ -76,7 +74,6 @@ const usualWindowSeconds = 300;
 /** The web application firewall of one node. It remembers each address's request rate, even when its rules change. */
 export class Firewall {
   readonly #now: () => number;
-  /** The times of the requests that a rate-based rule counts, by rule name and address. */
   readonly #came = new Map<string, number[]>();
   #settings: FirewallSettings | undefined;
   #ipSets = new Map<string, BlockList>();
@@ -92,7 +89,6 @@ export class Firewall {
     for (const key of this.#came.keys()) if (!names.has(key.split(" ")[0]!)) this.#came.delete(key);
   }
 
-  /** Whether a request is blocked: by the first rule that matches and decides, or else by the default action. */
   blocks(request: Judged): boolean {
     if (!this.#settings) return false;
     for (const { Name, Statement, Action } of this.#settings.rules) {

@@ -21,7 +21,6 @@ const connectMs = 10_000;
 const idleMs = 60_000;
 
 export interface BalancerNode {
-  /** Applies these settings. Resolves once it listens on the right ports. */
   apply(settings: NodeSettings): Promise<void>;
   health(): NodeHealth;
   close(): void;
@@ -42,7 +41,6 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
   const servers = new Map<number, Server>();
   const pools = new Map<string, Agent>();
   let settings: NodeSettings = { zone: "", listeners: [], groups: {}, keepsDead: false };
-  /** The targets that get requests, health aside. */
   let inRotation: ReadonlyMap<string, readonly TargetSettings[]> = new Map();
   let turn = 0;
 
@@ -171,7 +169,6 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
   };
 }
 
-/** The load balancer's own response, in AWS's wording. */
 function own(status: number, words: string): FixedAnswer {
   const said = `${status} ${words}`;
   return {

@@ -22,7 +22,6 @@ export interface CheckSettings {
   readonly port: number | undefined;
   readonly everyMs: number;
   readonly timeoutMs: number;
-  /** How many consecutive results change the state. */
   readonly healthyAfter: number;
   readonly unhealthyAfter: number;
   /** Such as `200`, `200,204` or `200-299`. */
@@ -31,7 +30,6 @@ export interface CheckSettings {
 
 export interface GroupSettings {
   readonly check: CheckSettings;
-  /** Whether a node also sends to targets of other zones. */
   readonly crossesZones: boolean;
   readonly targets: readonly TargetSettings[];
 }
@@ -54,7 +52,6 @@ export interface NodeSettings {
   readonly groups: Readonly<Record<string, GroupSettings>>;
   /** The zone whose targets get no requests, if other zones have healthy ones. */
   readonly awayFrom?: string;
-  /** Set when a web ACL protects the load balancer. */
   readonly firewall?: FirewallSettings;
   /** Sabotage: a target that once got requests keeps getting them, even when dead or deregistered. */
   readonly keepsDead: boolean;
@@ -67,7 +64,6 @@ export interface TargetHealth {
   readonly description?: string;
 }
 
-/** By {@link targetKey}. */
 export type NodeHealth = Readonly<Record<string, TargetHealth>>;
 
 export const targetKey = (group: string, { address, port }: Pick<TargetSettings, "address" | "port">): string =>

@@ -7,10 +7,8 @@ import type { Mount } from "../runtime/root-folder.ts";
 import type { ContainerSpec } from "../spec.ts";
 import type { ContainerView } from "../pod-status.ts";
 
-/** What is needed to run a program in a running container. */
 export interface Inside {
   readonly first: number;
-  /** Files of its control groups by which a program joins them. */
   readonly joins: readonly string[];
   readonly root: string;
   readonly env: Readonly<Record<string, string>>;
@@ -29,7 +27,6 @@ export interface ContainerHost {
   readonly hostname: string;
   readonly hosts: string;
   readonly restartPolicy: string;
-  /** What the API knew of the container before this kubelet started. */
   before(container: string): ContainerStatus | undefined;
   environment(container: ContainerSpec): Promise<Record<string, string>>;
   mounts(container: ContainerSpec): Mount[];
@@ -39,7 +36,6 @@ export interface ContainerHost {
 export interface Run {
   readonly process: ContainerProcess;
   readonly inside: Omit<Inside, "first">;
-  /** What enforces its limits, if anything does. */
   readonly cgroup: Cgroup | undefined;
 }
 

@@ -23,13 +23,10 @@ export interface RunningContainer {
   readonly view: ContainerView;
   /** Resolves when it has ended for good: its pod won't start it again, or it was stopped. */
   readonly ended: Promise<void>;
-  /** Stops it, giving it the grace period to exit by itself. */
   stop(graceSeconds: number): Promise<void>;
-  /** Why it can't be given other resources while it runs; undefined when it can. */
   obstacleTo(resources: ResourceRequirements): string | undefined;
   /** Changes its resources: for the current run if there is one, or else for the next. @throws the kernel's error */
   resize(resources: ResourceRequirements): void;
-  /** What is needed to run a program in it; undefined while it doesn't run. */
   inside(): Inside | undefined;
   log(previous: boolean): ContainerLog | undefined;
 }
@@ -187,13 +184,11 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
 const waitingMessage = ({ state }: ContainerView): { message?: string } =>
   state.waiting?.message === undefined ? {} : { message: state.waiting.message };
 
-/** A duration as Go writes it: `10s`, `2m40s`. */
 function inGo(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
 }
 
-/** Asks the running process to exit, and kills it when the grace period is over. */
 async function endRun(parts: ContainerParts, graceSeconds: number): Promise<void> {
   const process = parts.current()?.process;
   if (!process) return;
@@ -250,7 +245,6 @@ async function awaitImage({ spec, host, ending, tell, show }: ContainerParts): P
 const resizable = ["cpu", "memory"] as const;
 const limitOf: Readonly<Record<(typeof resizable)[number], keyof Limits>> = { cpu: "cpus", memory: "memoryBytes" };
 
-/** Whether a container would have other limits or requests. */
 function isChanged(spec: ContainerSpec, next: ResourceRequirements): boolean {
   return changed(spec, next, "limits").length > 0 || changed(spec, next, "requests").length > 0;
 }

@@ -14,7 +14,6 @@ export interface ProcessSpec {
   /** The file of the PID namespace that it shares with the pod's other containers; undefined: it has its own. */
   readonly processes: string | undefined;
   readonly hostname: string;
-  /** Files of control groups by which it joins them. */
   readonly joins: readonly string[];
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -28,7 +27,6 @@ export interface Exit {
 }
 
 export interface ContainerProcess {
-  /** Resolves when nothing of it runs any more. */
   readonly ended: Promise<Exit>;
   /** The id of its first process on this node; undefined when it has just ended. */
   first(): number | undefined;
@@ -141,7 +139,6 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
 
 interface ExecSpec {
   readonly first: number;
-  /** Files of the container's control groups by which it joins them. */
   readonly joins: readonly string[];
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -150,7 +147,6 @@ interface ExecSpec {
   readonly tty: boolean;
 }
 
-/** Starts a program in a running container: in its namespaces and its root. It ends with the kubelet. */
 export function startExec({ first, joins, argv, env, workingDir, tty }: ExecSpec): ChildProcess {
   const inside = [programPath("env"), "-C", workingDir, ...argv];
   // `script` gives it a terminal; its own record of the session goes nowhere.
@@ -174,7 +170,6 @@ export function startExec({ first, joins, argv, env, workingDir, tty }: ExecSpec
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 export interface PodProcesses {
-  /** The file of their PID namespace. */
   readonly path: string;
   end(): void;
 }

@@ -7,7 +7,6 @@ export interface PodNetwork {
   readonly address: string;
   /** The file that is the namespace; it keeps it alive when nothing runs in it. */
   readonly path: string;
-  /** The node's end of the pod's cable. */
   readonly device: string;
 }
 
@@ -22,7 +21,6 @@ export function prepareNode(): void {
   for (const scope of ["all", "default"]) writeFileSync(`/proc/sys/net/ipv4/conf/${scope}/send_redirects`, "0");
 }
 
-/** @param uid the pod's */
 export async function createPodNetwork(uid: string, address: string): Promise<PodNetwork> {
   const name = namespaceOf(uid);
   const network = { address, path: `${folder}/${name}`, device: deviceOf(uid) };
@@ -68,7 +66,6 @@ const deviceOf = (uid: string): string => `eni${createHash("sha256").update(uid)
 /** Locally administered, and not multicast. */
 const newMac = (): string => ["02", ...[...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 
-/** The names of network namespaces that pods have left, by the pods' uids. */
 export function leftNetworks(): string[] {
   try {
     return readdirSync(folder).flatMap((name) => (name.startsWith("pod-") ? [name.slice("pod-".length)] : []));

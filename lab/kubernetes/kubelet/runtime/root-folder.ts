@@ -19,7 +19,6 @@ export interface Mount {
 }
 
 export interface RootSpec {
-  /** The container's own folder; its root and its mount table are made in it. */
   readonly folder: string;
   readonly hosts: string;
   readonly hostname: string;
@@ -27,7 +26,6 @@ export interface RootSpec {
   readonly mounts: readonly Mount[];
 }
 
-/** The root of a container before it runs: a folder, and what has to be mounted into it. */
 export interface Root {
   readonly path: string;
   /** In the form of fstab, for `mount -a -T`. */
@@ -105,7 +103,6 @@ export function makeRoot({ folder, hosts, hostname, files, mounts }: RootSpec): 
   return { path: root, mountTable };
 }
 
-/** Creates a mount point of the same kind as its source. */
 function place({ source, target, readOnly }: Mount, root: string): string {
   // The path may lead through a link of the root's own, such as /var/run, which mustn't lead out of it.
   const path = join(root, target.replace(/^\/var\/run\//, "/run/"));
