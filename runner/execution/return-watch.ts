@@ -11,7 +11,7 @@ import {
 import type { Absence, EntryBodies, RunNote } from "../journal/index.ts";
 import { needsOf, workloadKey, type Kinds } from "../kinds/index.ts";
 import { discover, namespacesHit } from "../planning/index.ts";
-import { isDenied, KubernetesFailure, type V1Job, type World } from "../platform/index.ts";
+import { isDenied, KubernetesFailure, resources, type V1Job, type World } from "../platform/index.ts";
 import { noteFact, type Recording } from "./record.ts";
 
 /** Each check lists the whole platform, which may be large. */
@@ -87,7 +87,7 @@ export class ReturnWatch {
       const [now, ofFaults, ...others] = await Promise.all([
         discover(world, clock, needs, signal),
         missing(signal),
-        jobs,
+        resources.jobs,
         refreshes,
       ]);
       const absent = [
@@ -216,8 +216,6 @@ function onNodes(hit: readonly Target[], { pods }: Cluster): string[] {
     workload !== undefined && nodes.has(node ?? "") ? [workloadKey({ namespace, workload })] : [],
   );
 }
-
-const jobs = { base: "/apis/batch/v1", name: "jobs" };
 
 /**
  * The Jobs that lost a pod and gave up: only their owners know whether a rerun is safe.

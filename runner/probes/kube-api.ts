@@ -4,11 +4,12 @@ import { ExpectedError, messageOf, slackMs, type Answer } from "../core/index.ts
 import { defineProbe, inOwnNamespace, ownNamespace, type ProbeContext } from "../kinds/index.ts";
 import {
   inFewWords,
-  isGone,
   isPassing,
   KubernetesFailure,
+  requestFor,
+  resources,
+  unlessGone,
   type KubernetesConnection,
-  type KubernetesRequest,
 } from "../platform/index.ts";
 import { annotationOf, environmentKey, ownershipTagKeys } from "../undoing/index.ts";
 import { requireKubernetes, requireNamespace } from "./shared/watches.ts";
@@ -99,22 +100,13 @@ const leftLease = z.object({ namespace: z.string().regex(/^[\w-]+$/), lease: z.s
 
 /** Its name includes the run id, so it can't be anyone else's. */
 async function removeLease(connection: KubernetesConnection, namespace: string, name: string): Promise<string> {
-  try {
-    await connection.request(
-      { verb: "delete", resource: "leases", namespace, name, path: `${leasesIn(namespace)}/${name}`, method: "DELETE" },
-      { deadlineMs: cleanDeadlineMs },
-    );
-  } catch (error) {
-    if (!isGone(error)) throw error;
-  }
+  const request = requestFor("delete", { resource: resources.leases, namespace, name });
+  await unlessGone(connection.request(request, { deadlineMs: cleanDeadlineMs }));
   return `deleted the Lease ${name} in namespace ${namespace}`;
 }
 
 const removal = (namespace: string, name: string): string =>
   `kubectl -n ${quoted(namespace)} delete lease ${quoted(name)}`;
-
-const leasesIn = (namespace: string): string =>
-  `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`;
 
 async function answered(call: () => Promise<unknown>): Promise<Answer> {
   try {
@@ -127,20 +119,13 @@ async function answered(call: () => Promise<unknown>): Promise<Answer> {
 
 /** The calls on the Lease. Reads and writes go to etcd: an answer from the API server's cache would prove little. */
 function leaseCalls(connection: KubernetesConnection, namespace: string, { run, name, clock, world }: ProbeContext) {
-  const folder = leasesIn(namespace);
   // A DNS subdomain: at most 253 lowercase letters, digits, '-' and '.', starting and ending with a letter or digit.
   const id = `firedrill-${run.id}-${name}`
     .toLowerCase()
     .replaceAll(/[^a-z0-9-]/g, "-")
     .slice(0, 253)
     .replace(/-+$/, "");
-  const call = (verb: string): Pick<KubernetesRequest, "verb" | "resource" | "namespace" | "name" | "path"> => ({
-    verb,
-    resource: "leases",
-    namespace,
-    name: id,
-    path: `${folder}/${id}`,
-  });
+  const lease = { resource: resources.leases, namespace, name: id };
   let writes = 0;
   const body = () => {
     writes += 1;
@@ -164,21 +149,13 @@ function leaseCalls(connection: KubernetesConnection, namespace: string, { run, 
         metadata: { name: id, namespace, annotations },
         spec: body(),
       };
-      await connection.request(
-        { ...call("create"), path: folder, method: "POST", body: object },
-        { deadlineMs: openDeadlineMs },
-      );
+      await connection.request({ ...requestFor("create", lease), body: object }, { deadlineMs: openDeadlineMs });
     },
-    read: (signal: AbortSignal, deadlineMs: number) => connection.request(call("get"), { signal, deadlineMs }),
+    read: (signal: AbortSignal, deadlineMs: number) =>
+      connection.request(requestFor("get", lease), { signal, deadlineMs }),
     write: (signal: AbortSignal, deadlineMs: number) =>
       connection.request(
-        {
-          ...call("patch"),
-          isProbing: true,
-          method: "PATCH",
-          contentType: "application/merge-patch+json",
-          body: { spec: body() },
-        },
+        { ...requestFor("patch", lease), isProbing: true, body: { spec: body() } },
         { signal, deadlineMs },
       ),
   };

@@ -20,7 +20,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import { listed, messageOf, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { Fault, Kinds } from "../kinds/index.ts";
-import { anyMember, resources, type KubernetesObject, type Resource, type World } from "../platform/index.ts";
+import { anyMember, resources, type KubernetesObject, type World } from "../platform/index.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
 import { environmentIn, secretPrefix, type SecretName } from "./watchdog/secret.ts";
 
@@ -378,7 +378,6 @@ interface Secret extends KubernetesObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-const secrets: Resource = { base: "/api/v1", name: "secrets" };
 const sharedSchema = z.object({
   name: z.string(),
   lock: z.object({ lease: z.object({ namespace: z.string(), name: z.string() }) }),
@@ -406,14 +405,14 @@ export async function deleteLeftSecrets(world: World): Promise<readonly LeftSecr
   };
   let found: readonly (LeftSecret & { readonly uid: string })[];
   try {
-    found = await client.all(secrets, { namespace }, keep);
+    found = await client.all(resources.secrets, { namespace }, keep);
   } catch (error) {
     return messageOf(error);
   }
   return Promise.all(
     found.map(async ({ uid, ...left }) => {
       try {
-        await client.remove({ resource: secrets, namespace, name: left.name }, uid);
+        await client.remove({ resource: resources.secrets, namespace, name: left.name }, uid);
         return left;
       } catch (error) {
         return { ...left, failure: messageOf(error) };

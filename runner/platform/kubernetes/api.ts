@@ -24,6 +24,8 @@ export const resources = {
   nodes: { base: "/api/v1", name: "nodes" },
   pods: { base: "/api/v1", name: "pods", unread: podParts },
   services: { base: "/api/v1", name: "services" },
+  secrets: { base: "/api/v1", name: "secrets" },
+  jobs: { base: "/apis/batch/v1", name: "jobs" },
   deployments: { base: "/apis/apps/v1", name: "deployments" },
   statefulsets: { base: "/apis/apps/v1", name: "statefulsets" },
   daemonsets: { base: "/apis/apps/v1", name: "daemonsets" },
@@ -54,20 +56,32 @@ export interface ObjectRef {
   readonly name: string;
 }
 
-const methods = { get: "GET", list: "GET", watch: "GET", create: "POST", patch: "PATCH", delete: "DELETE" } as const;
+const methods = {
+  get: "GET",
+  list: "GET",
+  watch: "GET",
+  create: "POST",
+  update: "PUT",
+  patch: "PATCH",
+  delete: "DELETE",
+} as const;
 
+/** The request for a verb on a collection, on one object, or on its subresource. A patch is a merge patch. */
 export function requestFor(
   verb: keyof typeof methods,
   { resource, namespace, name }: Omit<ObjectRef, "name"> & { readonly name?: string },
   subresource?: string,
 ): KubernetesRequest {
+  // A new object is posted to its collection.
+  const object = verb === "create" && subresource === undefined ? undefined : name;
   return {
     verb,
     resource: subresource === undefined ? resource.name : `${resource.name}/${subresource}`,
     namespace,
     name,
     method: methods[verb],
-    path: pathOf(resource, namespace, name, subresource),
+    path: pathOf(resource, namespace, object, subresource),
+    ...(verb === "patch" && { contentType: "application/merge-patch+json" }),
   };
 }
 
@@ -143,10 +157,9 @@ export async function mayWe(
   };
   const { status } = await connection.request<V1SelfSubjectAccessReview>(
     {
-      verb: "create",
-      resource: "selfsubjectaccessreviews",
-      method: "POST",
-      path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+      ...requestFor("create", {
+        resource: { base: "/apis/authorization.k8s.io/v1", name: "selfsubjectaccessreviews" },
+      }),
       body: { apiVersion: "authorization.k8s.io/v1", kind: "SelfSubjectAccessReview", spec: { resourceAttributes } },
     },
     options,
@@ -167,10 +180,7 @@ export async function versionOf(connection: KubernetesConnection, options?: Call
 export async function whoAreWe(connection: KubernetesConnection, options?: CallOptions): Promise<string | undefined> {
   const { status } = await connection.request<V1SelfSubjectReview>(
     {
-      verb: "create",
-      resource: "selfsubjectreviews",
-      method: "POST",
-      path: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
+      ...requestFor("create", { resource: { base: "/apis/authentication.k8s.io/v1", name: "selfsubjectreviews" } }),
       body: { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" },
     },
     options,

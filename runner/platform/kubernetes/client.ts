@@ -1,7 +1,7 @@
 import type { V1ObjectMeta, V1Pod, V1ReplicaSet } from "@kubernetes/client-node";
 import type { Cluster, Namespace, Node, Workload } from "../../core/index.ts";
 import type { ExecResult, ExecTarget } from "./exec.ts";
-import { isGone } from "./failure.ts";
+import { unlessGone } from "./failure.ts";
 import type { KubernetesEnvironment } from "./config.ts";
 import { openKubernetes, type CallOptions, type KubernetesConnection, type KubernetesOptions } from "./connection.ts";
 import { listAll } from "./list.ts";
@@ -166,10 +166,8 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
 
     find: (ref, options) => unlessGone(connection.request(requestFor("get", ref), options)),
     all,
-    merge(ref, body, { dryRun = false, ...options } = {}) {
-      const contentType = "application/merge-patch+json";
-      return connection.request({ ...requestFor("patch", ref), body, contentType, ...asDryRun(dryRun) }, options);
-    },
+    merge: (ref, body, { dryRun = false, ...options } = {}) =>
+      connection.request({ ...requestFor("patch", ref), body, ...asDryRun(dryRun) }, options),
     create: (resource, namespace, body, options) =>
       connection.request({ ...requestFor("create", { resource, namespace }), body }, options),
     remove: (ref, uid, options) => unlessGone(remove(ref, uid, options)),
@@ -209,13 +207,4 @@ function refOf({ namespace, name }: Omit<PodRef, "uid">): ObjectRef {
 
 function asDryRun(dryRun: boolean) {
   return dryRun ? { query: { dryRun: "All" } } : {};
-}
-
-async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (isGone(error)) return undefined;
-    throw error;
-  }
 }

@@ -262,3 +262,13 @@ export function skewInWords(aheadMs: number): string | undefined {
   if (Math.abs(aheadMs) < worthTellingMs) return undefined;
   return `its clock is ${formatDuration(Math.round(Math.abs(aheadMs) / 1_000) * 1_000)} ${aheadMs > 0 ? "ahead of" : "behind"} this machine's`;
 }
+
+/** The result of a call; undefined if its object doesn't exist. */
+export async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (isGone(error)) return undefined;
+    throw error;
+  }
+}

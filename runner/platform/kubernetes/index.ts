@@ -14,6 +14,7 @@ export {
   groupOf,
   mayWe,
   ownerOf,
+  requestFor,
   resources,
   versionOf,
   whereToList,
@@ -35,6 +36,7 @@ export {
   isPassing,
   KubernetesFailure,
   pauseAfter,
+  unlessGone,
 } from "./failure.ts";
 export type { PodSays, PodsClient } from "./pod-probing.ts";
 /** The API's own types, for code that changes single objects or needs more of them than drills do. */

@@ -1,6 +1,6 @@
 import { DeadlineExceeded, withDeadline, type Clock, type PodQuestion, type WayToPods } from "../../core/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
-import { mayWe } from "./api.ts";
+import { mayWe, requestFor, resources } from "./api.ts";
 import { KubernetesFailure } from "./failure.ts";
 import { knock } from "../network.ts";
 import http from "../node-http.ts";
@@ -47,7 +47,8 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
 
   const byProxy = async ({ namespace, name, question }: AskablePod): Promise<PodSays> => {
     const { port, http: asked, timeoutMs } = question;
-    const path = `/api/v1/namespaces/${namespace}/pods/${asked?.isTls ? "https:" : ""}${name}:${port}/proxy${asked?.path ?? "/"}`;
+    const pods = requestFor("get", { resource: resources.pods, namespace }).path;
+    const path = `${pods}/${asked?.isTls ? "https:" : ""}${name}:${port}/proxy${asked?.path ?? "/"}`;
     const { connection } = await kubernetes();
     const enough = new AbortController();
     try {

@@ -1,5 +1,12 @@
 import { ExpectedError, jsonOf } from "../../core/index.ts";
-import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
+import {
+  isConflict,
+  isGone,
+  requestFor,
+  resources,
+  unlessGone,
+  type KubernetesConnection,
+} from "../../platform/index.ts";
 import { holdIn, lockRecord, type Hold, type LockRecord, type LockStore } from "./record.ts";
 
 const lockAnnotation = "firedrill.dev/lock";
@@ -34,32 +41,18 @@ export function leaseStore(
   lease: { readonly namespace: string; readonly name: string },
   connect: () => Promise<KubernetesConnection>,
 ): LockStore {
-  const folder = `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(lease.namespace)}/leases`;
   const where = `Lease ${lease.namespace}/${lease.name}`;
-  const request = async <T>(verb: string, rest: Partial<KubernetesRequest> = {}): Promise<T> => {
-    const connection = await connect();
-    const path = `${folder}/${encodeURIComponent(lease.name)}`;
-    return connection.request<T>(
-      { verb, resource: "leases", namespace: lease.namespace, name: lease.name, path, isProbing: true, ...rest },
+  const request = async <T>(verb: "get" | "create" | "update" | "delete", body?: object): Promise<T> =>
+    (await connect()).request<T>(
+      { ...requestFor(verb, { resource: resources.leases, ...lease }), ...(body && { body }), isProbing: true },
       { deadlineMs },
     );
-  };
-  const get = async (): Promise<Lease | undefined> => {
-    try {
-      return await request<Lease>("get");
-    } catch (error) {
-      if (isGone(error)) return undefined;
-      throw error;
-    }
-  };
+  const get = () => unlessGone(request<Lease>("get"));
   /** Writes lock and hold; a Lease that has neither is deleted. */
   const put = async ({ record, hold }: Content, before: Lease | undefined): Promise<void> => {
     const resourceVersion = before?.metadata.resourceVersion;
     if (!record && hold === undefined)
-      return request("delete", {
-        method: "DELETE",
-        body: { apiVersion: "v1", kind: "DeleteOptions", preconditions: { resourceVersion } },
-      });
+      return request("delete", { apiVersion: "v1", kind: "DeleteOptions", preconditions: { resourceVersion } });
     const annotations = {
       ...(record && { [lockAnnotation]: JSON.stringify(record) }),
       ...(hold !== undefined && { [holdAnnotation]: hold }),
@@ -77,9 +70,7 @@ export function leaseStore(
           }
         : {},
     };
-    await (before
-      ? request("update", { method: "PUT", body })
-      : request("create", { method: "POST", path: folder, body }));
+    await request(before ? "update" : "create", body);
   };
   const change = async (decide: (now: Content) => Content): Promise<Content> => {
     for (let attempt = 1; ; attempt += 1) {

@@ -14,7 +14,7 @@ import {
 } from "../../core/index.ts";
 import { inCluster, occasions, type Environment, type NotifySettings } from "../../environment/index.ts";
 import { staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
-import { isGone, type KubernetesConnection, type World } from "../../platform/index.ts";
+import { requestFor, resources, unlessGone, type KubernetesConnection, type World } from "../../platform/index.ts";
 import type { LockStore } from "../lock/record.ts";
 import { annotationOf, ownershipTagKeys } from "../../undoing/index.ts";
 import { secretPrefix, sharedSecret, type SecretName, type SharedSecret, type UndoRecords } from "./secret.ts";
@@ -274,9 +274,8 @@ async function createJob(
   { namespace }: SecretName,
   connection: Pick<KubernetesConnection, "request">,
 ): Promise<void> {
-  const path = `/apis/batch/v1/namespaces/${encodeURIComponent(namespace)}/jobs`;
   await connection.request(
-    { verb: "create", resource: "jobs", namespace, method: "POST", path, body: job },
+    { ...requestFor("create", { resource: resources.jobs, namespace }), body: job },
     { deadlineMs },
   );
 }
@@ -285,16 +284,9 @@ async function removeJob(
   { namespace, name }: SecretName,
   connection: Pick<KubernetesConnection, "request">,
 ): Promise<void> {
-  const path = `/apis/batch/v1/namespaces/${encodeURIComponent(namespace)}/jobs/${encodeURIComponent(name)}`;
   const body = { apiVersion: "v1", kind: "DeleteOptions", propagationPolicy: "Background" };
-  try {
-    await connection.request(
-      { verb: "delete", resource: "jobs", namespace, name, method: "DELETE", path, body },
-      { deadlineMs },
-    );
-  } catch (error) {
-    if (!isGone(error)) throw error;
-  }
+  const request = requestFor("delete", { resource: resources.jobs, namespace, name });
+  await unlessGone(connection.request({ ...request, body }, { deadlineMs }));
 }
 
 /**

@@ -1,6 +1,6 @@
 import { jsonOf } from "../../core/index.ts";
 import { JournalFailed, type Entry, type Journal } from "../../journal/index.ts";
-import { isConflict, isGone, type KubernetesConnection, type KubernetesRequest } from "../../platform/index.ts";
+import { isConflict, requestFor, resources, unlessGone, type KubernetesConnection } from "../../platform/index.ts";
 
 const deadlineMs = 10_000;
 const environmentKey = "environment.json";
@@ -57,15 +57,12 @@ export function sharedSecret(
   connection: Pick<KubernetesConnection, "request">,
   annotations: Readonly<Record<string, string>> = {},
 ): SharedSecret {
-  const folder = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
-  const call = <T>(verb: string, rest: Partial<KubernetesRequest> = {}): Promise<T> =>
+  const call = <T>(verb: "get" | "create" | "patch" | "delete", body?: object): Promise<T> =>
     connection.request<T>(
-      { verb, resource: "secrets", namespace, name, path: `${folder}/${encodeURIComponent(name)}`, ...rest },
+      { ...requestFor(verb, { resource: resources.secrets, namespace, name }), ...(body && { body }) },
       { deadlineMs },
     );
-  const patch = (body: object): Promise<unknown> =>
-    call("patch", { method: "PATCH", contentType: "application/merge-patch+json", body });
-  const put = (data: Record<string, string>): Promise<unknown> => patch({ stringData: data });
+  const put = (data: Record<string, string>): Promise<unknown> => call("patch", { stringData: data });
   return {
     where: `Secret ${namespace}/${name}`,
     async create(run, environment) {
@@ -77,20 +74,15 @@ export function sharedSecret(
         stringData: { [runKey]: run, [environmentKey]: JSON.stringify(environment) },
       };
       try {
-        await call("create", { method: "POST", path: folder, body });
+        await call("create", body);
       } catch (error) {
         // The response to an earlier attempt was lost.
         if (!isConflict(error)) throw error;
       }
     },
     async read() {
-      let secret: Secret;
-      try {
-        secret = await call<Secret>("get");
-      } catch (error) {
-        if (isGone(error)) return undefined;
-        throw error;
-      }
+      const secret = await unlessGone(call<Secret>("get"));
+      if (!secret) return undefined;
       const data = Object.fromEntries(
         Object.entries(secret.data ?? {}).map(([key, value]) => [key, Buffer.from(value, "base64").toString("utf8")]),
       );
@@ -108,19 +100,11 @@ export function sharedSecret(
     add: async (entry) => void (await put({ [`entry-${entry.seq}`]: JSON.stringify(entry) })),
     markReady: async (sign) => void (await put({ [readyKey]: sign })),
     async goWith(job) {
-      try {
-        await patch({ metadata: { ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", ...job }] } });
-      } catch (error) {
-        if (!isGone(error)) throw error;
-      }
+      await unlessGone(
+        call("patch", { metadata: { ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", ...job }] } }),
+      );
     },
-    async remove() {
-      try {
-        await call("delete", { method: "DELETE" });
-      } catch (error) {
-        if (!isGone(error)) throw error;
-      }
-    },
+    remove: async () => void (await unlessGone(call("delete"))),
   };
 }
 
