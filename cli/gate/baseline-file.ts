@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { parseBaseline, printBaseline, type Baseline } from "../../runner/campaigns/index.ts";
 import { ExpectedError, messageOf, privateFolder, replaceFile, writeNamedFile } from "../../runner/core/index.ts";
 import { textOf } from "../../scenarios/read-file.ts";
-import { fileOn } from "./git.ts";
+import { fileOn } from "../git.ts";
 import { isFolder } from "../terminal/arguments.ts";
 
 /** @param source a file, a folder of files, or `main` for `path` on that branch */

@@ -23,7 +23,7 @@ import { requireApprovals } from "../approval/approval-state.ts";
 import { needsConfirming } from "../platform/environment-file.ts";
 import { confirmBreaking } from "../terminal/confirm.ts";
 import { readBaseline } from "./baseline-file.ts";
-import { changedPaths } from "./git.ts";
+import { changedPaths } from "../git.ts";
 import { subprocessRunner } from "./subprocess-runner.ts";
 import { gateOutput, tellGitHub } from "./output.ts";
 import { namedPlatforms, platformsFor, type Platforms } from "./platforms.ts";

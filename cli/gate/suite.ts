@@ -10,7 +10,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import { chooseDrill, chooseListedDrill } from "../drills/drill.ts";
-import { repositoryTop } from "./git.ts";
+import { repositoryTop } from "../git.ts";
 
 export interface ChosenSuite {
   readonly suite: Suite;

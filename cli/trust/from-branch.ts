@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, utimesSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { ExpectedError, ownFolder, privateFolder, realClock } from "../../runner/core/index.ts";
-import { commitOfBranch, copyCommit, repositoryTop } from "../gate/git.ts";
+import { commitOfBranch, copyCommit, repositoryTop } from "../git.ts";
 import { removeOld } from "./agreements.ts";
 
 const asItIs = "to use the file as it is in the checkout, give --env-from none";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { changedPaths, commitOfBranch, fileOn } from "../../../cli/gate/git.ts";
+import { changedPaths, commitOfBranch, fileOn } from "../../../cli/git.ts";
 
 describe("a tag with the name of the protected branch", () => {
   const before = process.cwd();

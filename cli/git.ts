@@ -1,24 +1,32 @@
 import { execFile } from "node:child_process";
-import { mkdir } from "node:fs/promises";
-import { basename, dirname } from "node:path";
+import { createHash } from "node:crypto";
+import { mkdir, realpath } from "node:fs/promises";
+import { basename, dirname, relative, resolve } from "node:path";
 import { promisify } from "node:util";
-import { ExpectedError, privateFolder } from "../../runner/core/index.ts";
-import { shellWords } from "../terminal/arguments.ts";
+import { ExpectedError, privateFolder } from "../runner/core/index.ts";
+import type { DrillOrigin } from "../runner/journal/index.ts";
+import { shellWords } from "./terminal/arguments.ts";
 
 const run = promisify(execFile);
 const mostBytes = 32 * 1024 * 1024;
+
+/** A repository's settings can name programs, and so can those of a bare repository among a checkout's files. */
+const settings = [
+  ...["--no-pager", "--no-replace-objects", "--no-optional-locks"],
+  ...["-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "-c", "safe.bareRepository=explicit"],
+];
 
 /** @throws ExpectedError with git's last line */
 async function git(
   folder: string,
   what: string,
   args: readonly string[],
-  variables: NodeJS.ProcessEnv = {},
+  { variables = {}, timeoutMs = 0 }: { readonly variables?: NodeJS.ProcessEnv; readonly timeoutMs?: number } = {},
 ): Promise<string> {
   try {
-    // A checkout may have a bare repository among its files, whose settings name programs.
-    const { stdout } = await run("git", ["-C", folder, "-c", "safe.bareRepository=explicit", ...args], {
+    const { stdout } = await run("git", ["-C", folder, ...settings, ...args], {
       maxBuffer: mostBytes,
+      timeout: timeoutMs,
       env: { ...process.env, ...variables },
     });
     return stdout;
@@ -31,12 +39,10 @@ async function git(
 
 /** Undefined outside a repository. */
 export async function repositoryTop(folder: string): Promise<string | undefined> {
-  try {
-    return (await git(folder, "the repository", ["rev-parse", "--show-toplevel"])).trimEnd();
-  } catch (error) {
-    if (error instanceof ExpectedError) return undefined;
-    throw error;
-  }
+  return git(folder, "the repository", ["rev-parse", "--show-toplevel"]).then(
+    (top) => top.trimEnd(),
+    () => undefined,
+  );
 }
 
 /** Relative to the repository's root; includes both names of a renamed file. */
@@ -114,6 +120,46 @@ export async function copyCommit(
     top,
     `commit ${commit}`,
     ["-c", "core.sparseCheckout=false", "read-tree", "--reset", "-u", "--no-recurse-submodules", commit],
-    variables,
+    { variables },
   );
+}
+
+/**
+ * git is only asked for names and hashes, and the file is hashed here: to compare files itself, git would run the
+ * filters and monitors that the repository's settings name.
+ */
+export async function commitOf(
+  file: string,
+  bytes: Buffer,
+): Promise<Pick<DrillOrigin, "path" | "commit" | "changed"> | undefined> {
+  const real = await realpath(resolve(file));
+  const head = await tryGit(dirname(real), "rev-parse", "--show-toplevel", "--show-object-format", "HEAD");
+  const [top, format, commit] = head?.split("\n") ?? [];
+  if (!top || !format || !commit) return undefined;
+  const path = relative(await realpath(top), real);
+  const listed = await tryGit(top, "ls-tree", "-z", "--full-tree", commit, "--", path);
+  if (listed === undefined) return { path, commit };
+  const [, committed] = /^\d+ blob ([0-9a-f]+)\t/.exec(listed) ?? [];
+  // If git is set to write Windows line endings, the commit has Unix ones.
+  const plain = Buffer.from(bytes.toString("latin1").replaceAll("\r\n", "\n"), "latin1");
+  return { path, commit, changed: ![bytes, plain].some((one) => blobId(one, format) === committed) };
+}
+
+function blobId(bytes: Buffer, format: string): string {
+  return createHash(format).update(`blob ${bytes.length}\0`).update(bytes).digest("hex");
+}
+
+/** git's output about a repository that may be anybody's; undefined if git is not installed or fails. */
+function tryGit(folder: string, ...args: string[]): Promise<string | undefined> {
+  const variables = {
+    // If a git hook started us, its variables point to another repository.
+    GIT_DIR: undefined,
+    GIT_WORK_TREE: undefined,
+    GIT_INDEX_FILE: undefined,
+    // A partial clone would fetch missing objects, using programs named in its settings.
+    GIT_NO_LAZY_FETCH: "1",
+    GIT_ALLOW_PROTOCOL: "none",
+    GIT_TERMINAL_PROMPT: "0",
+  };
+  return git(folder, folder, args, { variables, timeoutMs: 30_000 }).catch(() => undefined);
 }
