@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { entering } from "../lab/enter.ts";
+import { findProgram } from "../lab/programs.ts";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
 import { FileRefused, readText } from "../scenarios/read-file.ts";
-import { findProgram } from "./terminal/processes.ts";
 import { userMarker, userName } from "./run/who-runs.ts";
 
 /**

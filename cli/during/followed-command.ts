@@ -3,11 +3,12 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { z } from "zod";
+import { findProgram } from "../../lab/programs.ts";
 import { ExpectedError, maskForProgram, messageOf, time, type Mask } from "../../runner/core/index.ts";
 import { defineFault, type Fault } from "../../runner/kinds/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
-import { exitNumber, findProgram } from "../terminal/processes.ts";
+import { exitNumber } from "../terminal/processes.ts";
 import { commandVariables } from "./lab-variables.ts";
 
 const mostLines = 500;

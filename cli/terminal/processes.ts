@@ -1,8 +1,6 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
-import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
@@ -101,12 +99,6 @@ export async function followProgram(
   } catch (error) {
     return { code: exitCodes.inconclusive, signal: null, said: [messageOf(error)] };
   }
-}
-
-/** Also searches the folders that ordinary users' paths leave out. */
-export function findProgram(name: string): string | undefined {
-  const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin", "/bin", "/usr/sbin", "/sbin"];
-  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
 }
 
 /** Aborts at the first SIGINT or SIGTERM. Later ones only print `meanwhile`: the undo must finish. */

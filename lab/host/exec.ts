@@ -3,10 +3,10 @@ import { entering } from "../enter.ts";
 import { LabError } from "../errors.ts";
 import { accountId, awsEndpoint, credentials, etcdRoot, members, region } from "../names.ts";
 import { childrenOf } from "../procfs.ts";
+import { findProgram, programPath } from "../programs.ts";
 import { kubeconfigFile } from "../world/config.ts";
 import { paths } from "../world/mounts.ts";
 import { labFolder, runtimeFolder, type LabEntry } from "./registry.ts";
-import { findProgram, programPath } from "./requirements.ts";
 
 export interface Entrance {
   readonly program: string;

@@ -7,7 +7,7 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { kubePrograms } from "../kubernetes/assets/programs.ts";
-import { findProgram } from "./requirements.ts";
+import { findProgram } from "../programs.ts";
 
 /** The release that is fetched when no Kubernetes is found. docs/decisions.md explains the choice. */
 export const usualRelease: Release = { version: "1.34.3", condaMegabytes: 62 };

@@ -8,9 +8,10 @@ import {
   type KubeAssets,
   type KubeProgram,
 } from "../kubernetes/assets/programs.ts";
+import { canRun, programPath } from "../programs.ts";
 import { fetchKubeAssets, type Fetching } from "./fetch-kube-assets.ts";
 import { belongsToUs, runtimeFolder } from "./registry.ts";
-import { canRun, firstLine, programPath, runVersion } from "./requirements.ts";
+import { firstLine, runVersion } from "./requirements.ts";
 
 export interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micromamba"> {
   readonly folder?: string | undefined;

@@ -1,8 +1,9 @@
 import { spawnSync } from "node:child_process";
-import { accessSync, constants, realpathSync, statSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { realpathSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { LabError } from "../errors.ts";
 import { readProc } from "../procfs.ts";
+import { canRun, findProgram, programPath } from "../programs.ts";
 
 const programs = [
   { name: "etcd", debian: "etcd-server", fedora: "etcd" },
@@ -14,35 +15,6 @@ const programs = [
 ] as const;
 
 const eventServer = { name: "nats-server", debian: "nats-server", fedora: "nats-server" } as const;
-
-/** Ordinary users' paths often leave out where `ip` and `nft` are. */
-export const programPath = [
-  ...(process.env.PATH ?? "").split(delimiter),
-  "/usr/local/sbin",
-  "/usr/sbin",
-  "/sbin",
-  "/usr/bin",
-  "/bin",
-]
-  .filter((folder, index, all) => folder !== "" && all.indexOf(folder) === index)
-  .join(delimiter);
-
-export function findProgram(name: string): string | undefined {
-  return programPath
-    .split(delimiter)
-    .map((folder) => join(folder, name))
-    .find(canRun);
-}
-
-export function canRun(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    // Missing, or not executable by this user: another folder may have it.
-    return false;
-  }
-}
 
 export interface System {
   readonly platform: string;

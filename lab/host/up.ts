@@ -10,6 +10,7 @@ import { LabError } from "../errors.ts";
 import type { Timing } from "../hypervisor.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 import { familyOf, isAlive, kill, processRef, type ProcessRef } from "../procfs.ts";
+import { findProgram, programPath } from "../programs.ts";
 import { sshConfigFile, sshFolder, type WorldConfig } from "../world/config.ts";
 import type { ProgressEvent } from "../world/progress.ts";
 import type { LabStatus } from "../world/status.ts";
@@ -27,7 +28,7 @@ import {
   writeEntry,
   type LabEntry,
 } from "./registry.ts";
-import { checkEtcd, checkNats, checkRequirements, findProgram, programPath, warningsOf } from "./requirements.ts";
+import { checkEtcd, checkNats, checkRequirements, warningsOf } from "./requirements.ts";
 
 export interface LabUpOptions {
   readonly name: string;

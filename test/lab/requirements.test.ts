@@ -3,14 +3,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LabError } from "../../lab/errors.ts";
-import {
-  checkEtcd,
-  checkNats,
-  checkRequirements,
-  findProgram,
-  warningsOf,
-  type System,
-} from "../../lab/host/requirements.ts";
+import { checkEtcd, checkNats, checkRequirements, warningsOf, type System } from "../../lab/host/requirements.ts";
+import { findProgram } from "../../lab/programs.ts";
 
 describe("a lab's system requirements", () => {
   const good: System = { platform: "linux", has: () => true, tryNamespaces: () => undefined, setting: () => undefined };
