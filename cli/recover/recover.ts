@@ -1,5 +1,4 @@
 import { existsSync } from "node:fs";
-import { hostname } from "node:os";
 import { join } from "node:path";
 import { visible } from "../../reports/words/untrusted.ts";
 import { exitCodes, ExpectedError, notOurs, realClock } from "../../runner/core/index.ts";
@@ -8,15 +7,12 @@ import { journalFileName } from "../../runner/journal/index.ts";
 import {
   freeDeadLock,
   howToRecover,
-  isAlive,
-  isOver,
   leftBy,
   leftRuns,
   NotBegun,
   readLeftRun,
   runNames,
   type LeftRun,
-  type LockRecord,
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -77,11 +73,6 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
     warn(`can't tell whether a run died holding the lock: ${error.message}`);
     return [];
   }
-}
-
-/** A run on another machine is only known by its renewals. */
-function hasDied(record: LockRecord): boolean {
-  return !record.undoing && !isAlive(record, realClock) && (record.host === hostname() || isOver(record, realClock));
 }
 
 /**

@@ -1,9 +1,8 @@
-import { hostname } from "node:os";
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
-import { breakLock, endsAt, isAlive, isOver, type LockRecord } from "../../runner/recovery/index.ts";
+import { breakLock, endsAt, isOver, type LockRecord } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { heldLocks, withStores } from "../platform/locks.ts";
+import { heldLocks, lives, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
 import { print, printJson } from "../terminal/output.ts";
@@ -55,10 +54,8 @@ function textOf(record: LockRecord, where: string): string {
 type State = "under way" | "died" | "over";
 
 function stateOf(record: LockRecord): State {
-  if (isAlive(record, realClock)) return "under way";
-  // A run on another machine is only known by its renewals.
-  if (isOver(record, realClock)) return "over";
-  return record.host === hostname() ? "died" : "under way";
+  if (lives(record)) return "under way";
+  return isOver(record, realClock) ? "over" : "died";
 }
 
 const wordsFor: Readonly<Record<State, (record: LockRecord) => string>> = {

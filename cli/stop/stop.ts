@@ -8,9 +8,7 @@ import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {
   askToStop,
   brokenBy,
-  endsAt,
   holdText,
-  isAlive,
   NotBegun,
   whyNot,
   type LockRecord,
@@ -19,7 +17,7 @@ import {
 import { meant } from "../../scenarios/nearest.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import type { OptionsOf } from "../options.ts";
-import { heldLocks, holdsIn, ownRuns, withStores } from "../platform/locks.ts";
+import { heldLocks, holdsIn, lives, ownRuns, withStores } from "../platform/locks.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
 import { undoneText } from "../recover/undo-run.ts";
 import { userAtHost } from "../run/who-runs.ts";
@@ -88,7 +86,7 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
       return outcome(record, here);
     const isHere = now.host === hostname();
     const isItself = here && isHere && now.pid === record.pid;
-    const dead = isHere ? !isAlive(now, realClock) : realClock.wall() > endsAt(now);
+    const dead = !lives(now);
     if (now.left && !isItself) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
     if (dead && isItself) {
       print(`run ${record.run} had died`);

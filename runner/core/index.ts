@@ -106,7 +106,7 @@ export {
 } from "./own-files.ts";
 export { ownFolder, temporaryFolder } from "./own-folder.js";
 export type { BlastRadius, Draw, FaultPlan, Plan, PlannedFault, QuorumSum, UndoRecord } from "./plan.ts";
-export { keepHeapSmall, seesProcesses, startTimeOf } from "./process.ts";
+export { isProcessAlive, keepHeapSmall, seesProcesses, startTimeOf } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
 export {
   counterpartSchema,

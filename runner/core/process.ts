@@ -1,4 +1,4 @@
-import { readFileSync, readlinkSync } from "node:fs";
+import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { ExpectedError, messageOf } from "./errors.ts";
 
@@ -19,6 +19,23 @@ export function startTimeOf(pid: number): number | undefined {
   }
   // The second field is the program's name in parentheses, which may contain spaces, so count from its end.
   return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]);
+}
+
+/**
+ * Whether a local process still exists.
+ *
+ * @param startTime from {@link startTimeOf}, if it was known: the PID may have been reused
+ */
+export function isProcessAlive(pid: number, startTime: number | undefined): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    // EPERM: it exists, and belongs to another user.
+    if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
+  }
+  // /proc may be mounted to hide other users' processes.
+  if (startTime === undefined || !seesProcesses() || !existsSync(`/proc/${pid}/stat`)) return true;
+  return startTimeOf(pid) === startTime;
 }
 
 /** Whether `/proc` shows this process's own PID namespace. In a lab it shows the lab's. */

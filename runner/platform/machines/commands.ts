@@ -9,6 +9,7 @@ import { z } from "zod";
 import { quoted } from "../../../scenarios/shell.ts";
 import {
   ExpectedError,
+  isProcessAlive,
   maskForProgram,
   messageOf,
   ownFolder,
@@ -186,7 +187,7 @@ export function connectCommands({
 
     async ended(key, signal) {
       const mark = await read(fileOf(key));
-      while (mark && isAlive(mark)) await clock.sleep(lookAgainMs, signal);
+      while (mark && isProcessAlive(mark.pid, mark.started)) await clock.sleep(lookAgainMs, signal);
     },
 
     async marks() {
@@ -214,14 +215,4 @@ async function isRunnable(path: string): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-/** Its pid may have been reused. */
-function isAlive({ pid, started }: z.output<typeof markSchema>): boolean {
-  if (started !== undefined && seesProcesses()) return startTimeOf(pid) === started;
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
 }

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { quoted } from "../../../scenarios/shell.ts";
 import {
   ExpectedError,
+  isProcessAlive,
   messageOf,
   readOwn,
   Refused,
@@ -349,13 +350,7 @@ export function isOver(held: LockRecord, clock: Clock): boolean {
 /** Whether it is known to be alive: a process of this machine. */
 export function isAlive({ host, pid, startTime, renewed, left }: LockRecord, clock: Clock): boolean {
   if (left || host !== hostname() || clock.wall() - Date.parse(renewed) > believedMs) return false;
-  try {
-    process.kill(pid, 0);
-    return startTime === undefined || !seesProcesses() || startTimeOf(pid) === startTime;
-  } catch (error) {
-    // EPERM: it exists, and belongs to another user.
-    return (error as NodeJS.ErrnoException).code === "EPERM";
-  }
+  return isProcessAlive(pid, startTime);
 }
 
 /** Why it may not be taken over, and what to do. */
