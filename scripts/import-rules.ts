@@ -173,7 +173,7 @@ function judgeClients(path: string, target: string, { dynamic }: Import): string
 }
 
 function judgeLab(target: string, { typeOnly, dynamic }: Import): string | undefined {
-  // Needed before anything else is loaded, and imports nothing itself.
+  // Needed before anything else is loaded, and they import nothing from the lab.
   if (target === "lab/enter.ts" || target === "lab/programs.ts") return undefined;
   if (target !== "lab/index.ts")
     return `cli/ may import lab/index.ts, not ${target}: the inside of the lab may change without the command line noticing`;

@@ -19,7 +19,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import { chooseEnvironment, needsConfirming } from "../platform/environment-file.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
-import { ownRuns, recordsIn, withStores } from "../platform/locks.ts";
+import { lives, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
 import { optionIn, shellWords } from "../terminal/arguments.ts";
 import { isOwnRecord } from "../trust/agreements.ts";
@@ -65,7 +65,9 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
   const isOwn = options.env === undefined && options.lab === undefined ? await ownRuns(options.out) : () => true;
   try {
     return await withStores(options, async (stores) => {
-      const dead = (await recordsIn(stores)).filter((held) => isOwn(held) && hasDied(held.record));
+      const dead = (await recordsIn(stores)).filter(
+        (held) => isOwn(held) && !held.record.undoing && !lives(held.record),
+      );
       return (await Promise.all(dead.map(({ record, store }) => leftBy(record, store)))).flat();
     });
   } catch (error) {

@@ -87,7 +87,7 @@ export class ReturnWatch {
       const [now, ofFaults, ...others] = await Promise.all([
         discover(world, clock, needs, signal),
         missing(signal),
-        resources.jobs,
+        jobs,
         refreshes,
       ]);
       const absent = [
@@ -240,7 +240,7 @@ export async function failedJobs(
   );
   const looks = [...owners.values()].map(async (job): Promise<Absence[]> => {
     try {
-      const found = await (await world.kubernetes()).find<V1Job>({ resource: jobs, ...job }, { signal });
+      const found = await (await world.kubernetes()).find<V1Job>({ resource: resources.jobs, ...job }, { signal });
       const failed = found?.status?.conditions?.find(
         ({ type, status }) => (type === "Failed" || type === "FailureTarget") && status === "True",
       );
