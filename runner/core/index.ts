@@ -2,6 +2,8 @@
  * The foundation of everything else: the clock, randomness, errors and exit codes, and the plain data of platforms and
  * plans. It imports no other room.
  */
+import type * as ssh from "./ssh-signature.ts";
+
 export {
   ascending,
   nthSmallest,
@@ -127,4 +129,10 @@ export {
   type Target,
   type WellAgain,
 } from "./shapes.ts";
-export { checkSshSignature, hashOf, inKeyOrder, signWithSsh } from "./signatures.ts";
+export { hashOf, inKeyOrder } from "./hash.ts";
+
+// Loaded on first use: few runs are signed.
+export const signWithSsh: typeof ssh.signWithSsh = async (...args) =>
+  (await import("./ssh-signature.ts")).signWithSsh(...args);
+export const checkSshSignature: typeof ssh.checkSshSignature = async (...args) =>
+  (await import("./ssh-signature.ts")).checkSshSignature(...args);

@@ -129,3 +129,9 @@ function noticeOf(
     says,
   };
 }
+
+/** What is sent to a receiver. */
+export interface Message {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}

@@ -21,7 +21,7 @@ export async function notifierFor(
   { mask, version, record, noticeWords }: NotifierForOptions,
 ): Promise<Notifier | undefined> {
   if (!notify || Object.keys({ ...notify.webhooks, ...notify.slack }).length === 0) return undefined;
-  const [{ createNotifier }, { postJson }] = await Promise.all([import("./notifier.ts"), import("./post.ts")]);
+  const [{ createNotifier }, { postJson }] = await Promise.all([import("./notifier.ts"), import("./delivery.ts")]);
   const userAgent = `firedrill/${version}`;
   return createNotifier({
     settings: notify,
@@ -43,7 +43,7 @@ export async function tellWhatIsLeft(
   { mask, version, noticeWords }: Omit<NotifierForOptions, "record">,
 ): Promise<void> {
   if (!notify) return;
-  const [{ dueNotices, remind }, { postJson }] = await Promise.all([import("./notifier.ts"), import("./post.ts")]);
+  const [{ dueNotices, remind }, { postJson }] = await Promise.all([import("./notifier.ts"), import("./delivery.ts")]);
   const due = dueNotices(run, notify, realClock, noticeWords);
   if (due.length === 0) return;
   const journal = await openJournal({ folder: run.folder, clock: realClock, mask, after: run.last });

@@ -12,7 +12,7 @@ import {
   type Notice,
   type NoticeWords,
 } from "./notice.ts";
-import { receiversOf, send, type Post, type Receiver } from "./receivers.ts";
+import { receiversOf, send, type Post, type Receiver } from "./delivery.ts";
 
 /** How long the end of a run waits for what is still under way. */
 const graceMs = 5_000;

@@ -9,7 +9,7 @@ import { escaped } from "../../reports/words/untrusted.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
 import { groupsThatCannotReplace } from "../../runner/forecast/risks/machines.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
-import { slackMessage } from "../../runner/notifying/receivers.ts";
+import { slackMessage } from "../../runner/notifying/slack.ts";
 import { quoted } from "../../scenarios/shell.ts";
 
 const root = join(import.meta.dirname, "../..");

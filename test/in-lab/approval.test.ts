@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
 import { join } from "node:path";
-import { signWithSsh } from "../../runner/core/signatures.ts";
+import { signWithSsh } from "../../runner/core/ssh-signature.ts";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
 import { accountOf } from "../e2e/account.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { makeProgram } from "../../cli/program.ts";
@@ -9,7 +9,7 @@ import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { exitCodes, mostSevere } from "../../runner/core/errors.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
-import { webhookMessage } from "../../runner/notifying/receivers.ts";
+import { webhookMessage } from "../../runner/notifying/webhook.ts";
 import { forecastRights } from "../../runner/forecast/index.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { findDrill } from "../../scenarios/find.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { approvalText } from "../../../cli/approval/approval-file.ts";
 import { ofOtherSigners } from "../../../cli/approval/approve.ts";
 import { givenApproval } from "../../../cli/approval/given-approval.ts";
-import { signWithSsh } from "../../../runner/core/signatures.ts";
+import { signWithSsh } from "../../../runner/core/ssh-signature.ts";
 import { userAtHost, userMarker, whoRuns } from "../../../cli/run/who-runs.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
 import { drillFingerprint, whyNotApproved } from "../../../runner/planning/approval.ts";

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "no
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkSshSignature, signWithSsh } from "../../../runner/core/signatures.ts";
+import { checkSshSignature, signWithSsh } from "../../../runner/core/ssh-signature.ts";
 
 describe("an SSH signature", () => {
   let folder: string;

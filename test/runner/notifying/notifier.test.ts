@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import type { Message } from "../../../runner/notifying/post.ts";
+import type { Message } from "../../../runner/notifying/notice.ts";
 import type { Entry, EntryBodies } from "../../../runner/journal/entries.ts";
 import type { PlannedFault } from "../../../runner/core/plan.ts";
 import { judge as factsOf } from "../../../runner/judging/judge.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { postJson } from "../../../runner/notifying/post.ts";
+import { postJson } from "../../../runner/notifying/delivery.ts";
 import { startServer, type TestServer } from "../platform/http/server.ts";
 
 describe("posting a message", () => {

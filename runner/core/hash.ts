@@ -1,0 +1,19 @@
+import { createHash } from "node:crypto";
+
+/** The same value with its keys sorted, so that it always serialises the same way. */
+export function inKeyOrder(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(inKeyOrder);
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value)
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([key, own]) => [key, inKeyOrder(own)]),
+  );
+}
+
+/** A hash of plain data that ignores key order: its SHA-256 in hexadecimal. */
+export function hashOf(value: unknown): string {
+  return createHash("sha256")
+    .update(JSON.stringify(inKeyOrder(value)))
+    .digest("hex");
+}

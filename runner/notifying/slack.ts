@@ -1,0 +1,63 @@
+import type { Message, Notice } from "./notice.ts";
+
+/** Slack allows 3,000 characters in a section, and 50 blocks; a channel only wants a few lines. */
+const mostCharacters = 2_500;
+const mostSlos = 12;
+
+const signs: Readonly<Record<string, string>> = { held: "✅", broken: "❌", inconclusive: "❔" };
+
+const ofOccasion = { start: "▶️", abort: "🛑", broken: "⚠️" } as const;
+
+/** A notice for a Slack incoming webhook; `text` is the fallback for clients that show no blocks. */
+export function slackMessage(notice: Notice): Message {
+  const { run, about, says, verdict, broken, receipt } = notice;
+  const sign = verdict
+    ? signs[verdict.value]!
+    : broken?.length === 0
+      ? "✅"
+      : ofOccasion[about as keyof typeof ofOccasion];
+  const slos =
+    verdict?.slos
+      .slice(0, mostSlos)
+      .map((slo) => `${signs[slo.verdict] ?? ""} ${plain(slo.name)}: ${plain(slo.measured)}`) ?? [];
+  const more = (verdict?.slos.length ?? 0) - slos.length;
+  // The one link that is ours.
+  const said = verdict?.report === undefined ? plain(says) : `${plain(verdict.headline)} Report: <${verdict.report}>`;
+  const blocks = [
+    section(`${sign} *${plain(run.title)}*\n${said}`),
+    ...(slos.length > 0 ? [section([...slos, ...(more > 0 ? [`and ${more} more`] : [])].join("\n"))] : []),
+    {
+      type: "context",
+      elements: [
+        {
+          type: "mrkdwn",
+          text: plain(
+            `${run.drill} in ${run.environment} · run ${run.id} · seed ${run.seed}${receipt === undefined ? "" : ` · receipt ${receipt}`}`,
+          ),
+          verbatim: true,
+        },
+      ],
+    },
+  ];
+  return { headers: {}, body: JSON.stringify({ text: cut(`${sign} ${plain(run.title)}: ${said}`), blocks }) };
+}
+
+function section(text: string): object {
+  return { type: "section", text: { type: "mrkdwn", text: cut(text), verbatim: true } };
+}
+
+/**
+ * Escaped as Slack asks for, so that a name from the platform neither links nor mentions anybody. Compatible chats act
+ * on a bare `@channel` or address, so a zero-width space goes into those.
+ */
+function plain(text: string): string {
+  return text
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;")
+    .replaceAll(/[*_~`@]|:(?=\/\/)|www(?=\.)|\](?=\()/gi, "$&\u200b");
+}
+
+function cut(text: string): string {
+  return text.length <= mostCharacters ? text : `${text.slice(0, mostCharacters - 1)}…`;
+}
