@@ -6,7 +6,7 @@ import { z } from "zod";
 import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 import { identifier, positiveDuration } from "../../scenarios/values.ts";
-import { hashOf } from "../core/index.ts";
+import { ExpectedError, hashOf } from "../core/index.ts";
 
 /** Placeholders for what a drill selects. Inside a longer argument they could be run as shell code. */
 const standIns = ["$names", "$ids"] as const;
@@ -78,7 +78,7 @@ type Commands = Readonly<Record<string, CommandSettings>>;
 /** Kept apart from the commands, which go into journals in the file's own format. */
 const digests = new WeakMap<
   CommandSettings,
-  { readonly whenRead: string; readonly unhashed: readonly string[]; readonly now: () => Promise<string> }
+  { readonly whenRead: string; readonly unhashed: readonly string[]; readonly hasChanged: () => Promise<boolean> }
 >();
 
 /** A digest of everything a command would run, including its scripts. The same in every checkout, wherever that is. */
@@ -93,10 +93,11 @@ export function unhashedScripts(command: CommandSettings): readonly string[] {
 
 /**
  * Whether a command's scripts have changed since the file was read, and so differ from what was planned and approved.
+ *
+ * @throws when a script can no longer be read
  */
 export async function hasChangedScripts(command: CommandSettings): Promise<boolean> {
-  const digest = digests.get(command);
-  return digest !== undefined && (await digest.now()) !== digest.whenRead;
+  return (await digests.get(command)?.hasChanged()) ?? false;
 }
 
 /**
@@ -117,7 +118,13 @@ export async function inOwnFolder(commands: Commands, written: Commands, file: s
     digests.set(command, {
       whenRead: digestWith(read),
       unhashed: unhashedAmong(read.flat()),
-      now: async () => digestWith(await scripts()),
+      async hasChanged() {
+        const now = await scripts();
+        if (digestWith(now) === digestWith(read)) return false;
+        const [why] = unhashedAmong(now.flat());
+        if (why !== undefined) throw new ExpectedError(why);
+        return true;
+      },
     });
     return [name, command] as const;
   });

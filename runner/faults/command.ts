@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { ExpectedError, type Target } from "../core/index.ts";
+import { ExpectedError, messageOf, type Target } from "../core/index.ts";
 import {
   hasChangedScripts,
   takesTargets,
@@ -174,7 +174,10 @@ export default defineFault<{ run: string }>({
       const text = textOf(words, targets);
       if (text !== undo) note(`the undo command for ${name} has changed in the environment file: ${text}`);
       // It runs all the same: refusing would leave the fault in force.
-      const changed = (await hasChangedScripts(command)) ? "; one of its scripts had changed since the plan" : "";
+      const changed = await hasChangedScripts(command).then(
+        (has) => (has ? "; one of its scripts had changed since the plan" : ""),
+        (error: unknown) => `; its scripts could not be checked for changes: ${messageOf(error)}`,
+      );
       const ended = await client.run(asOwn(command, words, targets), {
         signal,
         heard: (line) => note(`undo of ${name}: ${line}`),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inOwnFolder } from "../../../runner/environment/command-settings.ts";
@@ -122,6 +122,32 @@ describe("command", () => {
       rmSync(folder, { recursive: true });
     }
   });
+
+  const unreadable: [what: string, file: string, spoil: (path: string) => void, why: string][] = [
+    ["has become a pipe", "helper.sh", (path) => execFileSync("mkfifo", [path]), "helper.sh can't be hashed"],
+    ["fails with an I/O error", "helper", (path) => symlinkSync("/proc/self/mem", path), "EIO"],
+  ];
+  for (const [what, file, spoil, why] of unreadable)
+    it(`runs the undo when a script ${what}, and says what it couldn't check`, async () => {
+      const folder = mkdtempSync(join(tmpdir(), "firedrill-command-"));
+      try {
+        const written = { a: { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2", file], timeout: 1_000 } };
+        const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
+        const aws = new FakeAws();
+        const one = underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } });
+        const plan = await one.plan({ run: "a" });
+        await one.inject(plan);
+        assert.deepEqual([...aws.commands.off], ["i-2"]);
+        spoil(join(folder, file));
+        assert.match(
+          await one.undo(plan),
+          new RegExp(`^ran x on .*; its scripts could not be checked for changes: ${why}`),
+        );
+        assert.deepEqual([...aws.commands.off], []);
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
+    });
 
   it("runs the environment file's undo, whatever a journal says", async () => {
     const [one, plan] = await injected(command, power);
