@@ -1,5 +1,4 @@
 import { createRequire } from "node:module";
-import { extname } from "node:path";
 import type { AnyCommand, Group } from "./options.ts";
 
 type Line = readonly [name: string, folder: string, summary?: string];
@@ -77,7 +76,7 @@ export const commands = [...shown, ...hidden].map(([name, folder, summary]) => (
 const require = createRequire(import.meta.url);
 
 export function declarationOf({ name, folder }: (typeof commands)[number]): AnyCommand | Group {
-  return (require(`./${folder}/command${extname(import.meta.url)}`) as Record<string, AnyCommand | Group>)[name]!;
+  return (require(`#own/cli/${folder}/command.ts`) as Record<string, AnyCommand | Group>)[name]!;
 }
 
 export function firstScreen({ all }: { readonly all: boolean }): string {

@@ -1,4 +1,5 @@
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { ExpectedError, exitCodes } from "../runner/core/index.ts";
 import { parseEntry, type Entry } from "../runner/journal/index.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
@@ -60,7 +61,7 @@ export async function runDrill(drill: string, options: DrillOptions = {}): Promi
     if (entry.type === "run.started") run = entry.run;
     onEntry?.(entry);
   };
-  const program = [process.execPath, join(import.meta.dirname, "main.js")];
+  const program = [process.execPath, fileURLToPath(import.meta.resolve("#own/cli/main.js"))];
   const {
     code,
     signal: killedBy,

@@ -51,12 +51,12 @@ export function defineFormat(format: Format): Format {
 
 /** All formats by name: the files next to this one. */
 export async function loadFormats(): Promise<Record<string, Format>> {
-  const own = basename(import.meta.url).replace(/\.[jt]s$/, "");
-  const files = (await readdir(new URL("./", import.meta.url)))
-    .filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && basename(file, extname(file)) !== own)
+  const own = import.meta.resolve("#own/reports/format.ts");
+  const files = (await readdir(new URL("./", own)))
+    .filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && basename(file, extname(file)) !== "format")
     .sort();
   const modules = await Promise.all(
-    files.map((file) => import(new URL(file, import.meta.url).href) as Promise<{ default: Format }>),
+    files.map((file) => import(new URL(file, own).href) as Promise<{ default: Format }>),
   );
   return Object.fromEntries(files.map((file, index) => [basename(file, extname(file)), modules[index]!.default]));
 }

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { nearest } from "./nearest.ts";
 import { ScenarioError } from "./problem.ts";
 import { FileRefused, nearestPath, readWhole, refuseWayOut, textOf } from "./read-file.ts";
@@ -18,9 +19,12 @@ export interface DrillFile {
 const mostNamed = 3;
 
 /** The built package keeps the catalogue beside `dist`, at the same path as in the sources. */
-const folder = [join(import.meta.dirname, "catalogue"), join(import.meta.dirname, "../../scenarios/catalogue")].find(
-  (path) => existsSync(path),
-)!;
+const folder = fileURLToPath(
+  new URL(
+    import.meta.url.endsWith(".ts") ? "catalogue" : "../../scenarios/catalogue",
+    import.meta.resolve("#own/scenarios/find.ts"),
+  ),
+);
 
 /** The names of the built-in drills, sorted. */
 export async function catalogue(): Promise<string[]> {

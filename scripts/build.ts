@@ -6,15 +6,14 @@
  * writes the types, the licences, a list of components, and `schema/`.
  */
 import { spawnSync } from "node:child_process";
-import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { build, transform, type BuildOptions, type Plugin } from "esbuild";
 import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
-import { oneFile } from "./build/one-file.ts";
-import { ownPlaces, placed } from "./build/own-places.ts";
 import { packages } from "./build/packages.ts";
+import { required } from "./build/required.ts";
 import { writeSchemas } from "./build/schemas.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -53,6 +52,18 @@ const onlyWhatIsUsed: Plugin = {
     );
   },
 };
+/** `validate` reaches no platform, so its single file leaves the clients out. */
+const withoutClients: Plugin = {
+  name: "without-clients",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /./ }, ({ path, kind, importer }) =>
+      kind === "dynamic-import" && importer.includes("/runner/platform/") ? { path, namespace: "elsewhere" } : null,
+    );
+    onLoad({ filter: /./, namespace: "elsewhere" }, ({ path }) => ({
+      contents: `throw new Error(${JSON.stringify(`${path} is not part of this command`)});`,
+    }));
+  },
+};
 
 const making = {
   absWorkingDir: root,
@@ -81,10 +92,22 @@ const withoutSpace = { minifyWhitespace: true, lineLimit: 200 };
 const compact = { ...joining, ...withoutSpace } satisfies BuildOptions;
 
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
-const plugins = [onlyWhatIsUsed, ownPlaces(root), packages(root)];
+const transports = "runner/platform/kubernetes/transports.ts";
+const ofTransports = [...readFileSync(join(root, transports), "utf8").matchAll(/\brequire\("(.+?)"\)/g)].map(
+  ([, id]) => [id!, id!] as const,
+);
+const kinds = all(["runner/{faults,probes}/*.ts"]).map(
+  (file) => [`#own/${file.replace(/ts$/, "js")}`, `./${file}`] as const,
+);
+const plugins = [
+  required(transports, Object.fromEntries(ofTransports), join(root, "node_modules/@kubernetes/client-node")),
+  onlyWhatIsUsed,
+  packages(root),
+];
+const inOneFile = [required("runner/kinds/kinds.ts", Object.fromEntries(kinds), root), withoutClients, ...plugins];
 const [check, validate, together, pages] = await Promise.all([
   build({ ...compact, plugins, entryPoints: [`cli/${quick[0]}.ts`] }),
-  build({ ...compact, splitting: false, plugins: [oneFile(root), ...plugins], entryPoints: [`cli/${quick[1]}.ts`] }),
+  build({ ...compact, splitting: false, plugins: inOneFile, entryPoints: [`cli/${quick[1]}.ts`] }),
   build({ ...joining, plugins: [apart, ...plugins], entryPoints: all(byPath) }),
   build({ ...making, entryPoints: all(forPages) }),
 ]);
@@ -101,10 +124,14 @@ for (const { outputFiles, metafile } of [check, validate, together])
     const others = Object.entries(inputs).filter(([input]) => input.startsWith("node_modules/"));
     const isOurs = others.reduce((sum, [, { bytesInOutput }]) => sum + bytesInOutput, 0) < 0.75 * bytes;
     const { code } = isOurs ? { code: text } : await transform(text, withoutSpace);
-    write(relative(dist, path), placed(code, relative(dist, path)));
+    write(relative(dist, path), code);
   }
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
+// Bundled code can be in any file, so the source names its own files as `#own/<path in the checkout>`.
+const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+const imports = { "#own/*.ts": "./*.js", "#own/*": "./*" };
+write("package.json", `${JSON.stringify({ version, type: "module", imports }, null, 2)}\n`);
 // npm makes the command executable when it links it, not when an existing link gets a new build.
 chmodSync(join(dist, "cli/main.js"), 0o755);
 

@@ -61,8 +61,7 @@ export interface RunningLab {
   stay(): Promise<void>;
 }
 
-const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
-const program = fileURLToPath(new URL(`../world/main${extension}`, import.meta.url));
+const program = fileURLToPath(import.meta.resolve("#own/lab/world/main.ts"));
 const app = resolve(program, "../../..");
 
 /**

@@ -1,7 +1,7 @@
 /** The only images that the lab's nodes can pull: there is no registry. */
 import { createHash } from "node:crypto";
 import { join, relative } from "node:path";
-import { paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../world/mounts.ts";
 import { usualPath } from "./kubelet/runtime/root-folder.ts";
 
 /** Instead of a container image: a program of the host, run in its own root. */
@@ -38,8 +38,6 @@ const underInit = { entrypoint: ["sh", path], files: { [path]: script } } as con
 /** The program that such an image runs, for use outside a container. */
 export const programOf = ({ entrypoint }: Image): readonly string[] => entrypoint.slice(underInit.entrypoint.length);
 
-const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
-
 /**
  * One of the lab's own programs, at the same paths as on the machines: Node's compile cache is keyed by path.
  *
@@ -53,7 +51,7 @@ const nodeProgram = (name: string, program: string): Image => ({
     paths.node,
     "--disable-warning=ExperimentalWarning",
     "--max-semi-space-size=1",
-    `${paths.app}/lab/${program}${extension}`,
+    labProgram(program),
   ],
   command: [],
   env: { NODE_NO_WARNINGS: "1", NODE_COMPILE_CACHE: paths.cache },

@@ -1,11 +1,10 @@
-import { paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../world/mounts.ts";
 
-const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
 const program = [
   paths.node,
   "--disable-warning=ExperimentalWarning",
   "--max-semi-space-size=1",
-  `${paths.app}/lab/aws/load-balancing/node/main${extension}`,
+  labProgram("aws/load-balancing/node/main"),
 ];
 
 export const balancerSocket = `${paths.tools}/balancers`;

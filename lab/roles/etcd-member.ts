@@ -1,12 +1,11 @@
 import { etcdDataDir, members, region, sparseFolder, volumeDevice, type Member } from "../names.ts";
-import { paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../world/mounts.ts";
 import { saysEnd, startsNow, waitsToStart } from "./service.ts";
 
-/** A `.ts` beside a `.ts` in a checkout, a `.js` beside a `.js` in the published package. */
-const bootProgram = `lab/roles/etcd-member-boot${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`;
+const bootProgram = labProgram("roles/etcd-member-boot");
 
 /** What a machine runs before etcd, as a command that loads it and does nothing. */
-export const etcdMemberPrograms: readonly string[][] = [[paths.node, `${paths.app}/${bootProgram}`, "--check"]];
+export const etcdMemberPrograms: readonly string[][] = [[paths.node, bootProgram, "--check"]];
 
 export interface BootPatience {
   readonly deadlineMs: number;
@@ -23,7 +22,7 @@ export function etcdMemberUserData(member: Member, clusterToken: string, patienc
   return `#!/bin/sh
 # Role etcd-member: ${member.name}
 export NODE_NO_WARNINGS=1 NODE_COMPILE_CACHE=${paths.cache} PATH=${paths.programs}:$PATH
-${paths.node} ${paths.app}/${bootProgram} \\
+${paths.node} ${bootProgram} \\
   --volume ${member.volumeName} --device ${volumeDevice} --mount-point ${etcdDataDir} \\
   --region ${region} --deadline-ms ${patience.deadlineMs} --retry-ms ${patience.retryMs} \\
   && volume=yes || echo "boot: no volume; etcd starts on an empty disk"

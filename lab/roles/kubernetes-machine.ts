@@ -1,14 +1,11 @@
 import type { Timing } from "../hypervisor.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
-import { paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../world/mounts.ts";
 import { saysEnd, startsNow, waitsToStart } from "./service.ts";
-
-const extension = import.meta.url.endsWith(".ts") ? ".ts" : ".js";
 
 /** Small heaps: a dozen of these run on one computer. */
 const flags = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=1"];
 
-const programFile = (program: string): string => `${paths.app}/lab/kubernetes/${program}${extension}`;
 const masterProgram = "control-plane";
 const workerProgram = "node";
 
@@ -16,7 +13,7 @@ const workerProgram = "node";
 export const kubernetesPrograms = [masterProgram, workerProgram].map((program) => [
   paths.node,
   ...flags,
-  programFile(program),
+  labProgram(`kubernetes/${program}`),
   "--check",
 ]);
 
@@ -36,7 +33,7 @@ function userData(role: string, program: string, timing: Timing, ...more: readon
 export NODE_NO_WARNINGS=1 NODE_COMPILE_CACHE=${paths.cache}
 while :; do
   ${startsNow}
-  ${paths.node} ${flags.join(" ")} ${programFile(program)} ${[timing.name, ...more].join(" ")}
+  ${paths.node} ${flags.join(" ")} ${labProgram(`kubernetes/${program}`)} ${[timing.name, ...more].join(" ")}
   ${saysEnd(program)}
   ${waitsToStart}
 done

@@ -6,11 +6,9 @@ import type { Machine } from "../machine/machine.ts";
 import { clientPort, members } from "../names.ts";
 import { command } from "./commands.ts";
 import type { Lab } from "./lab.ts";
-import { paths } from "./mounts.ts";
+import { labProgram, paths } from "./mounts.ts";
 import { messageOf } from "../errors.ts";
 
-/** A `.ts` beside a `.ts` in a checkout, a `.js` beside a `.js` in the published package. */
-const layerProgram = `lab/lies/etcd-layer-main${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`;
 const layerPort = 2377;
 /** The member that the layer is in front of. */
 const liar = members[4]!;
@@ -77,7 +75,7 @@ async function putInFront(machine: Machine, wanted: string): Promise<Layer> {
       "--",
       paths.node,
       "--disable-warning=ExperimentalWarning",
-      `${paths.app}/${layerProgram}`,
+      labProgram("lies/etcd-layer-main"),
       String(layerPort),
       ...wanted.split(" "),
     ],

@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, extname, join, relative, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { dnsAddress, etcdDomain, members } from "../names.ts";
 import { command } from "./commands.ts";
 import { kubernetesAuditFolder } from "./config.ts";
@@ -22,7 +23,7 @@ const install = "/run/firedrill/install";
 const runtime = "/run/firedrill/runtime";
 
 function ownPlace(): string {
-  const own = resolve(import.meta.dirname, "../..");
+  const own = dirname(fileURLToPath(import.meta.resolve("#own/package.json")));
   return own.startsWith(`${install}/`) || own === install ? own : join(install, relative(installRoot(own), own));
 }
 
@@ -61,6 +62,9 @@ export const paths = {
   /** While it exists, machines don't restart programs that have exited. */
   noRestart: "/run/firedrill/no-restart",
 } as const;
+
+/** The file of one of the lab's programs, as machines and pods see it. @param name below `lab/`, without its extension */
+export const labProgram = (name: string): string => `${paths.app}/lab/${name}${extname(import.meta.url)}`;
 
 export interface WorldFolders {
   /** The lab's own folder outside, which must stay reachable although `/run` is replaced. */

@@ -1,4 +1,3 @@
-import { extname } from "node:path";
 import { time } from "../../runner/core/durations.ts";
 import type {
   JudgedProbe,
@@ -49,8 +48,12 @@ export const keysDialog: Markup = html`<dialog id="keys" aria-labelledby="keys-t
 <p><label><input type="checkbox" id="single-keys" checked=""/> enable single-key shortcuts</label></p>
 <form method="dialog"><button>close</button></form></dialog>`;
 
-/** Each must export all its functions, and nothing that needs a page at load time. */
-const files = ["../../runner/core/durations", "../words/lengths", "browser/charts", "browser/controls", "browser/time"];
+/** The files of the page's script: each exports all of its functions and nothing that needs a page to be loaded. */
+const files = [
+  "runner/core/durations",
+  "reports/words/lengths",
+  ...["charts", "controls", "time"].map((name) => `reports/page/browser/${name}`),
+];
 
 /**
  * Built from the functions' source as Node holds it, with types stripped, so it needs no bundler and is the same in a
@@ -64,11 +67,8 @@ export const scriptHash = hashOf(script);
 export const scriptElement = new Markup(`<script>${script}</script>`);
 
 async function scriptText(): Promise<string> {
-  const ending = extname(import.meta.url);
   const modules = await Promise.all(
-    files.map(
-      (file) => import(new URL(`${file}${ending}`, import.meta.url).href) as Promise<Readonly<Record<string, unknown>>>,
-    ),
+    files.map((file) => import(import.meta.resolve(`#own/${file}.ts`)) as Promise<Readonly<Record<string, unknown>>>),
   );
   const parts = modules.flatMap((module) => Object.entries(module));
   const names = parts.map(([name]) => name);

@@ -1,7 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { open, readdir, type FileHandle } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { StringDecoder } from "node:string_decoder";
 import { ExpectedError, keepHeapSmall, messageOf, readOwn, replaceFile, type Clock } from "../core/index.ts";
 import { flawOf, journalVersion, type Entry } from "./entries.ts";
@@ -389,7 +390,7 @@ function stateOf(folder: string): string | undefined {
 
 /** Identifies this build: the package's files are named by their content, while those of a checkout may be edited. */
 function programNow(): string {
-  const top = join(import.meta.dirname, "../..");
+  const top = dirname(fileURLToPath(import.meta.resolve("#own/package.json")));
   const folders = import.meta.filename.endsWith(".ts") ? ["cli", "reports", "runner", "scenarios"] : ["shared"];
   try {
     return JSON.stringify(

@@ -52,13 +52,13 @@ export function needsOf(
 const require = createRequire(import.meta.url);
 
 async function loadFolder<T>(folder: string): Promise<Record<string, T>> {
-  const files = (await readdir(new URL(`../${folder}/`, import.meta.url)))
+  const files = (await readdir(new URL(`runner/${folder}/`, import.meta.resolve("#own/package.json"))))
     .filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && !file.startsWith("index."))
     .sort();
   const kinds: Record<string, T> = {};
   for (const file of files) {
     // require() is synchronous and caches the module.
-    const get = (): T => (require(`../${folder}/${file}`) as { default: T }).default;
+    const get = (): T => (require(`#own/runner/${folder}/${file}`) as { default: T }).default;
     Object.defineProperty(kinds, basename(file, extname(file)), { enumerable: true, get });
   }
   return kinds;

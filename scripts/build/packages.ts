@@ -4,7 +4,6 @@ import { dirname, join } from "node:path";
 import type { OnLoadResult, Plugin } from "esbuild";
 import protobuf from "protobufjs";
 import { led } from "../../runner/platform/kubernetes/library.ts";
-import { patch } from "./patch.ts";
 
 const clients = "runner/platform";
 const isBuiltIn = new Set(builtinModules);
@@ -85,15 +84,6 @@ export const packages = (root: string): Plugin => ({
       const less = led[path]!;
       return file?.endsWith(less.from) ? { path: join(root, clients, "kubernetes", less.to) } : null;
     });
-    onResolve({ filter: /^(undici|socks)/ }, ({ path, importer, kind, pluginData }) =>
-      pluginData !== "resolved" && importer.endsWith("/platform/kubernetes/transports.ts")
-        ? resolve(path, {
-            kind,
-            resolveDir: dirname(require.resolve("@kubernetes/client-node")),
-            pluginData: "resolved",
-          })
-        : null,
-    );
 
     // It would read its protobuf messages from files next to it, which takes longer than the rest of its start-up.
     onLoad({ filter: /\/etcd3\/lib\/connection-pool\.js$/ }, ({ path }) => {
@@ -113,4 +103,23 @@ export const packages = (root: string): Plugin => ({
 /** The messages of etcd as `@grpc/proto-loader` would read them, in a form that it takes without parsing. */
 export function etcdMessages(file: string): protobuf.INamespace {
   return new protobuf.Root().loadSync(file, { keepCase: true }).toJSON();
+}
+
+/**
+ * Changes the text of a package's file as it is bundled, to leave out what it never needs here.
+ *
+ * @param file for the message
+ * @param from a text, replaced once, or a pattern
+ * @param to taken literally
+ * @throws when the file doesn't contain it, so that a new version can't silently break the package
+ */
+function patch(
+  file: string,
+  text: string,
+  from: string | RegExp,
+  to: string | ((found: string, group: string) => string),
+): string {
+  if (typeof from === "string" ? !text.includes(from) : text.search(from) < 0)
+    throw new Error(`${file} no longer contains ${String(from)}: check what replaced it`);
+  return text.replace(from, typeof to === "string" ? () => to : to);
 }

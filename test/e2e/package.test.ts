@@ -53,7 +53,7 @@ describe("the built package", function () {
 
   it("contains only JavaScript", () => {
     assert.ok(globSync("dist/**/*.js", { cwd: installed }).length > 50);
-    assert.deepEqual(globSync("dist/*.json", { cwd: installed }), ["dist/sbom.cdx.json"]);
+    assert.deepEqual(globSync("dist/*.json", { cwd: installed }).sort(), ["dist/package.json", "dist/sbom.cdx.json"]);
     assert.deepEqual(
       globSync("dist/**/*.ts", { cwd: installed }).filter((path) => !path.endsWith(".d.ts")),
       [],

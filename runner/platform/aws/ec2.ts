@@ -45,8 +45,10 @@ interface Chosen {
 const mostValues = 200;
 
 export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<Ec2Client> {
-  // A megabyte of CommonJS: `import` would parse it a second time, only to find out what it is.
-  const sdk = createRequire(import.meta.url)("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
+  // In a checkout it is a megabyte of CommonJS, which `import` would parse a second time only to find out what it is.
+  const sdk = import.meta.url.endsWith(".ts")
+    ? (createRequire(import.meta.url)("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2"))
+    : await import("@aws-sdk/client-ec2");
   return ec2On(sdk, await openService(sdk.EC2Client, "ec2", aws, hooks));
 }
 
