@@ -89,7 +89,7 @@ export function firstScreen({ all }: { readonly all: boolean }): string {
 Usage: firedrill <command> [options]
 
 ${lists.join("\n")}
-${all ? "Version: firedrill --version" : "More commands: firedrill help --all"}    Options: firedrill <command> --help
+${all ? "Version: firedrill --version [--json]" : "More commands: firedrill help --all"}    Options: firedrill <command> --help
 
 Examples:
   firedrill run etcd-zone-plus-one   # a first drill, in a lab on this machine

@@ -9,13 +9,13 @@ if (major < 22 || (major === 22 && minor < 19)) {
   const remedy = "use 22.19 or newer; in a checkout: npm run -s firedrill -- …";
   process.stderr.write(`firedrill needs a newer Node than ${process.versions.node}; ${remedy}\n`);
   process.exitCode = 2;
-} else if (args.length === 1 && (args[0] === "--version" || args[0] === "-V")) {
+} else if (["--version", "-V"].includes(args.filter((word) => word !== "--json").join(" "))) {
   // Answered before anything else is loaded, the cache included: scripts ask this often.
-  const { version } = await import("./version.js");
+  const { installation, version } = await import("./version.js");
   process.stdout.on("error", () => {
     // The reader is gone.
   });
-  process.stdout.write(`${version()}\n`);
+  process.stdout.write(`${args.includes("--json") ? JSON.stringify(installation(), null, 2) : version()}\n`);
 } else if (!(await atOnce())) {
   const { runProgram } = await import("./program.ts");
   process.exitCode = await runProgram(args);

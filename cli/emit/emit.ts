@@ -92,7 +92,7 @@ function emit(
 function requireSource(source: string | undefined): string {
   if (source !== undefined && /^git\+(?:https|ssh):\/\/[\w.@:/~+-]+#[0-9a-f]{40}$/.test(source)) return source;
   throw new ExpectedError(
-    `${source === undefined ? "specify where the workflow installs firedrill from" : `--source is "${source}"; give a repository and a full commit hash`}: --source git+https://<where firedrill is>#<commit>`,
+    `${source === undefined ? "specify where the workflow installs firedrill from" : `--source is "${source}"; give a repository and a full commit hash`}: --source git+https://<repository>#<commit>`,
   );
 }
 

@@ -11,7 +11,7 @@ export function emitSystemd(input: EmitInput): EmittedFile[] {
   return [
     {
       path: `${unit}.service`,
-      text: `# Pin firedrill ${version} on this machine: npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)"
+      text: `# Pin firedrill ${version} on this machine: npm install --global "$(npm pack --silent git+https://<repository>#<commit>)"
 # Runs the slots of the schedule "${oneLine(title)}" that are due, then exits. Its timers start it; to start it by hand:
 #   systemctl start ${unit}.service
 [Unit]

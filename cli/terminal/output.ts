@@ -1,6 +1,7 @@
 import type { Writable } from "node:stream";
 import { visible, visibleJson } from "../../reports/words/untrusted.ts";
 import { createMask, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { installation } from "../version.js";
 
 /** Everything that this process writes goes through this one mask. */
 export const mask = createMask();
@@ -134,7 +135,11 @@ function report(error: unknown): number {
 }
 
 function reportDefect(error: unknown): number {
-  process.stderr.write(`firedrill: this is a bug in firedrill; please report it with the lines below\n`);
+  const { reportBugsAt, ...facts } = installation();
+  process.stderr.write(
+    `firedrill: this is a bug in firedrill. Please report it, with the lines below, at ${reportBugsAt}\n`,
+  );
+  process.stderr.write(`${JSON.stringify(facts)}\n`);
   process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
   return exitCodes.inconclusive;
 }

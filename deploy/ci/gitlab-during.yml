@@ -6,7 +6,7 @@
 #   apply:
 #     extends: .firedrill-terraform-apply
 #     image: <registry>/terraform-and-node
-#     before_script: ['(cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)")']
+#     before_script: ['(cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<repository>#<commit>)")']
 #     variables: { FIREDRILL_ENV: environments/staging.yaml, FIREDRILL_OBJECTIVE: 'longestOutage: 5s' }
 .firedrill-during:
   interruptible: false

@@ -5,7 +5,7 @@
 #   include: { project: <group>/firedrill, file: deploy/ci/gitlab.yml, ref: <commit> }
 #   before-terraform:
 #     extends: .firedrill-gate
-#     before_script: ['(cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)")']
+#     before_script: ['(cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<repository>#<commit>)")']
 #     variables: { FIREDRILL_SUITE: gates/etcd.yaml, FIREDRILL_ENV: environments/staging.yaml }
 .firedrill-gate:
   image: $FIREDRILL_IMAGE

@@ -95,6 +95,7 @@ describe("the built package", function () {
   it("knows its version", () => {
     const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
     assert.equal(firedrill("--version").stdout, `${version}\n`);
+    assert.match(firedrill("--version", "--json").stdout, /"from": "package"/);
   });
 
   it("ships its types", () => {

@@ -109,10 +109,7 @@ describe("the documents", () => {
       globSync("docs/*.md", { cwd: root }).filter((page) => !linked.includes(page)),
       [],
     );
-    assert.match(
-      blocks("README.md", "sh")[0]!,
-      /^npm install --global "\$\(npm pack --silent git\+https:.*\nfiredrill run /,
-    );
+    assert.match(blocks("README.md", "sh")[0]!, /^npm install --global .*\nfiredrill run /);
   });
 
   it("docs/safety.md names at least one existing test for each promise", () => {

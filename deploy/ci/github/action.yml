@@ -6,7 +6,7 @@
 #     with: { fetch-depth: 0 }        # for env-from, baseline: main, and changed
 #   - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
 #     with: { node-version: 24.21.0 }
-#   - run: (cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)")
+#   - run: (cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<repository>#<commit>)")
 #   - uses: <owner>/firedrill/deploy/ci/github@<commit>
 #     with: { suite: gates/etcd.yaml, env: environments/staging.yaml, baseline: main, repeat: 10 }
 name: firedrill gate
