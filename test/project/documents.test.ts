@@ -23,6 +23,7 @@ const root = resolve(import.meta.dirname, "../..");
 const documents = [
   "README.md",
   "CONTRIBUTING.md",
+  "DESIGN.md",
   "SECURITY.md",
   "CHANGELOG.md",
   ...globSync("docs/**/*.md", { cwd: root }).sort(),
@@ -295,7 +296,7 @@ describe("the documents", () => {
   });
 
   it("each dependency is explained, and no other", () => {
-    const explained = read("docs/decisions.md")
+    const explained = read("DESIGN.md")
       .split("\n## ")
       .find((part) => part.startsWith("Dependencies\n"))!
       .split("\n")

@@ -37,7 +37,7 @@ const endpointParameters = {
 
 /**
  * The one way to call a service whose own client isn't in the package, where it would take too much room (see
- * docs/decisions.md). The STS client, which is loaded anyway, is given the service's address and protocol, so
+ * DESIGN.md). The STS client, which is loaded anyway, is given the service's address and protocol, so
  * credentials, signing and retries are still the SDK's.
  */
 export async function openDescribed(

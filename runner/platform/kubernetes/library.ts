@@ -23,7 +23,7 @@ export const led: Readonly<Record<string, { readonly from: string; readonly to: 
 
 /**
  * Loads the library without its thousand files for object kinds, none of which we use: they take over a second and 80
- * MB. Its kubeconfig imports all of them and uses two functions. See docs/decisions.md.
+ * MB. Its kubeconfig imports all of them and uses two functions. See DESIGN.md.
  */
 export function loadKubernetesLibrary(): Promise<KubernetesLibrary> {
   return inPart(async () => {
