@@ -1,5 +1,6 @@
 import type { JudgedRun, JudgedSlo, MeasuredTime } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
+import { failureOfWork } from "./words/events.ts";
 import { trackedName } from "./words/slos.ts";
 import { visible, visibleJson } from "./words/untrusted.ts";
 import { exitMeaning, openFaults, reasonOf, recoverCommand } from "./words/verdicts.ts";
@@ -149,8 +150,7 @@ function commandCase({ measured, run }: JudgedRun): TestCase[] {
     tookMs: measured.toMs - measured.fromMs,
   };
   if (measured.exitCode === 0) return [base];
-  const message =
-    measured.exitCode === undefined ? "it was not seen to end" : `it failed, with exit code ${measured.exitCode}`;
+  const message = failureOfWork(measured);
   return [
     {
       ...base,

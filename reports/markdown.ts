@@ -9,7 +9,7 @@ import type {
   Recovery,
 } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
-import { callOf, endOfWork, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
+import { workInWords, callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
 import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
 import { code, codeBlock, details, escaped, fitting, mostCharacters, table } from "./words/untrusted.ts";
@@ -22,6 +22,8 @@ import {
   worthInWords,
 } from "./words/recoveries.ts";
 import {
+  alarmWords,
+  runLine,
   effectInWords,
   exitMeaning,
   openFaults,
@@ -100,17 +102,17 @@ function warning(run: JudgedRun): string {
   const { shown, more } = fitting(lines, mostBytes.warning);
   return [
     "> [!CAUTION]",
-    `> **Something may still be broken:** ${count(open.length, "fault")} with no verified undo.`,
+    `> **${alarmWords.title}:** ${alarmWords.faults(open.length)}.`,
     ...shown,
     ...(more === 0 ? [] : [`> - … and ${count(more, "more")}`]),
     ">",
-    `> Run ${code(recoverCommand(run))}, then check by hand.`,
+    `> ${alarmWords.byHand(code(recoverCommand(run))).join("")}`,
   ].join("\n");
 }
 
 function about(run: JudgedRun): string {
   return [
-    `- Drill ${code(run.run.drill)} in ${code(run.environment.name)}, run ${code(run.run.id)}, seed ${run.run.seed}`,
+    `- ${runLine(run, code)}`,
     `- From ${escaped(utcOf(run.run.startedAt))} to ${escaped(utcOf(run.run.endedAt))} (${time(run.run.endMs - run.run.startMs)})`,
     `- \`t\` counts from ${escaped(zeroOf(run))}`,
     ...(run.run.unverified
@@ -147,7 +149,7 @@ function objectives(run: JudgedRun): string {
 }
 
 function work(run: JudgedRun, measured: MeasuredWork): string {
-  const says = `${measured.of === "command" ? code(measured.says) : escaped(measured.says)} ${measured.of === "command" ? "" : "It "}${escaped(endOfWork(measured))}. firedrill itself broke nothing.`;
+  const says = workInWords(measured, measured.of === "command" ? code(measured.says) : escaped(measured.says));
   const outages = outagesByStep(run).map(({ atMs, stream, lasted, why, after }) => [
     moment(atMs),
     code(stream),
@@ -156,7 +158,7 @@ function work(run: JudgedRun, measured: MeasuredWork): string {
     after === undefined ? nothing : code(after),
   ]);
   return outages.length === 0
-    ? `${says}\n\nNo outage was seen.`
+    ? [says, "No outage was seen."].join("\n\n")
     : `${says}\n\n${table(["from", "what was down", "for", "reason", "after this line of output"], outages, mostBytes.faults)}`;
 }
 

@@ -13,9 +13,17 @@ import {
   unseenWay,
   worthInWords,
 } from "./words/recoveries.ts";
-import { effectInWords, openFaults, reasonOf, recoverCommand, responsibility, signs } from "./words/verdicts.ts";
+import {
+  alarmWords,
+  effectInWords,
+  openFaults,
+  reasonOf,
+  recoverCommand,
+  responsibility,
+  signs,
+} from "./words/verdicts.ts";
 import { endOfWork, notesBesides, outagesByStep } from "./words/events.ts";
-import { moment, nothing, utcOf, zeroOf } from "./words/times.ts";
+import { clockOf, moment, nothing } from "./words/times.ts";
 import { visible } from "./words/untrusted.ts";
 
 /** What fits a screen; the other formats have the rest. */
@@ -53,13 +61,7 @@ function about(run: JudgedRun, style: Style): string[] {
   const where = `(${visible(run.run.drill)} in ${visible(run.environment.name)}, seed ${run.run.seed})`;
   return [
     ...titleLines(visible(run.run.title), where, style),
-    ...faint(
-      run.run.firstFaultAt === null
-        ? `nothing was broken; started ${visible(utcOf(run.run.startedAt))}`
-        : run.measured
-          ? `t counts from ${visible(zeroOf(run))}`
-          : `first fault ${visible(utcOf(run.run.firstFaultAt))}, which t counts from`,
-    ),
+    ...faint(visible(clockOf(run))),
     ...(run.run.unverified ?? []).flatMap((one) => sentenceLines(`TLS not verified: ${visible(one)}`, style.columns)),
     ...responsibility(run).flatMap(({ what, says }) => faint(`${what} ${visible(says)}`)),
   ];
@@ -222,9 +224,9 @@ function verdict(run: JudgedRun, style: Style): string[] {
     widest,
   );
   return [
-    ...open
-      .map((fault) => `${visible(fault.id)} (${visible(fault.kind)}) has no verified undo.`)
-      .flatMap((what) => sentenceLines(`Something may still be broken: ${what}`, style.columns).map(style.broken)),
+    ...open.flatMap((fault) =>
+      sentenceLines(`${alarmWords.title}: ${visible(alarmWords.fault(fault))}.`, style.columns).map(style.broken),
+    ),
     ...(open.length > 0 ? [style.broken(`Run: ${visible(recoverCommand(run))}`), ""] : []),
     ...head!.map((line) => style.faint(`${" ".repeat(signWidth)}${line}`)),
     ...shown.flatMap((slo, index) => [

@@ -4,6 +4,7 @@ import { globSync, readFileSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { checkImports } from "./import-rules.ts";
 import { readImports } from "./read-imports.ts";
+import { readSentences } from "./read-sentences.ts";
 
 const root = resolve(process.argv[2] ?? join(import.meta.dirname, ".."));
 const madeByTools = ["node_modules", "dist", "runs", "coverage"];
@@ -19,7 +20,10 @@ const files = globSync(
   { cwd: root },
 )
   .sort()
-  .map((path) => ({ path, imports: readImports(readFileSync(join(root, path), "utf8")) }));
+  .map((path) => {
+    const source = readFileSync(join(root, path), "utf8");
+    return { path, imports: readImports(source), sentences: readSentences(source) };
+  });
 
 const violations = checkImports(files, Object.keys(devDependencies));
 for (const { file, line, message } of violations) console.error(`${file}:${line} ${message}`);

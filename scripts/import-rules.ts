@@ -1,9 +1,11 @@
 import { posix } from "node:path";
 import type { Import } from "./read-imports.ts";
+import type { Sentence } from "./read-sentences.ts";
 
 export interface SourceFile {
   path: string;
   imports: Import[];
+  sentences: Sentence[];
 }
 
 export interface Violation {
@@ -86,6 +88,10 @@ const WORDLESS = [
   "cli/gameday/",
 ];
 
+/** Where runs are judged or presented. Holds and forecasts are about a platform, and `command.ts` is help. */
+const PRESENTS_RUNS =
+  /^(?!.*\/(?:command|hold)\.ts$)(?:reports\/(?!words\/|forecast\/)|runner\/(?:judging|notifying|campaigns)\/|cli\/(?:during|evidence|gameday|gate|history|live|recover|report|run|schedule|status|stop|watch)\/)/;
+
 /** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
 const BEFORE_ALL = "runner/core/own-folder.js";
 
@@ -123,12 +129,29 @@ export function checkImports(files: SourceFile[], dependencies: string[]): Viola
       });
       continue;
     }
+    violations.push(...straySentences(file));
     for (const found of file.imports) {
       const message = judge(file.path, found, dependencies);
       if (message !== undefined) violations.push({ file: file.path, line: found.line, message });
     }
   }
   return [...violations, ...findCycles(files)];
+}
+
+/** Errors may be worded where they are thrown; anything else says why it is not about a run, in a comment above it. */
+function straySentences({ path, sentences }: SourceFile): Violation[] {
+  if (!PRESENTS_RUNS.test(path)) return [];
+  return sentences
+    .filter(
+      ({ calls, quotesError }) =>
+        !quotesError && !calls.some((call) => /^(?:new \w*(?:Error|Refused)|super)$/.test(call)),
+    )
+    .filter(({ lineAbove }) => !lineAbove.includes("// Not about a run: "))
+    .map(({ text, line }) => ({
+      file: path,
+      line,
+      message: `only reports/words makes sentences about a run; move "${text.slice(0, 60)}" there, or say why it isn't one in the line above: // Not about a run: …`,
+    }));
 }
 
 function judge(path: string, found: Import, dependencies: string[]): string | undefined {

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { commandWords } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, randomSeed, realClock, type Group } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { runDrill } from "../../runner/execution/index.ts";
@@ -49,8 +50,8 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
   // Standard output belongs to the command.
   await tellRun(judged, environment, options.out, process.stderr);
   const exitCode = followed.exitCode();
-  if (exitCode === undefined) say(`the command was not run: ${judged.run.outcomeReason}`);
-  else if (exitCode !== 0) say(`the command failed, with exit code ${exitCode}`);
+  if (exitCode === undefined) say(commandWords.notRun(judged.run.outcomeReason));
+  else if (exitCode !== 0) say(commandWords.failed(exitCode));
   return judged.verdict.exitCode;
 }
 

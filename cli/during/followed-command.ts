@@ -4,7 +4,8 @@ import { existsSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { z } from "zod";
 import { findProgram } from "../../lab/programs.ts";
-import { ExpectedError, maskForProgram, messageOf, time, type Mask } from "../../runner/core/index.ts";
+import { commandWords } from "../../reports/words/live.ts";
+import { ExpectedError, maskForProgram, messageOf, type Mask } from "../../runner/core/index.ts";
 import { defineFault, type Fault } from "../../runner/kinds/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
@@ -70,8 +71,8 @@ export function followCommand(
       child = undefined;
     }
     if (lines > mostLines) note(`… and ${lines - mostLines} more lines`);
-    said = `it ended with ${exitCode} after ${time(performance.now() - startMs)}`;
-    say(`${said}; watching until everything is steady again`);
+    said = commandWords.ended(exitCode, performance.now() - startMs);
+    say(commandWords.stillWatching(said));
   };
 
   const fault = defineFault({

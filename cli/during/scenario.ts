@@ -87,6 +87,7 @@ export function inPlaceOfFaults(
   const named = { ...drill, name, slos: drill.slos.map(countedFromNoFault) };
   if ("command" in work)
     return { ...named, title: `${drill.title}, while running: ${work.command}`, faults: [{ ...workOfCommand, at: 0 }] };
+  // Not about a run: the title of a drill.
   return { ...named, title: `${drill.title}, while others worked`, faults: [], observe: work.forMs };
 }
 

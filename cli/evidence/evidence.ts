@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { loadFormats } from "../../reports/format.ts";
 import { dayHtml } from "../../reports/gameday/html.ts";
 import { dayInWords } from "../../reports/words/day.ts";
+import { recordWords } from "../../reports/words/evidence.ts";
 import {
   dayFileName,
   evidenceOf,
@@ -25,7 +26,7 @@ import { runningNow } from "../platform/locks.ts";
 import { noSuchFolder } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
 import { EvidenceFolder } from "./folder.ts";
-import { knownReceipts, notHere } from "./known-receipts.ts";
+import { knownReceipts } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
 import type { evidence as declared } from "./command.ts";
 import { requireSigners } from "./verify.ts";
@@ -99,7 +100,7 @@ export async function evidenceCommand({
     const missing = known
       .without(seen)
       .filter(isMissed)
-      .map((receipt) => ({ folder: receipt.run, why: notHere(receipt) }));
+      .map((receipt) => ({ folder: receipt.run, why: recordWords.missing(receipt) }));
     const evidence = evidenceOf(
       runs.filter((run) => run !== null),
       [...odd, ...gamedays.odd, ...missing],
@@ -175,8 +176,8 @@ function closing({ runs, days, findings, odd }: Evidence, path: string): string 
   );
   return [
     `${count(runs.length, "test")}, ${count(open, "open finding")}, ${findings.length - open} addressed`,
-    ...changed.map(({ run, record }) => `${run} was changed after it was written: ${record.changes.join("; ")}`),
-    ...odd.map(({ folder, why }) => `${folder} is left out: ${why}`),
+    ...changed.map(({ run, record }) => recordWords.changed(run, record.changes)),
+    ...odd.map(recordWords.leftOut),
     join(path, "evidence.html"),
   ].join("\n");
 }

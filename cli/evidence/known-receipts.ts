@@ -37,11 +37,6 @@ export async function knownReceipts(out: string, against: string | undefined): P
   };
 }
 
-/** It may be on another machine, or have been deleted because it was old: only a person can tell. */
-export function notHere({ from }: Receipt): string {
-  return `it is missing, so it can't be verified; there is a receipt ${from}`;
-}
-
 function receiptsAt(path: string): Receipt[] {
   let found: Receipt[];
   try {

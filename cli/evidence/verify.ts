@@ -1,6 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { recordWords, verifiedText } from "../../reports/words/evidence.ts";
 import { dayFileName } from "../../runner/campaigns/index.ts";
 import { count, exitCodes, ExpectedError, messageOf, type ExitCode } from "../../runner/core/index.ts";
 import {
@@ -14,7 +15,7 @@ import {
 import { runNames } from "../../runner/recovery/index.ts";
 import { noSuchFolder, noSuchRun } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
-import { knownReceipts, notHere } from "./known-receipts.ts";
+import { knownReceipts } from "./known-receipts.ts";
 import type { OptionsOf } from "../options.ts";
 import type { verify } from "./command.ts";
 
@@ -70,13 +71,13 @@ async function verifyOne(journal: string, { signers, against, json }: VerifyOpti
   const isUnknown = against !== undefined && !known.brought.some(({ run }) => run === own.run);
   const notes = [
     ...own.notes,
-    ...(previous && !before ? [`the run before it, ${previous.run}, is missing and can't be verified`] : []),
-    ...(isUnknown ? [`${against} has no receipt for it`] : []),
+    ...(previous && !before ? [recordWords.previousMissing(previous.run)] : []),
+    ...(isUnknown ? [recordWords.noReceipt(against)] : []),
   ];
   const verified = {
     ...own,
     notes,
-    changes: [...own.changes, ...(whyNot ? [`the run before it, ${previous.run}: ${whyNot}`] : [])],
+    changes: [...own.changes, ...(whyNot ? [recordWords.previousChanged(previous.run, whyNot)] : [])],
   };
   print(json ? asJson(verified) : verifiedText(verified, basename(folder)));
   if (verified.changes.length > 0) return exitCodes.broken;
@@ -111,13 +112,13 @@ async function verifyAll(
   const unknown =
     against === undefined ? [] : records.filter(({ run }) => !known.brought.some((receipt) => receipt.run === run));
   const all = records.map((one) =>
-    unknown.includes(one) ? { ...one, notes: [...one.notes, `${against} has no receipt for ${one.folder}`] } : one,
+    unknown.includes(one) ? { ...one, notes: [...one.notes, recordWords.noReceipt(against, one.folder)] } : one,
   );
   const noted = all.flatMap(({ folder, notes }) => notes.map((note) => ({ folder, note })));
   const lines = [
     `${count(records.length, "record")} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more missing` : ""}`,
     ...changed.flatMap(({ folder, changes }) => [`${folder}: CHANGED`, ...changes.map((change) => `  ${change}`)]),
-    ...missing.map((receipt) => `${receipt.run}: ${notHere(receipt)}`),
+    ...missing.map((receipt) => `${receipt.run}: ${recordWords.missing(receipt)}`),
     ...[...Map.groupBy(noted, ({ note }) => note)].map(
       ([note, some]) => `note on ${some.length === 1 ? some[0]!.folder : count(some.length, "record")}: ${note}`,
     ),
@@ -127,26 +128,4 @@ async function verifyAll(
   return unknown.length > 0 || missing.some((one) => known.brought.includes(one))
     ? exitCodes.inconclusive
     : exitCodes.held;
-}
-
-/** The answer first, then what it rests on, then what limits it. */
-function verifiedText(
-  { run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun,
-  folder: string,
-): string {
-  const whole = {
-    signature: "unchanged since it was signed",
-    hashes: "its hashes match",
-    none: "no signature and no hashes: it can't be verified",
-  }[proof];
-  const signer =
-    signature &&
-    `signed up to line ${signature.lines} by ${signature.signer === null ? "the key" : `${signature.signer}, key`} ${signature.key}`;
-  return [
-    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : whole} (${lines} lines)`,
-    ...changes.map((change) => `  ${change}`),
-    ...(signer === null ? [] : [`  ${signer}`]),
-    ...receipts.map((receipt) => `  up to line ${receipt.lines} it matches the receipt ${receipt.from}`),
-    ...notes.map((note) => `  note: ${note}`),
-  ].join("\n");
 }

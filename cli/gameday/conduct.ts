@@ -148,6 +148,7 @@ class Day {
     const { journal, conversation, clock, stopCommand } = this.#input;
     const { gameday, environment, seed, steps } = this.#started;
     const text = announcementText({ gameday, environment, seed, steps, wallMs: clock.wall(), stopCommand });
+    // Not about a run: an instruction.
     conversation.say(`Copy this for those who need to know:\n\n${text}\n`);
     await journal.append("announcement", { text });
   }

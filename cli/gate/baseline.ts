@@ -1,16 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
-import { differenceInWords } from "../../reports/words/differences.ts";
+import { baselineWords, objectionsInWords } from "../../reports/words/gate.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import {
-  drillBaseline,
-  median,
-  objectionsTo,
-  printBaseline,
-  type Baseline,
-  type Objections,
-} from "../../runner/campaigns/index.ts";
+import { drillBaseline, median, objectionsTo, printBaseline, type Baseline } from "../../runner/campaigns/index.ts";
 import { count, exitCodes, ExpectedError, measuredTime, realClock, time } from "../../runner/core/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { OptionsOf } from "../options.ts";
@@ -40,40 +33,25 @@ export async function updateCommand(
     const runs = record.runs.filter(({ drill }) => drill === id);
     const held = await heldRuns(runs, out);
     if (held.length === 0) {
-      print(`${id}: no run held, so there is nothing to save`);
+      print(baselineWords.noneHeld(id));
       continue;
     }
     const next = drillBaseline(held, runs[0]!.measure);
-    const reasons = inWords(objectionsTo(next, runs.length, before[id]), next.runs);
+    const reasons = objectionsInWords(objectionsTo(next, runs.length, before[id]), next.runs);
     for (const reason of reasons) print(`${id}: ${reason}`);
     if (reasons.length > 0 && why === undefined) refused.push(id);
     else drills[id] = { ...next, ...accepted(before[id], reasons, why) };
   }
   const ids = Object.keys(drills);
   if (ids.length === 0 && refused.length === 0) {
-    warn(`no run of gate ${record.gate} held: the baseline is unchanged`);
+    warn(baselineWords.unchanged(record.gate));
     return exitCodes.inconclusive;
   }
   if (ids.length > 0)
-    for (const file of await updateBaseline(target, drills))
-      print(`${file}: ${ids.join(", ")} as measured by gate ${record.gate}; commit it`);
+    for (const file of await updateBaseline(target, drills)) print(baselineWords.saved(file, ids, record.gate));
   if (refused.length === 0) return exitCodes.held;
-  warn(
-    `not accepted: ${refused.join(", ")}; ${refused.length === 1 ? "its" : "their"} baseline is unchanged. To accept this as the new normal: firedrill baseline update --accept-regression "<why>"`,
-  );
+  warn(baselineWords.refused(refused));
   return exitCodes.refused;
-}
-
-function inWords({ notHeld, slower, tooFew }: Objections, runs: number): string[] {
-  return [
-    ...(notHeld ? [`${notHeld.count} of ${count(notHeld.of, "run")} did not hold`] : []),
-    ...slower.map((one) => `${one.slo} (${one.of}) is ${differenceInWords(one.difference, one.runs)}`),
-    ...(tooFew
-      ? [
-          `${count(runs, "run")} that held ${runs === 1 ? "is" : "are"} too few: a gate of 10 repeats could not detect a slowdown; run the gate with --repeat 20`,
-        ]
-      : []),
-  ];
 }
 
 /** Reasons stay in the file, earlier ones included, so that readers know what went into the baseline. */
@@ -124,7 +102,7 @@ export function baselineText({ drills }: Baseline, columns?: number): string {
   );
   if (rows.length === 0) return "";
   const reasons = Object.entries(drills).flatMap(([id, { accepted = [] }]) =>
-    accepted.map(({ on, what, why }) => visible(`${id}: accepted on ${on} (${what}), because: ${why}`)),
+    accepted.map((one) => visible(baselineWords.accepted(id, one))),
   );
   const table = {
     heads: ["drill", "SLO", "median", "from", "of"],

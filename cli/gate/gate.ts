@@ -164,6 +164,7 @@ async function confirmAll(
   );
   for (const { environment } of platforms.values()) {
     if (needsConfirming(environment, options))
+      // Not about a run: a question before one.
       await confirmBreaking(environment, `gate ${suite.name} would run in ${environment.name}:\n${runs.join("")}`);
   }
 }

@@ -2,8 +2,7 @@ import { appendFileSync } from "node:fs";
 import { plainStyle, type Style } from "../../reports/format.ts";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
-import { whyOf } from "../../reports/gate/words.ts";
-import { stopInWords, unhealthyInWords } from "../../reports/words/gate.ts";
+import { waitingFor, stopInWords, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
 import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
 import { tellCi } from "../terminal/output.ts";
 import { styleFor } from "../report/judged-run.ts";
@@ -26,10 +25,7 @@ function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOut
   return {
     onEvent(event) {
       if (event.type === "ended") print(endedLine(event.ended, (done += 1), all, style));
-      if (event.type === "waiting")
-        print(
-          style.faint(`  waiting until the environment is healthy: ${event.lacks.map(unhealthyInWords).join("; ")}`),
-        );
+      if (event.type === "waiting") print(style.faint(`  ${waitingFor(event.lacks)}`));
       // Progress only matters when somebody is watching.
       if (event.type === "begun" && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
     },

@@ -58,6 +58,7 @@ function fromFolderOf(file: string | undefined, { env, lab }: SuitePlatform): Na
 function notNamed(platforms: ReadonlyMap<string, NamedPlatform>, file: string | undefined): string {
   const names = [...platforms.keys()].join(", ");
   const words = [...platforms].map(([key, platform]) => wordsFor(key, platform)).join(" ");
+  // Not about a run: bad input.
   return `${file} has drills for ${platforms.size === 1 ? "environment" : "environments"} ${names}, but the command line names only others, and firedrill won't use a platform that it doesn't name. To use the suite's, add: ${words}`;
 }
 
@@ -121,6 +122,7 @@ export function namedPlatforms(words: PlatformWords, known: readonly string[]): 
         const hint = meant(name, known);
         if (hint) throw new ExpectedError(`${said} is for the environment ${name}; ${hint}`);
         const there =
+          // Not about a run: bad input.
           known.length === 0 ? "none of the drills names an environment" : `the suite has ${known.join(", ")}`;
         throw new ExpectedError(
           `${said} is for the environment ${name}, and ${there}; ${flag === "env" ? `for a file of that name, write --env ./${word}` : "give the name of a lab"}`,

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { comparisonMarkdown, comparisonText } from "../../reports/past/comparison.ts";
-import { comparisonNote } from "../../reports/words/differences.ts";
+import { onOneSide, comparisonNote } from "../../reports/words/differences.ts";
 import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { readBaseline } from "../gate/baseline-file.ts";
@@ -32,7 +32,7 @@ export async function compareCommand(
       `these have no drill in common (${[...drills].join(" and ")}): compare runs of the same drill`,
     );
   const alone = [...drills].filter((drill) => comparisons.every((one) => one.drill !== drill));
-  if (alone.length > 0) warn(`only on one side, and not compared: ${alone.join(", ")}`);
+  if (alone.length > 0) warn(onOneSide(alone));
   process.stdout.write(printed(comparisons, format));
   return exitCodes.held;
 }

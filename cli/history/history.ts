@@ -4,6 +4,7 @@ import { historyText } from "../../reports/past/history-text.ts";
 import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
+import { recordWords } from "../../reports/words/evidence.ts";
 import { listingOf, trendOf, type Filter, type Listing } from "../../runner/campaigns/index.ts";
 import { ExpectedError, replaceFile } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
@@ -30,6 +31,7 @@ export async function historyCommand(options: Options): Promise<void> {
   const { runs, ...rest } = await readRuns(out, mayPass(filter));
   const listing = listingOf(runs, rest, filter);
   const hint = drill !== undefined && listing.runs.length === 0 && (await drillMeant(drill, out));
+  // Not about a run: bad input.
   if (hint) warn(`there is no run of ${drill} in ${out}; ${hint}`);
   if (out !== usualOut.default && !existsSync(out)) warn(noSuchFolder(out, "--out").message);
   const trends = html ? await writeTrends(out, listing) : new Map<string, string>();
@@ -61,7 +63,7 @@ export async function trendCommand(drill: string, options: Options): Promise<voi
   const { out } = options;
   // A run that was named by hand may be of any drill.
   const { runs, odd } = await readRuns(out, (folder) => folder.includes(`-${drill}-`) || !partsOfRunName(folder));
-  for (const { folder, why } of odd) warn(`${folder} is left out: ${why}`);
+  for (const one of odd) warn(recordWords.leftOut(one));
   const own = runs.filter(({ summary }) => summary.drill === drill);
   if (own.length === 0) {
     const hint = (await drillMeant(drill, out)) ?? "firedrill history lists the existing runs";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { visible } from "../../reports/words/untrusted.ts";
-import { exitCodes, ExpectedError, notOurs, realClock } from "../../runner/core/index.ts";
+import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
+import { exitCodes, ExpectedError, messageOf, notOurs, realClock } from "../../runner/core/index.ts";
 import { differenceOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
@@ -18,7 +18,7 @@ import {
 import { quoted } from "../../scenarios/shell.ts";
 import { chooseEnvironment, needsConfirming } from "../platform/environment-file.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
-import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
+import { freeLockOf, undoRun } from "./undo-run.ts";
 import { lives, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
 import { optionIn, shellWords } from "../terminal/arguments.ts";
@@ -48,7 +48,7 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   if (options.dryRun) throw new ExpectedError("--dry-run only works with --sweep");
   const unseen = name === undefined ? await deadElsewhere(options) : [];
   if (unseen.length > 0) {
-    warn([`no run in ${options.out} has left a fault to undo, but:`, ...unseen].join("\n"));
+    warn([recoverWords.onlyElsewhere(options.out), ...unseen].join("\n"));
     return exitCodes.notUndone;
   }
   const run = await findRun(name, options.out);
@@ -72,7 +72,7 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
     });
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
-    warn(`can't tell whether a run died holding the lock: ${error.message}`);
+    warn(`can't tell whether a run died holding the lock: ${messageOf(error)}`);
     return [];
   }
 }
@@ -95,9 +95,8 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
         isOwnRecord(run.folder) ||
         (await programsOf(started.environment)).length === 0);
     if (mayReach) await freeLockOf(run, warn);
-    if (!options.json) print(`run ${started.run} has left nothing to undo`);
-    if (run.missing.length > 0)
-      warn(`when it ended, not everything it hit had recovered: ${visible(run.missing.join("; "))}`);
+    if (!options.json) print(recoverWords.nothingLeft(started.run));
+    if (run.missing.length > 0) warn(recoverWords.notRecovered(run.missing));
     return exitCodes.held;
   }
   const chosen = await chooseEnvironment(isNamed ? options : platformOf(run), "undo");
@@ -142,7 +141,7 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
     onUndone,
   });
   if (left.length === 0) return exitCodes.held;
-  warn(`run ${started.run}: a human is needed, then run firedrill recover again`);
+  warn(recoverWords.needsHuman(started.run));
   return exitCodes.notUndone;
 }
 
@@ -152,6 +151,7 @@ export function journalNotOurs(folder: string): string | undefined {
   const found = notOurs(path);
   return (
     found &&
+    // Not about a run: a refusal to read a file.
     `${path} ${found.why}, and could point anywhere; if you trust it, name it and its platform: firedrill recover ${quoted(folder)} --env <file>`
   );
 }

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
-import { count, exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
+import { sweepWords, undoneText } from "../../reports/words/cleanup.ts";
+import { exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
@@ -21,14 +22,13 @@ import {
   type Swept,
 } from "../../runner/recovery/index.ts";
 import { kubectl, lateMs } from "../../runner/undoing/index.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
-import { recordText, undoneText } from "./undo-run.ts";
+import { recordText } from "./undo-run.ts";
 
 type Untagged = ReturnType<typeof untaggedBy>[number];
 
@@ -53,7 +53,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
       if (options.dryRun) {
         const { found, ...rest } = await previewSweep(world, kinds);
         for (const { found: one, record } of found)
-          say(`would undo ${titleOf(one)}: ${recordText(record)}`, { type: "found", ...named(one), record });
+          say(sweepWords.wouldUndo(titleOf(one), recordText(record)), { type: "found", ...named(one), record });
         tellOfRest(rest, say);
         warn("dry run: nothing was changed");
         return exitCodes.held;
@@ -76,13 +76,12 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
         );
         const stuck = [
           ...leases,
-          ...unseen.map(forWhoKnows),
+          ...unseen.map(sweepWords.untagged),
           ...(await clearRemains(world, swept.forHuman.length + unseen.length === 0, say)),
         ];
         conclude({ ...swept, forHuman: [...swept.forHuman, ...stuck] }, environment, say);
-        if (environment.aws) warn(whatMayShowLater(realClock.wall()));
-        for (const run of await leftRuns(options.out, environment))
-          warn(`its journal does not record this yet: ${howToRecover(run)}`);
+        if (environment.aws) warn(sweepWords.tagsMayBeLate(realClock.wall(), lateMs));
+        for (const run of await leftRuns(options.out, environment)) warn(sweepWords.notInJournal(howToRecover(run)));
         isAllUndone = swept.forHuman.length + stuck.length === 0;
         return isAllUndone ? exitCodes.held : exitCodes.notUndone;
       } finally {
@@ -91,16 +90,6 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
     },
     id,
   );
-}
-
-/** No tag on the platform tells whether such a fault is undone. */
-function forWhoKnows({ run, fault, host, folder, byHand }: Untagged): Swept["forHuman"][number] {
-  const itself = byHand === "" ? "" : `, or by hand: ${byHand}`;
-  return {
-    what: `fault ${fault} of run ${run}`,
-    why: `what it changed carries no tags, so whether it is undone can't be seen here`,
-    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${itself}; once it is undone: firedrill status --env <file> --break-lock ${quoted(run)}`,
-  };
 }
 
 /** The holder of the lock is alive, and must restore what it broke itself. */
@@ -139,44 +128,30 @@ function tellOfLeases(
   say: (text: string, line: object) => void,
 ): Swept["forHuman"] {
   if (typeof left === "string") {
-    warn(`could not search for Leases that probes may have left: ${left}`);
+    warn(sweepWords.notSearched("Leases", left));
     return [];
   }
   const { leases, only } = left;
-  if (only) warn(whereLeasesWereLookedFor(only));
+  if (only) warn(sweepWords.searchedOnly(only));
   for (const { name, namespace, run } of leases.filter(({ failure }) => failure === undefined)) {
-    say(`deleted the Lease ${name} in namespace ${namespace}, left by a probe of run ${run}`, {
+    say(sweepWords.deleted({ kind: "Lease", name, namespace, run }), {
       type: "lease",
       name,
       namespace,
       run,
     });
   }
-  return leases.flatMap(({ name, namespace, failure }) =>
+  return leases.flatMap(({ name, namespace, run, failure }) =>
     failure === undefined
       ? []
       : [
-          {
-            what: `Lease ${namespace}/${name}`,
-            why: `a probe left it, and it could not be deleted: ${failure}`,
-            todo: kubectl(environment, "-n", namespace, "delete", "lease", name),
-          },
+          sweepWords.notDeleted(
+            { kind: "Lease", name, namespace, run },
+            failure,
+            kubectl(environment, "-n", namespace, "delete", "lease", name),
+          ),
         ],
   );
-}
-
-/** A probe with other credentials may have had its Lease elsewhere. */
-function whereLeasesWereLookedFor(namespaces: readonly string[]): string {
-  return (
-    `searched only ${namespaces.join(", ")} for Leases that probes may have left, as these credentials may not list them everywhere; ` +
-    "where a drill names another namespace for kube-api, look for firedrill-<run>-<probe> with: kubectl -n <namespace> get leases"
-  );
-}
-
-/** Finding no tags proves nothing for a run that died just now. */
-function whatMayShowLater(nowMs: number): string {
-  const time = (ms: number): string => new Date(ms).toISOString().slice(11, 19);
-  return `AWS may report tags up to ${lateMs / 60_000} minutes late: if a run died after ${time(nowMs - lateMs)} UTC, sweep again after ${time(nowMs + lateMs)} UTC`;
 }
 
 function named({ things, ...found }: Swept["undone"][number]): object {
@@ -184,30 +159,25 @@ function named({ things, ...found }: Swept["undone"][number]): object {
 }
 
 function tellOfRest({ forHuman, elsewhere }: Omit<Swept, "undone">, say: (text: string, line: object) => void): void {
-  for (const { environment: other, run, things } of elsewhere) {
-    say(`left alone: ${things.join(", ")}: run ${run} of environment ${other}; sweep it with that environment's file`, {
+  for (const one of elsewhere)
+    say(sweepWords.leftAlone(one), {
       type: "elsewhere",
-      environment: other,
-      run,
-      things,
+      environment: one.environment,
+      run: one.run,
+      things: one.things,
     });
-  }
-  for (const one of forHuman) say(`A HUMAN IS NEEDED: ${one.what}: ${one.why}; ${one.todo}`, { type: "human", ...one });
+  for (const one of forHuman) say(sweepWords.forHuman(one), { type: "human", ...one });
 }
 
 function conclude(swept: Swept, environment: Environment, say: (text: string, line: object) => void): void {
   const { undone, forHuman, elsewhere } = swept;
   tellOfRest(swept, say);
-  const runs = new Set(undone.map(({ run }) => run)).size;
-  const done = `undid ${count(undone.length, "fault")} of ${count(runs, "run")}`;
-  const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment.name} carries firedrill's ownership tags`;
-  const text =
-    forHuman.length > 0
-      ? `${undone.length > 0 ? `${done}; ` : ""}a human is needed, then sweep again`
-      : undone.length > 0
-        ? `${done}; ${nothing} any more`
-        : nothing;
-  say(text, { type: "swept", undone: undone.length, human: forHuman.length, elsewhere: elsewhere.length });
+  say(sweepWords.conclusion(swept, environment.name), {
+    type: "swept",
+    undone: undone.length,
+    human: forHuman.length,
+    elsewhere: elsewhere.length,
+  });
 }
 
 /** Further runs are only counted. */
@@ -227,13 +197,10 @@ async function clearRemains(
   const stuck = isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : [];
   try {
     const left = await findLeftKeys(world);
-    for (const { run, count: keys, todo } of left.slice(0, mostRuns))
-      warn(
-        `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
-      );
-    if (left.length > mostRuns) warn(`${left.length - mostRuns} more runs have keys in etcd`);
+    for (const { run, count: keys, todo } of left.slice(0, mostRuns)) warn(sweepWords.keysLeft(run, keys, todo));
+    if (left.length > mostRuns) warn(sweepWords.moreWithKeys(left.length - mostRuns));
   } catch (error) {
-    warn(`could not search for keys that probes may have left in etcd: ${messageOf(error)}`);
+    warn(sweepWords.notSearched("keys", messageOf(error)));
   }
   return stuck;
 }
@@ -244,21 +211,19 @@ function tellOfSecrets(
   say: (text: string, line: object) => void,
 ): Swept["forHuman"] {
   if (typeof left === "string") {
-    warn(
-      `could not search for Secrets that watchdogs may have left in namespace ${environment.watchdog?.job.namespace}: ${left}`,
-    );
+    warn(sweepWords.secretsNotSearched(environment.watchdog?.job.namespace, left));
     return [];
   }
   return left.flatMap(({ name, namespace, run, failure }) => {
     if (failure !== undefined)
       return [
-        {
-          what: `Secret ${namespace}/${name}`,
-          why: `the watchdog of run ${run} left it, and it could not be deleted: ${failure}`,
-          todo: kubectl(environment, "-n", namespace, "delete", "secret", name),
-        },
+        sweepWords.notDeleted(
+          { kind: "Secret", name, namespace, run },
+          failure,
+          kubectl(environment, "-n", namespace, "delete", "secret", name),
+        ),
       ];
-    say(`deleted the Secret ${name} in namespace ${namespace}, left by the watchdog of run ${run}`, {
+    say(sweepWords.deleted({ kind: "Secret", name, namespace, run }), {
       type: "secret",
       name,
       namespace,

@@ -16,7 +16,6 @@ import {
   type Lock,
   type RecoverInput,
 } from "../../runner/recovery/index.ts";
-import type { Undone } from "../../runner/undoing/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { mask } from "../terminal/output.ts";
@@ -117,8 +116,4 @@ export async function freeLockOf({ started }: Pick<LeftRun, "started">, note: (t
 /** Unlike the description next to it, this is what an undo actually follows. */
 export function recordText({ marks: _marks, fault: _fault, lastsMs: _lastsMs, ...record }: UndoRecord): string {
   return visible(JSON.stringify(record));
-}
-
-export function undoneText(what: string, { verified, said }: Undone): string {
-  return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visible(said)}`;
 }

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { recoverWords } from "../../reports/words/cleanup.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
@@ -29,7 +30,7 @@ export async function wasStartedHere({ folder, started }: LeftRun): Promise<bool
  */
 export async function confirmJournal(run: LeftRun, { environment, file }: ChosenEnvironment): Promise<void> {
   const what = [
-    `${visible(run.folder)} is not a run that you started on this machine. In environment ${environment.name}, its journal would undo:`,
+    recoverWords.foreign(run.folder, environment.name),
     ...[...run.open, ...run.leftovers].map(
       ({ id, kind, record }) => `  ${visible(`${id} (${kind})`)}: ${recordText(record)}`,
     ),
@@ -52,11 +53,7 @@ export async function refusedFaults(
     const refused = new Map<string, string>();
     for (const { id, kind, record } of run.open) {
       const why = await whyNotToReach(faults[kind]?.reaches?.(record, environment) ?? [], world, isOwn);
-      if (why !== undefined)
-        refused.set(
-          id,
-          `its journal names ${why}; if the run did hit that, allow it in the environment file, or restore it by hand and remove ${run.folder}`,
-        );
+      if (why !== undefined) refused.set(id, recoverWords.outOfReach(why, run.folder));
     }
     return refused;
   });

@@ -2,7 +2,8 @@ import { existsSync } from "node:fs";
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodes, ExpectedError, messageOf, privateFile, realClock, roughTime } from "../../runner/core/index.ts";
+import { undoneText, watchdogWords } from "../../reports/words/cleanup.ts";
+import { exitCodes, ExpectedError, messageOf, privateFile, realClock } from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import { connectInCluster } from "../../runner/platform/index.ts";
@@ -27,7 +28,7 @@ import { requireEnvironment, type ChosenEnvironment } from "../platform/environm
 import { mask, print } from "../terminal/output.ts";
 import { version } from "../version.js";
 import type { watchdog } from "./command.ts";
-import { freeLockOf, undoneText, undoRun } from "./undo-run.ts";
+import { freeLockOf, undoRun } from "./undo-run.ts";
 
 /**
  * A run's dead-man's switch. If its standard input ends without a farewell, the harness is gone, and what it left is
@@ -53,9 +54,7 @@ export async function watchdogCommand(
   const kill = (silentForMs: number): void => {
     // Only our own parent may be killed: if its process id has been reused, it is no longer our parent.
     if (process.ppid !== harness) return;
-    say(
-      `the harness (process ${harness}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`,
-    );
+    say(watchdogWords.killing(harness, silentForMs));
     process.kill(harness, "SIGKILL");
   };
   const ended = await watchOver({ hearing, clock: realClock, left: () => readLeftRun(folder), kill });
@@ -105,7 +104,7 @@ async function leaveToCluster(secret: SharedSecret): Promise<void> {
 async function follow(secret: SharedSecret): Promise<number> {
   const shared = await secret.read();
   if (!shared) {
-    say(`${secret.where} is gone: nothing is left to do`);
+    say(watchdogWords.secretGone(secret.where));
     return exitCodes.held;
   }
   const environment = environmentSchema.parse(shared.environment);
@@ -116,7 +115,7 @@ async function follow(secret: SharedSecret): Promise<number> {
       const signs = setInterval(() => {
         secret.markReady(sign()).catch((error: unknown) => say(`the heartbeat could not be sent: ${messageOf(error)}`));
       }, signEveryMs);
-      say(`watching run ${shared.run}`);
+      say(watchdogWords.watching(shared.run));
       try {
         const how = await untilGone(lockStore(environment, world, realClock), shared.run, realClock, say);
         // A broken or expired lock says nothing about what the run has broken.
@@ -185,7 +184,12 @@ async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<bool
       await freeLockOf(run, say);
       return true;
     }
-    say(`the harness of run ${run.started.run} is gone; undoing ${left.map(({ id }) => id).join(", ")}`);
+    say(
+      watchdogWords.undoing(
+        run.started.run,
+        left.map(({ id }) => id),
+      ),
+    );
     const notBack = await undoRun({
       ...chosen,
       run,

@@ -1,11 +1,11 @@
-import { basename, join } from "node:path";
+import { join } from "node:path";
+import { slotWords } from "../../reports/words/status.ts";
 import { findRunOf, type OpenSlot } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { howToRecover, isAlive, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { readRun } from "../recover/recover.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { withWorld } from "../platform/connect.ts";
 
 /** For a slot whose scheduler died: its run, if it got that far, and what a human should do. */
@@ -14,20 +14,18 @@ export async function whatItLeft(
   out: string,
   { environment, file }: ChosenEnvironment,
 ): Promise<{ run?: string; todo: string }> {
-  const sweep = `to be sure that nothing is left broken: firedrill recover --sweep --env ${quoted(file)}`;
-  if (!begun) return { todo: `none of its drills was running; ${sweep}` };
+  if (!begun) return { todo: slotWords.noRun(false, file) };
   const name = await findRunOf(out, begun.seed, Date.parse(begun.at));
-  if (name === undefined) return { todo: `it had not broken anything yet; ${sweep}` };
+  if (name === undefined) return { todo: slotWords.noRun(true, file) };
   const run = join(out, name);
-  return { run, todo: todoFor(await readRun(run), await isUnderWay(name, environment), run, out) };
+  return { run, todo: todoFor(await readRun(run), await isUnderWay(name, environment), name, out) };
 }
 
-function todoFor(left: LeftRun | NotBegun, underWay: boolean, run: string, out: string): string {
-  if (underWay)
-    return `run ${basename(run)} is still running on its own, and will undo its faults; afterwards: firedrill recover ${quoted(basename(run))} --out ${quoted(out)}`;
+function todoFor(left: LeftRun | NotBegun, underWay: boolean, name: string, out: string): string {
+  if (underWay) return slotWords.stillRuns(name, out);
   if (left instanceof NotBegun) return left.message;
   if (left.open.length > 0) return howToRecover(left);
-  return `run ${basename(run)} has left nothing to undo, according to its journal; to be sure: firedrill recover ${quoted(basename(run))} --out ${quoted(out)}`;
+  return slotWords.leftNothing(name, out);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { scheduleWords, slotWords } from "../../reports/words/status.ts";
 import {
   drillsOf,
   openStateFile,
@@ -69,7 +70,7 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
   // A drill that can't be loaded, or that nobody has approved, is reported now, not in the middle of the night.
   for (const drill of schedule.flatMap((slot) => slot.drills ?? [])) {
     for (const lack of await lacksApproval(drillsOf({ key: "" }, { drills: [drill] }, tagged, named)[0]!))
-      note(`will be left out: ${lack}`);
+      note(slotWords.willBeLeftOut(lack));
   }
 
   const interrupt = interruptSignal("still stopping: the current drill is undoing its faults");
@@ -87,6 +88,7 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
         clock: realClock,
         stop,
         note,
+        words: scheduleWords,
         ...(options.once ? { once: true } : {}),
         look: (open) => whatItLeft(open, out, chosen),
         run: (slot, signal) =>

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { slotWords } from "../../reports/words/status.ts";
 import {
   findRunOf,
   recentHits,
@@ -58,10 +59,10 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     if (stop.aborted) break;
     const wait = planned.plan && (await whyNot(drill, { plan: planned.plan }, input));
     if (planned.hash === undefined || planned.exit !== exitCodes.held || wait !== undefined) {
-      const why = `drill ${drill.drill}: ${wait ?? planned.said}`;
+      const why = slotWords.refused(drill.drill, wait ?? planned.said);
       const exit = wait === undefined ? planned.exit || exitCodes.inconclusive : undefined;
       if (exits.length === 0) return { skipped: why, ...(exit === undefined ? {} : { exit }) };
-      note(`the rest of slot ${slot.key} is left out: ${why}`);
+      note(slotWords.restLeftOut(slot.key, why));
       exits.push(exit ?? exitCodes.held);
       break;
     }
@@ -70,7 +71,7 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     await state.append({ type: "begun", slot: slot.key, drill: name, seed });
     const log = join(folder, "logs", `${slot.key.replaceAll(/[^\w.-]+/g, "_")}.log`);
     mkdirSync(join(folder, "logs"), privateFolder);
-    note(`drill ${name} of slot ${slot.key} begins; its output is in ${log}`);
+    note(slotWords.begins(name, slot.key, log));
     const { exit, said } = await runDrill(drill, planned.hash, child, log, stop);
     const run = await findRunOf(child.out, seed, begunMs);
     const says = untouched.has(exit) || run === undefined ? { says: said } : {};
@@ -82,10 +83,8 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
       ...(run === undefined ? {} : { run: join(child.out, run) }),
       ...says,
     });
-    note(
-      `drill ${name} of slot ${slot.key} has ended with exit code ${exit}${run === undefined ? `: ${said}` : `; ${join(child.out, run)}`}`,
-    );
-    if (exits.length === 0 && untouched.has(exit)) return { skipped: `drill ${name}: ${said}`, exit };
+    note(slotWords.ended(name, slot.key, exit, run === undefined ? { said } : { run: join(child.out, run) }));
+    if (exits.length === 0 && untouched.has(exit)) return { skipped: slotWords.refused(name, said), exit };
     exits.push(exit);
     if (
       exit === exitCodes.notUndone ||

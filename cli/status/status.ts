@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { statusWords } from "../../reports/words/status.ts";
 import {
   lastRun,
   nextSlots,
@@ -53,7 +54,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
     ...left
       .filter(({ started }) => !underWay.includes(started.run))
       .map(({ started, open, folder }) => ({
-        what: `run ${started.run} has left ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")} not undone`,
+        what: statusWords.notUndone({ started, open }),
         todo: `firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`,
         since: open.map(({ since }) => since).sort()[0]!,
         tried: open.flatMap(({ tried }) => tried ?? []),
@@ -64,7 +65,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
           !lives(record) && !isOver(record, realClock) && !left.some(({ started }) => started.run === record.run),
       )
       .map(({ record, store }) => ({
-        what: `run ${record.run} has died holding the lock of environment ${record.environment} (${store.where})`,
+        what: statusWords.diedWithLock(record, store.where),
         todo: `firedrill recover ${quoted(record.folder)}`,
       })),
     ...marks.broken,
@@ -156,16 +157,13 @@ async function platformTags(
       ({ mark: { note, run } }) =>
         !underWay.includes(run) && (note === undefined || note.environment === environment.name),
     );
-    const faults = Map.groupBy(
-      here,
-      ({ mark: { run, fault } }) => `fault ${fault || "(unknown)"} of run ${run || "(unknown)"}`,
-    );
+    const faults = Map.groupBy(here, ({ mark: { run, fault } }) => JSON.stringify([run, fault]));
     return {
-      broken: [...faults].map(([what, things]) => ({
-        what: `${what} has left its ownership tags on ${things.map(nameOf).join(", ")}`,
+      broken: [...faults.values()].map((things) => ({
+        what: statusWords.tagsLeft(things[0]!.mark, things.map(nameOf)),
         todo: `firedrill recover --sweep --env ${quoted(file)}`,
       })),
-      unknown: unseen.map(({ what, why }) => `${what} could not be searched: ${why}`),
+      unknown: unseen.map(statusWords.notSearched),
     };
   });
 }

@@ -1,6 +1,6 @@
 import { sentenceLines } from "../../reports/words/columns.ts";
-import { signs } from "../../reports/words/verdicts.ts";
-import type { Broken, Status } from "../../runner/campaigns/index.ts";
+import { statusWords } from "../../reports/words/status.ts";
+import type { Status } from "../../runner/campaigns/index.ts";
 import { holdText } from "../../runner/recovery/index.ts";
 
 export function statusText(
@@ -16,10 +16,10 @@ export function statusText(
     "on hold":
       holds?.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: firedrill stop --release`) ?? [],
     ...(schedule && { scheduler: [running], "next slots": or(next.map(slotText), "none"), unfinished: open }),
-    "last verdicts": or(last.map(lastText), "no runs yet"),
+    "last verdicts": or(last.map(statusWords.last), "no runs yet"),
     "under way": underWay.map((run) => `run ${run}`),
-    "broken now": or([...broken.map(brokenText), ...breaking.map(breakingText)], "nothing known"),
-    elsewhere: elsewhere.map(elsewhereText),
+    "broken now": or([...broken.map(statusWords.broken), ...breaking.map(statusWords.breaking)], "nothing known"),
+    elsewhere: elsewhere.map(statusWords.elsewhere),
     unknown,
   });
   const beside = columns === undefined ? undefined : columns - titleWidth;
@@ -36,22 +36,4 @@ const titleWidth = 15;
 
 function slotText({ of, wall, timeZone, at, begins }: NonNullable<Status["schedule"]>["next"][number]): string {
   return `${of}: ${wall.replace("T", " ")} ${timeZone} (${at}${begins === at ? "" : `, begins ${begins}`})`;
-}
-
-function lastText({ drill, running, verdict, exitCode, at, run }: Status["last"][number]): string {
-  if (running) return `… ${drill}: running since ${at}, run ${run}`;
-  return `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`;
-}
-
-function breakingText({ run, fault, says }: Status["breaking"][number]): string {
-  return `fault ${fault} of run ${run}, which is under way: ${says}`;
-}
-
-function elsewhereText({ run, environment, folder, underWay }: Status["elsewhere"][number]): string {
-  return `run ${run} in ${environment} ${underWay ? "is under way" : "has died, and may have left something"}; its records are in ${folder}`;
-}
-
-function brokenText({ what, todo, since, tried = [] }: Broken): string {
-  const failed = tried.map(({ at, said }) => `; tried at ${at}: ${said}`).join("");
-  return `${what}${since === undefined ? "" : `, since ${since}`}${failed}; undo it with: ${todo}`;
 }

@@ -14,8 +14,8 @@ export const stop = command({
     release: { help: "lift a hold, without stopping anything", conflicts: ["run"] },
   },
   async action(options): Promise<number> {
-    if (options.hold !== undefined) return (await import("./stop.ts")).holdCommand(options.hold, options);
-    if (options.release) return (await import("./stop.ts")).releaseCommand(options);
+    if (options.hold !== undefined) return (await import("./hold.ts")).holdCommand(options.hold, options);
+    if (options.release) return (await import("./hold.ts")).releaseCommand(options);
     return (await import("./stop.ts")).stopCommand(options);
   },
 });

@@ -1,7 +1,8 @@
 import { inWords } from "../../reports/words/report.ts";
 import { chartsMarkup, nextLimit, nowMarkup, phaseWord, slosMarkup, type WallState } from "../../reports/wall/wall.ts";
 import { lastSeenInWords } from "../../reports/words/live.ts";
-import { roughTime, type Clock } from "../../runner/core/index.ts";
+import { wallWords } from "../../reports/words/status.ts";
+import type { Clock } from "../../runner/core/index.ts";
 import type { Entry, Followed } from "../../runner/journal/index.ts";
 import { judge, type JudgedRun, type JudgeOptions } from "../../runner/judging/index.ts";
 import { follow, newProgress } from "../live/progress.ts";
@@ -98,10 +99,7 @@ export function createWall(clock: Clock): Wall {
           zeroMs: progress.firstFaultMs ?? null,
           ended: seen.ended,
         },
-        silent:
-          !seen.ended && entries.length > 0 && quietMs > silentAfterMs
-            ? `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.`
-            : "",
+        silent: !seen.ended && entries.length > 0 && quietMs > silentAfterMs ? wallWords.silent(quietMs) : "",
         now: nowMarkup(seen).text,
         stopSaid,
       });

@@ -3,8 +3,10 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { basename, join, resolve } from "node:path";
+import { stopWords } from "../../reports/words/cleanup.ts";
+import { wallWords } from "../../reports/words/status.ts";
 import { judgeDay, progressOf, readDay } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { messageOf, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { followJournal, isRunId, journalFileName, partsOfRunName, type Entry } from "../../runner/journal/index.ts";
 import { recordedHistories } from "../../runner/judging/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
@@ -90,8 +92,8 @@ async function onPage(
     let said = "";
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding("utf8").on("data", (text: string) => asked.saidOfStop((said += text)));
-    child.on("error", (error) => asked.saidOfStop(`firedrill stop could not be started: ${error.message}`));
-    return `asking run ${run} to stop and undo its faults`;
+    child.on("error", (error) => asked.saidOfStop(`firedrill stop could not be started: ${messageOf(error)}`));
+    return stopWords.asking(run);
   };
   const server = await serveWall({ port, token, stop });
   print(
@@ -195,10 +197,7 @@ async function campaignNow(out: string): Promise<string> {
     if (existsSync(join(folder, "day.ndjson"))) return dayNow(folder);
     const gate = readGateProgress(folder);
     if (gate) {
-      const next = gate.next === null ? "" : `; next: ${gate.next}`;
-      return existsSync(join(folder, "gate.json"))
-        ? ""
-        : `Gate ${gate.suite}: ${gate.done} of ${gate.all} runs done${next}`;
+      return existsSync(join(folder, "gate.json")) ? "" : wallWords.gate(gate);
     }
   }
   return "";
@@ -216,7 +215,14 @@ async function dayNow(folder: string): Promise<string> {
       .slice(cutOff && cutOff.step >= next ? cutOff.step + 1 : next)
       .find(({ kind }) => kind === "drill");
     const step = Math.min(steps.length, (cutOff?.step ?? next) + 1);
-    return `Game day ${day.title}: step ${step} of ${steps.length}, ${drills.filter(({ state }) => state === "run").length} of ${drills.length} drills done${coming?.kind === "drill" ? `; next: ${coming.title}` : ""}`;
+    return wallWords.day({
+      title: day.title,
+      step,
+      steps: steps.length,
+      done: drills.filter(({ state }) => state === "run").length,
+      all: drills.length,
+      next: coming?.kind === "drill" ? coming.title : undefined,
+    });
   } catch (error) {
     // It has only just begun, and its first line is incomplete.
     if (error instanceof ExpectedError) return "";

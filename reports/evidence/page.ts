@@ -6,7 +6,7 @@ import { cell, figures, html, name, plainTable, rowHead, type Content, type Mark
 import { badge } from "../page/verdict.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "./words.ts";
+import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "../words/evidence.ts";
 
 /** The folder of a run or game day, relative to the page; null if its files were left out. */
 export type RunFolder = (run: string) => string | null;

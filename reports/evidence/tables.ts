@@ -1,7 +1,7 @@
 import type { Evidence } from "../../runner/campaigns/index.ts";
 import { csvLine, csvText } from "../words/untrusted.ts";
 import { weaknessLines } from "../words/differences.ts";
-import { approvedBy, drillFileOf, ranBy, recordOf } from "./words.ts";
+import { approvedBy, drillFileOf, ranBy, recordOf } from "../words/evidence.ts";
 
 /** One line per test, for spreadsheets. */
 export function testsCsv({ runs }: Evidence): string {

@@ -1,6 +1,7 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
 import { hasShellCode, quoted } from "../../scenarios/shell.ts";
+import { firstLabel } from "../words/sentences.ts";
 
 /** Shortens machine names to their first label, where that is unique. IP addresses stay whole. */
 export function shortNames({ places }: Pick<Forecast, "places">): (name: string) => string {
@@ -127,12 +128,11 @@ function kindOf(names: readonly string[], places: Forecast["places"]): string {
 }
 
 /** Shortens a group's name to its first label, where that is unique. */
-export function shortServiceNames({
-  services,
-}: Pick<Forecast, "services">): (service: Pick<ServiceForecast, "name">) => string {
-  const cut = (name: string): string => name.replace(/^((?:target )?group [^. ]+)\.\S+$/, "$1");
-  const counts = Map.groupBy(services, ({ name }) => cut(name));
-  return ({ name }) => (counts.get(cut(name))?.length === 1 ? cut(name) : name);
+export function shortServiceNames({ services }: Pick<Forecast, "services">): (service: ServiceForecast) => string {
+  const short = ({ id, name, kind }: ServiceForecast): string =>
+    kind === "group" ? `group ${firstLabel(id.slice(id.indexOf("/") + 1))}` : name;
+  const alike = Map.groupBy(services, short);
+  return (service) => (alike.get(short(service))?.length === 1 ? short(service) : service.name);
 }
 
 /** `claimed`, `confirmed by <run>`, `accepted until 2027-03-31: <why>` */

@@ -4,6 +4,7 @@ import { document, section } from "../page/document.ts";
 import { cell, figures, html, name, plainTable, rowHead, tableHead, type Markup } from "../page/markup.ts";
 import { badge, sign } from "../page/verdict.ts";
 import {
+  nobodyAsked,
   answersText,
   dayEnd,
   dayExit,
@@ -21,6 +22,7 @@ import {
 } from "../words/day.ts";
 import { cut } from "../words/sentences.ts";
 import { nothing } from "../words/times.ts";
+import { alarmWords } from "../words/verdicts.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostMoments = 2_000;
@@ -45,7 +47,7 @@ ${dayPeople(day).map((line) => html`<p class="when">${name(line)}</p>`)}</header
 <div class="word">${sign(verdict)}<h2 id="verdict"><span class="unseen-text">The day: </span>${verdict}</h2></div>
 <div class="sentence"><p class="headline">${dayHeadline(day)}</p>
 ${end !== null && html`<p class="odd">${name(end)}</p>`}
-${unattended && html`<p class="odd">Nobody was asked (--yes), for all of the day or a part of it</p>`}
+${unattended && html`<p class="odd">${nobodyAsked("--yes")}</p>`}
 <p class="exit">exit code <b>${day.exitCode}</b> <span>${dayExit(day)}</span></p></div>
 </section>
 ${section("drills", "Drills", drills(day))}
@@ -65,8 +67,8 @@ function alarm(day: JudgedDay): Markup | null {
   const left = leftBroken(day);
   if (left.length === 0) return null;
   return html`<section class="alarm" role="alert" aria-labelledby="alarm">
-<h2 id="alarm">Something may still be broken</h2>
-<ul>${left.map(({ planned, runId }) => html`<li><b>${name(planned.title)}</b>: run <code>${`firedrill recover ${runId ? quoted(runId) : ""}`.trim()}</code>, then check by hand.</li>`)}</ul>
+<h2 id="alarm">${alarmWords.title}</h2>
+<ul>${left.map(({ planned, runId }) => html`<li><b>${name(planned.title)}</b>: ${alarmWords.byHand(html`<code>${`firedrill recover ${runId ? quoted(runId) : ""}`.trim()}</code>`)}</li>`)}</ul>
 </section>`;
 }
 

@@ -2,6 +2,8 @@ import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import {
+  dayLine,
+  nobodyAsked,
   answersText,
   dayEnd,
   dayExit,
@@ -20,7 +22,7 @@ import {
 } from "../words/day.ts";
 import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/untrusted.ts";
 import { nothing } from "../words/times.ts";
-import { signs } from "../words/verdicts.ts";
+import { alarmWords, signs } from "../words/verdicts.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
@@ -70,9 +72,9 @@ function warning(day: JudgedDay): string {
   if (left.length === 0) return "";
   const lines = left.map(
     ({ planned, runId }) =>
-      `> - ${escaped(planned.title)}: run ${code(`firedrill recover ${runId ? quoted(runId) : ""}`.trim())}, then check by hand.`,
+      `> - ${escaped(planned.title)}: ${alarmWords.byHand(code(`firedrill recover ${runId ? quoted(runId) : ""}`.trim())).join("")}`,
   );
-  return ["> [!CAUTION]", "> **Something may still be broken:**", ...lines].join("\n");
+  return ["> [!CAUTION]", `> **${alarmWords.title}:**`, ...lines].join("\n");
 }
 
 function ending(day: JudgedDay): string {
@@ -86,8 +88,8 @@ function about(judged: JudgedDay): string {
     ...(day.why === null ? [] : [`- ${escaped(day.why, mostCharacters.sentence)}`]),
     `- ${escaped(dayTimes(judged))}, in ${code(day.environment)}`,
     ...dayPeople(judged).map((line) => `- ${escaped(line, mostCharacters.sentence)}`),
-    ...(day.unattended ? ["- Nobody was asked (`--yes`), for all of the day or a part of it"] : []),
-    `- Game day ${code(day.name)}, ${code(day.id)}, seed ${day.seed}, started by ${escaped(day.by)} with firedrill ${escaped(day.firedrillVersion)}, Node ${escaped(day.nodeVersion)}`,
+    ...(day.unattended ? [`- ${nobodyAsked("`--yes`")}`] : []),
+    `- ${dayLine(judged, { code, text: escaped })}`,
   ].join("\n");
 }
 

@@ -2,7 +2,16 @@ import type { EndedRun, GateResult, Place } from "../../runner/campaigns/index.t
 import { time } from "../../runner/core/durations.ts";
 import { grownInWords } from "../words/differences.ts";
 import { code, escaped, visible } from "../words/untrusted.ts";
-import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from "./words.ts";
+import {
+  baselineWords,
+  gateLine,
+  comparedInWords,
+  signOf,
+  signOfTime,
+  slowerTimes,
+  whyOf,
+  wordOf,
+} from "../words/gate.ts";
 import { trackedName } from "../words/slos.ts";
 
 /** GitHub's limit per step. */
@@ -68,7 +77,7 @@ function property(text: string): string {
 
 /** The gate in Markdown, for a step's summary. */
 export function stepSummary(result: GateResult): string {
-  const { exitCode, headline, suite, gate, tookMs, comparison, notWhole, runs, notRun } = result;
+  const { exitCode, headline, comparison, notWhole, runs, notRun } = result;
   const rows = [
     ...runs.map((run) => [
       `${signOf(run.exitCode)} ${wordOf(run.exitCode)}`,
@@ -88,7 +97,7 @@ export function stepSummary(result: GateResult): string {
   ]);
   const parts = [
     `## ${signOf(exitCode)} ${whole(headline)}`,
-    `Suite ${code(suite)}, gate ${code(gate)}, ${time(tookMs)}: ${tallyOf(result)}. Exit code ${exitCode}.`,
+    gateLine(result, code),
     table(["", "drill", "round", "took", "why", "report"], rows),
     ...(notWhole.length > 0
       ? [`### The environment is not healthy`, notWhole.map((line) => `- ${whole(line)}`).join("\n")]
@@ -98,7 +107,9 @@ export function stepSummary(result: GateResult): string {
           `### Beside the baseline`,
           table(["", "drill", "SLO", "took"], times),
           comparison.grown.map((step) => `- ${code(step.drill)}: ${whole(grownInWords(step))}`).join("\n"),
-          comparison.missing.map(({ drill, why }) => `- ${code(drill)} is not compared: ${whole(why)}`).join("\n"),
+          comparison.missing
+            .map(({ drill, why }) => `- ${baselineWords.notCompared(code(drill), whole(why))}`)
+            .join("\n"),
         ]
       : []),
   ];

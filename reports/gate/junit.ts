@@ -1,6 +1,6 @@
 import type { EndedRun, GateResult, NotRun } from "../../runner/campaigns/index.ts";
 import { junitDocument, runSuite, type TestCase, type TestSuite } from "../junit.ts";
-import { comparedInWords, slowerTimes, whyOf, wordOf } from "./words.ts";
+import { baselineWords, comparedInWords, slowerTimes, whyOf, wordOf } from "../words/gate.ts";
 
 /**
  * A gate as JUnit: a test suite per run, skipped if it didn't run, and one for the gate itself, with the compared times
@@ -67,7 +67,7 @@ function gateSuite(result: GateResult): TestSuite {
       : { outcome: { kind: "failure", type: "not whole", message: notWhole[0]!, text: notWhole.join("\n") } }),
   };
   const times = (comparison?.times ?? []).map((time): TestCase => {
-    const name = `${time.drill}: ${time.slo} (${time.of}) is not slower than the baseline`;
+    const name = baselineWords.noSlowerTest(time);
     const outcome = {
       kind: "failure",
       type: "slower",
@@ -85,7 +85,7 @@ function gateSuite(result: GateResult): TestSuite {
   });
   const missing = (comparison?.missing ?? []).map(({ drill, why }): TestCase => {
     return {
-      name: `${drill} is compared with the baseline`,
+      name: baselineWords.comparedTest(drill),
       className: suite,
       tookMs: 0,
       outcome: { kind: "skipped", type: "not compared", message: why, text: "" },

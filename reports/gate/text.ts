@@ -4,7 +4,16 @@ import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
 import { grownInWords } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
-import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from "./words.ts";
+import {
+  baselineWords,
+  comparedInWords,
+  signOf,
+  signOfTime,
+  slowerTimes,
+  tallyOf,
+  whyOf,
+  wordOf,
+} from "../words/gate.ts";
 
 /** Longer reasons are in the reports. */
 const widest = 100;
@@ -68,7 +77,7 @@ function compared({ comparison }: GateResult, style: Style): string[] {
       indentedTable({ rows: [[`${visible(step.drill)}: ${grownInWords(step)}`]] }, style.columns),
     ),
     ...comparison.missing.flatMap(({ drill, why }) =>
-      sentenceLines(`? ${visible(drill)} is not compared: ${visible(why)}`, style.columns),
+      sentenceLines(`? ${visible(baselineWords.notCompared(drill, why))}`, style.columns),
     ),
   ];
 }

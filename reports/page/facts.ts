@@ -1,4 +1,4 @@
-import { count, listed } from "../../runner/core/counts.ts";
+import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
 import type {
@@ -35,7 +35,14 @@ import {
 } from "../words/requests.ts";
 import { calledOf, cut, firstLabel, flattened } from "../words/sentences.ts";
 import { clock, moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
-import { certainOutages, effectInWords, longestOutage, outagesInWords, responsibility } from "../words/verdicts.ts";
+import {
+  blastInWords,
+  certainOutages,
+  effectInWords,
+  longestOutage,
+  outagesInWords,
+  responsibility,
+} from "../words/verdicts.ts";
 import { timeLink } from "./browser/time.ts";
 import { counterexampleDrawing } from "./counterexample.ts";
 import { section } from "./document.ts";
@@ -73,22 +80,7 @@ ${given.length > 0 && html`<div class="cards">${given.map(faultCard)}</div>`}`;
 
 function blastRadius(run: JudgedRun): Markup {
   if (run.plan === null) return html`<p>There is no plan in the journal.</p>`;
-  const { blastRadius: blast, quorum } = run.plan;
-  const left = quorum && quorum.voters - quorum.down - quorum.taken;
-  return html`<p>Planned blast radius: <b>${reach(blast)}</b>,
-zones lost: <b>${name(listed(blast.zonesLost))}</b>, etcd members down at worst: <b>${blast.etcdMembersDown}</b>.
-${
-  quorum &&
-  html`Quorum: ${quorum.voters} voters − ${quorum.down} down − ${quorum.taken} taken = <b>${left}</b>,
-needed ${quorum.needed}: <b>${quorum.holds ? "holds" : "is lost"}</b>.`
-}</p>`;
-}
-
-function reach({ instances, nodes, pods }: NonNullable<JudgedRun["plan"]>["blastRadius"]): string {
-  const onCluster = [nodes !== undefined && count(nodes, "node"), pods !== undefined && count(pods, "pod")].filter(
-    (part) => part !== false,
-  );
-  return listed(instances === 0 && onCluster.length > 0 ? onCluster : [count(instances, "instance"), ...onCluster]);
+  return html`<p>${name(blastInWords(run.plan))}</p>`;
 }
 
 function faultCard(fault: JudgedFault): Markup {

@@ -2,6 +2,7 @@ import { scaleLog } from "d3-scale";
 import { time } from "../../runner/core/durations.ts";
 import type { LatencySummary } from "../../runner/core/index.ts";
 import type { JudgedProbe, JudgedStream, LatencySlice } from "../../runner/judging/index.ts";
+import { chartWords } from "../words/requests.ts";
 import { block, laneRow, rounded, stairs, stretched, type View } from "./lanes.ts";
 import { html, type Markup } from "./markup.ts";
 
@@ -147,7 +148,7 @@ export function slowdownLane(view: View, called: string, latencies: readonly Lat
     name: "slower",
     detail: `than ${time(found.usualMs)} before`,
     compact: true,
-    label: `${called}: the median answer took up to ${inTimes(worst.factor)} as long as before the fault, ${time(worst.p50)} instead of ${time(found.usualMs)}`,
+    label: `${called}: ${chartWords.slowdown(inTimes(worst.factor), worst.p50, found.usualMs)}`,
     heightPx: slowdownPx,
     drawing: shown.map(({ fromMs, toMs, factor, p50 }) =>
       block(

@@ -10,6 +10,7 @@ import type {
   RequestSlice,
 } from "../../runner/judging/index.ts";
 import type { TotalRequests } from "../words/requests.ts";
+import { chartWords } from "../words/requests.ts";
 import { cut } from "../words/sentences.ts";
 import { moment } from "../words/times.ts";
 import {
@@ -125,7 +126,7 @@ function rateInWords(slices: readonly RequestSlice[], most: number): string {
     answeredIn(right) / dueIn(right) < answeredIn(left) / dueIn(left) ? right : left,
   );
   const worst = `the fewest ${answeredIn(fewest)} of ${dueIn(fewest)} around ${moment(fewest.atMs)}`;
-  return `${due} due, ${threeDigits(most)} a second at most; ${answered} answered, ${failed} failed; ${worst}`;
+  return `${chartWords.rate({ due, perSecond: threeDigits(most), answered, failed })}; ${worst}`;
 }
 
 function threeDigits(value: number): string {
@@ -369,7 +370,7 @@ function heightScale(cells: readonly Cell[], limits: readonly number[]) {
 function latenciesInWords({ axis }: View, latencies: DrawnRequests["latencies"]): string {
   const near = latencies.filter(({ atMs }) => atMs >= axis.fromMs - 1_000 && atMs <= axis.toMs + 1_000);
   const p50s = (near.length > 0 ? near : latencies).map(({ p50 }) => p50).sort((left, right) => left - right);
-  return `p50 usually ${time(p50s[Math.floor(p50s.length / 2)]!)}, the slowest that succeeded ${time(Math.max(...latencies.map(({ max }) => max)))}`;
+  return chartWords.latencies(p50s[Math.floor(p50s.length / 2)]!, Math.max(...latencies.map(({ max }) => max)));
 }
 
 /** An SLO's limit, as a line across its window. */

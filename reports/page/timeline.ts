@@ -2,7 +2,7 @@ import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
-import { totalRequests } from "../words/requests.ts";
+import { chartWords, totalRequests } from "../words/requests.ts";
 import { cut, firstLabel, targetsByZone } from "../words/sentences.ts";
 import { clock, moment, zeroOf } from "../words/times.ts";
 import { longestOutage, streamInWords } from "../words/verdicts.ts";
@@ -235,7 +235,7 @@ ${[
   total && totalLanes(view, total, slos),
   lanes,
   total &&
-    html`<details class="single"${single.length <= mostOpen && html` open=""`}><summary>requests of ${single.length < probe.streams.length ? `the ${single.length} that were down longest` : `each of the ${single.length}`}</summary>
+    html`<details class="single"${single.length <= mostOpen && html` open=""`}><summary>${chartWords.streams(single.length, probe.streams.length)}</summary>
 ${single.map((stream) => streamRequests(view, stream, []))}</details>`,
 ]}
 ${andMore(left, "stream", probe.name)}`;

@@ -3,8 +3,17 @@ import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
 import { outcomeOfWork } from "../words/events.ts";
 import { notBack, recoveryName } from "../words/recoveries.ts";
-import { middle, moment, nothing, utcOf } from "../words/times.ts";
-import { exitMeaning, openFaults, reasonOf, recoverCommand, scoreText, tally } from "../words/verdicts.ts";
+import { middle, nothing, utcOf } from "../words/times.ts";
+import {
+  alarmWords,
+  usedInWords,
+  exitMeaning,
+  openFaults,
+  reasonOf,
+  recoverCommand,
+  scoreText,
+  tally,
+} from "../words/verdicts.ts";
 import { section } from "./document.ts";
 import { percent } from "./lanes.ts";
 import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
@@ -14,15 +23,15 @@ export function alarm(run: JudgedRun): Markup | null {
   const open = openFaults(run);
   if (open.length === 0) return null;
   return html`<section class="alarm" role="alert" aria-labelledby="alarm">
-<h2 id="alarm">Something may still be broken</h2>
-<p>${count(open.length, "fault was", "faults were")} injected or begun, and no undo was verified:</p>
+<h2 id="alarm">${alarmWords.title}</h2>
+<p>${alarmWords.faults(open.length)}:</p>
 <ul>${open.map(
     (fault) =>
       html`<li><b>${name(fault.id)}</b>: ${name(fault.says)}${fault.error !== null && html`; it failed: ${name(fault.error)}`}${
-        fault.undone && html`; the undo at ${moment(fault.undone.atMs)} said: ${name(fault.undone.said)}`
+        fault.undone && html`; ${alarmWords.undoSaid(fault.undone.atMs)}: ${name(fault.undone.said)}`
       }</li>`,
   )}</ul>
-<p>Run <code>${recoverCommand(run)}</code>, then check by hand.</p>
+<p>${alarmWords.byHand(html`<code>${recoverCommand(run)}</code>`)}</p>
 </section>`;
 }
 
@@ -148,9 +157,7 @@ export function usedBar(slo: JudgedSlo): Markup {
 <rect class="track unknown" width="${percent(allowed)}" y="3" height="10"/></svg>`;
   }
   const used = Math.max(0, slo.used) * allowed;
-  const share = Number.isFinite(slo.used)
-    ? `${Math.round(slo.used * 100)} % of what is allowed was used`
-    : "far over what is allowed";
+  const share = usedInWords(slo.used);
   return html`<svg class="used" width="100%" height="16" role="img" aria-label="${share}"><title>${share}</title>
 <rect class="track" width="${percent(allowed)}" y="3" height="10"/>
 <rect class="part ${slo.verdict}" width="${percent(Math.min(used, allowed))}" y="3" height="10"/>${

@@ -50,7 +50,8 @@ export function comparisonMarkdown(comparison: RunsComparison): string {
       headOf(comparison).map((head) => escaped(head)),
       cellsOf(comparison).map((row) => row.map((cell) => escaped(cell))),
       mostBytes.rows,
-    ).replaceAll("in report.json", "with --format json"),
+      "with --format json",
+    ),
     ...(shown.length === 0
       ? []
       : [[...shown, ...(more > 0 ? [`- … and ${count(more, "more note")}`] : [])].join("\n")]),

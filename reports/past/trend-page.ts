@@ -8,7 +8,7 @@ import { rounded } from "../page/lanes.ts";
 import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
 import { badge } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { trendChange, summedTime } from "../words/differences.ts";
+import { trendWords, trendChange, summedTime } from "../words/differences.ts";
 
 const box = { width: 900, height: 200, left: 70, right: 20, top: 12, bottom: 26 } as const;
 
@@ -19,7 +19,7 @@ export function trendPage({ drill, series, leftOut }: Trend): string {
       `firedrill: ${drill} over time`,
       html`<header class="top"><p class="kind">firedrill <span>trend</span></p>
 <h1>${name(drill)}</h1>
-${leftOut > 0 && html`<p class="when">${count(leftOut, "run")} left out: cut short, or nothing broken</p>`}</header>
+${leftOut > 0 && html`<p class="when">${trendWords.leftOut(leftOut)}</p>`}</header>
 <main>
 ${series.length === 0 && html`<p>No run measured a time.</p>`}
 ${series.map((one, index) => section(`series-${index}`, `${one.name} (${one.of})`, [chart(one), html`<details><summary>${count(one.points.length, "run")} as a table</summary>${tableOf(one)}</details>`]))}
@@ -53,7 +53,7 @@ ${points.map((point, index) => mark(point, at(index), y))}
 <text class="faint" x="${at(0)}" y="${box.height - 6}" text-anchor="${points.length === 1 ? "middle" : "start"}">${utcOf(first.startedAt).slice(0, 16)}</text>
 ${points.length > 1 && html`<text class="faint" x="${at(points.length - 1)}" y="${box.height - 6}" text-anchor="end">${utcOf(last.startedAt).slice(0, 16)}</text>`}
 ${last.limitMs !== null && y(last.limitMs) < box.top && html`<text class="faint" x="${box.width - box.right}" y="${box.top}" text-anchor="end">↑ limit: ${time(last.limitMs)}</text>`}
-</svg></div><p class="faint">${last.limitMs !== null && y(last.limitMs) >= box.top && html`The dotted line is what was allowed, ${figures(time(last.limitMs))} in the newest run. `}${change && html`${trendChange(change)}`}</p>`;
+</svg></div><p class="faint">${last.limitMs !== null && y(last.limitMs) >= box.top && figures(trendWords.dottedLimit(last.limitMs))}${change && html`${trendChange(change)}`}</p>`;
 }
 
 /** A dot with an error bar; hollow if the run was broken, and a cross at the top if the time hadn't ended. */

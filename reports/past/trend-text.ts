@@ -1,10 +1,9 @@
 import type { Trend, TrendPoint, TrendSeries } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
-import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";
 import { utcOf } from "../words/times.ts";
-import { trendChange, summedTime } from "../words/differences.ts";
+import { trendWords, trendChange, summedTime } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
 import { signs } from "../words/verdicts.ts";
 
@@ -18,8 +17,8 @@ const mostRuns = 30;
 export function trendText({ drill, series, leftOut }: Trend, style: Style = plainStyle): string {
   const parts = [
     ...series.map((one) => chart(one, style)),
-    ...(series.length === 0 ? [[`no run of ${visible(drill)} has measured a time`]] : []),
-    ...(leftOut > 0 ? [[`${count(leftOut, "run")} left out: cut short, or nothing broken`]] : []),
+    ...(series.length === 0 ? [[trendWords.noTimes(visible(drill))]] : []),
+    ...(leftOut > 0 ? [[trendWords.leftOut(leftOut)]] : []),
   ];
   return `${parts.map((lines) => lines.join("\n")).join("\n\n")}\n`;
 }
@@ -53,10 +52,7 @@ function chart({ name, of, points, change }: TrendSeries, style: Style): string[
 
 /** Bars are scaled to the times: against a limit of minutes, nine times slower would be a small bump. */
 function limitInWords(limitMs: number | null, longest: number): string {
-  if (limitMs === null) return "";
-  return limitMs <= longest
-    ? `; │ is the limit, ${time(limitMs)} now`
-    : `; the limit, ${time(limitMs)} now, is off the chart`;
+  return limitMs === null ? "" : trendWords.limit(limitMs, limitMs <= longest);
 }
 
 function bar({ ms, limitMs }: TrendPoint, longest: number, width: number): string {

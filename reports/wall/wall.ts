@@ -1,10 +1,10 @@
-import { count } from "../../runner/core/counts.ts";
 import type { PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedRun, JudgedSlo } from "../../runner/judging/index.ts";
 import { axisOf } from "../page/lanes.ts";
 import { html, name, type Markup } from "../page/markup.ts";
 import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
+import { faultsOver } from "../words/live.ts";
 import { cut } from "../words/sentences.ts";
 
 /** Times are on the run's clock, in milliseconds. */
@@ -49,7 +49,7 @@ export function nowMarkup(state: WallState): Markup {
   const { shown, more } = cut(state.missing, mostLines);
   return html`<div class="now-part"><h2>${state.measures ? "Measured now" : "Broken now"}</h2>
 ${broken.length === 0 ? html`<p class="quiet">${state.faults.length === 0 ? "nothing yet" : "nothing any more"}</p>` : html`<ul class="hits">${broken.slice(0, mostLines).map((fault) => faultLine(fault, state.measures))}</ul>`}
-${over > 0 && html`<p class="faint">${count(over, "fault")} over or restored</p>`}</div>
+${over > 0 && html`<p class="faint">${faultsOver(over)}</p>`}</div>
 <div class="now-part"><h2>Not back yet</h2>
 ${
   state.missing.length === 0

@@ -264,3 +264,10 @@ function titleOf(step: PlannedStep | null): string {
   if (!step) return "the day";
   return step.kind === "drill" ? `“${step.title}”` : step.kind === "question" ? `“${step.ask}”` : "the pause";
 }
+
+export const nobodyAsked = (flag: string): string => `Nobody was asked (${flag}), for all of the day or a part of it`;
+
+/** @param markup of a format: for names, and for any other text */
+export function dayLine({ day }: JudgedDay, { code, text }: Record<"code" | "text", (name: string) => string>): string {
+  return `Game day ${code(day.name)}, ${code(day.id)}, seed ${day.seed}, started by ${text(day.by)} with firedrill ${text(day.firedrillVersion)}, Node ${text(day.nodeVersion)}`;
+}

@@ -82,3 +82,14 @@ export function backAfter({ slos, recovery }: RunSummary): string {
 export function trendChange(change: NonNullable<TrendSeries["change"]>): string {
   return `the newest ${count(change.newest, "run")}, beside the ${change.before} before: ${differenceInWords(change, change.newest)}`;
 }
+
+export const onOneSide = (drills: readonly string[]): string =>
+  `only on one side, and not compared: ${drills.join(", ")}`;
+
+export const trendWords = {
+  noTimes: (drill: string) => `no run of ${drill} has measured a time`,
+  leftOut: (runs: number) => `${count(runs, "run")} left out: cut short, or nothing broken`,
+  dottedLimit: (limitMs: number) => `The dotted line is the limit, ${time(limitMs)} in the newest run. `,
+  limit: (limitMs: number, isOnChart: boolean) =>
+    isOnChart ? `; │ is the limit, ${time(limitMs)} now` : `; the limit, ${time(limitMs)} now, is off the chart`,
+};

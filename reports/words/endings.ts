@@ -128,8 +128,7 @@ function troubleInWords({ stream, kind, isWall, value, why }: Trouble, tense: "f
   const label = isWall ? stream : `probe ${stream}`;
   if (value !== "bad") return `there was no ${value === "unknown" ? "data" : "answer"} from ${label}${aside(why)}`;
   const what = watchedByKind(kind)?.[tense] ?? { failed: "checks failed", still: "checks were still failing" }[tense];
-  // A second colon would be hard to read.
-  const said = tense === "still" && why?.includes(": ") ? ` reported “${why}”` : because(why);
+  const said = tense === "still" && why ? ` reported “${why}”` : because(why);
   return `${what}${lasted} (${label}${said})`;
 }
 

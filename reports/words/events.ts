@@ -226,3 +226,12 @@ export function purposeOf({ fault, during }: JudgedChange): string {
   if (fault === null) return nothing;
   return during === "inject" ? fault : `${during} of ${fault}`;
 }
+
+/** @param called the work's description, in the markup of a format */
+export function workInWords(work: MeasuredWork, called: string): string {
+  return `${called} ${work.of === "command" ? "" : "It "}${endOfWork(work)}. firedrill itself broke nothing.`;
+}
+
+export function failureOfWork({ exitCode }: MeasuredWork): string {
+  return exitCode === undefined ? "it was not seen to end" : `it failed, with exit code ${exitCode}`;
+}

@@ -1,4 +1,5 @@
 import type {
+  ComparedTime,
   Comparison,
   Conclusion,
   Driven,
@@ -9,9 +10,12 @@ import type {
   NotCompared,
   Unhealthy,
 } from "../../runner/campaigns/index.ts";
+import type { Objections } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
+import { differenceInWords } from "./differences.ts";
 import { clauses } from "./sentences.ts";
+import { exitMeaning } from "./verdicts.ts";
 
 /** Adds the words to a gate's facts. */
 export function gateInWords(
@@ -133,4 +137,79 @@ export function notComparedInWords(because: NotCompared): string {
     case "other-platform":
       return `the baseline is from ${because.what ?? "environment"} ${because.before ?? "(none)"}, and this is ${because.now ?? "(none)"}`;
   }
+}
+
+export function signOf(exitCode: number): string {
+  if (exitCode === 0) return "✓";
+  return exitCode === 4 || exitCode === 3 ? "?" : "✗";
+}
+
+export function wordOf(exitCode: number): string {
+  return endWords[exitCode] ?? `exit code ${exitCode}`;
+}
+
+/** Why a run ended as it did; empty if it held. */
+export function whyOf(ended: EndedRun): string {
+  const { exitCode, judged } = ended;
+  if (exitCode === 0) return "";
+  if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
+  return lastWordsOf(ended) || exitMeaning(exitCode);
+}
+
+/** `4.20 s, was 3.10 s: slower by 1.1 s (900 ms to 1.3 s)`. */
+export function comparedInWords(compared: ComparedTime): string {
+  return `${time(compared.nowMs)}, was ${time(compared.beforeMs)}: ${differenceInWords(compared, compared.nowRuns)}`;
+}
+
+export function signOfTime({ finding }: ComparedTime): string {
+  return finding === "slower" ? "✗" : finding === "too few runs" ? "?" : "✓";
+}
+
+/** What became slower than the baseline by more than noise. */
+export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[] {
+  return comparison?.times.filter(({ slower }) => slower) ?? [];
+}
+
+/** Worst first: `1 broken, 3 held, 2 not run`. */
+export function tallyOf({ runs, notRun }: GateResult): string {
+  const codes = [...new Set(runs.map(({ exitCode }) => exitCode))].sort(
+    (a, b) => Number(a === 0) - Number(b === 0) || b - a,
+  );
+  const parts = codes.map((code) => `${runs.filter(({ exitCode }) => exitCode === code).length} ${wordOf(code)}`);
+  return [...parts, ...(notRun.length > 0 ? [`${notRun.length} not run`] : [])].join(", ") || "nothing to run";
+}
+
+export function objectionsInWords({ notHeld, slower, tooFew }: Objections, runs: number): string[] {
+  return [
+    ...(notHeld ? [`${notHeld.count} of ${count(notHeld.of, "run")} did not hold`] : []),
+    ...slower.map((one) => `${one.slo} (${one.of}) is ${differenceInWords(one.difference, one.runs)}`),
+    ...(tooFew
+      ? [
+          `${count(runs, "run")} that held ${runs === 1 ? "is" : "are"} too few: a gate of 10 repeats could not detect a slowdown; run the gate with --repeat 20`,
+        ]
+      : []),
+  ];
+}
+
+export const baselineWords = {
+  noneHeld: (drill: string) => `${drill}: no run held, so there is nothing to save`,
+  unchanged: (gate: string) => `no run of gate ${gate} held: the baseline is unchanged`,
+  saved: (file: string, drills: readonly string[], gate: string) =>
+    `${file}: ${drills.join(", ")} as measured by gate ${gate}; commit it`,
+  refused: (drills: readonly string[]) =>
+    `not accepted: ${drills.join(", ")}; ${drills.length === 1 ? "its" : "their"} baseline is unchanged. To accept this as the new normal: firedrill baseline update --accept-regression "<why>"`,
+  accepted: (drill: string, { on, what, why }: Readonly<Record<"on" | "what" | "why", string>>) =>
+    `${drill}: accepted on ${on} (${what}), because: ${why}`,
+  notCompared: (drill: string, why: string) => `${drill} is not compared: ${why}`,
+  /** The names of JUnit tests, by which CI systems follow them: they must not change. */
+  noSlowerTest: ({ drill, slo, of }: ComparedTime) => `${drill}: ${slo} (${of}) is not slower than the baseline`,
+  comparedTest: (drill: string) => `${drill} is compared with the baseline`,
+};
+
+export const waitingFor = (lacks: readonly Unhealthy[]): string =>
+  `waiting until the environment is healthy: ${lacks.map(unhealthyInWords).join("; ")}`;
+
+/** @param code marks up a name */
+export function gateLine(result: GateResult, code: (name: string) => string): string {
+  return `Suite ${code(result.suite)}, gate ${code(result.gate)}, ${time(result.tookMs)}: ${tallyOf(result)}. Exit code ${result.exitCode}.`;
 }

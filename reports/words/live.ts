@@ -1,5 +1,5 @@
 import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
-import { listed } from "../../runner/core/counts.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { NoticeWords } from "../../runner/notifying/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -209,9 +209,10 @@ export class ActNames {
 export const noticeWords: NoticeWords = {
   start({ scenario, environment, run }, plan) {
     const first = time(scenario.baseline.for);
-    const hits = plan?.faults.map(
-      ({ says, when }) => `${says}${when === "0s" ? "" : ` (${/^\d/.test(when) ? `${when} later` : when})`}`,
-    );
+    const hits = plan?.faults.map(({ id, says, when }) => {
+      const { at, after } = scenario.faults.find((fault) => fault.id === id) ?? {};
+      return when === "0s" ? says : `${says} (${when}${at && after === undefined ? " later" : ""})`;
+    });
     const what =
       hits === undefined
         ? `Nothing will be broken until all has been steady for ${first}.`
@@ -239,3 +240,13 @@ export const noticeWords: NoticeWords = {
   },
   verdict: ({ run, verdict }) => `${verdict.headline}${run.reportUrl === undefined ? "" : ` Report: ${run.reportUrl}`}`,
 };
+
+/** What `firedrill during` says about its command. */
+export const commandWords = {
+  notRun: (why: string | null) => `the command was not run: ${why}`,
+  failed: (exitCode: number) => `the command failed, with exit code ${exitCode}`,
+  ended: (exitCode: number | undefined, tookMs: number) => `it ended with ${exitCode} after ${time(tookMs)}`,
+  stillWatching: (ended: string) => `${ended}; watching until everything is steady again`,
+};
+
+export const faultsOver = (faults: number): string => `${count(faults, "fault")} over or restored`;

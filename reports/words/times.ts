@@ -67,3 +67,12 @@ function isoOf(run: Timed, atMs: number): string | null {
   const time = new Date((zeroTimeOf(run) ?? Number.NaN) + atMs);
   return Number.isNaN(time.getTime()) ? null : time.toISOString();
 }
+
+/** When it began, and what times count from. */
+export function clockOf(judged: JudgedRun): string {
+  const { startedAt, firstFaultAt } = judged.run;
+  if (firstFaultAt === null) return `nothing was broken; started ${utcOf(startedAt)}`;
+  return judged.measured
+    ? `t counts from ${zeroOf(judged)}`
+    : `first fault ${utcOf(firstFaultAt)}, which t counts from`;
+}

@@ -49,12 +49,17 @@ export function details(summary: string, body: string): string {
 }
 
 /** A table whose cells are Markdown already; the rows that don't fit are counted. */
-export function table(head: readonly string[], rows: readonly (readonly string[])[], limitBytes: number): string {
+export function table(
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+  limitBytes: number,
+  rest = "in report.json",
+): string {
   if (rows.length === 0) return "None.";
   const lineOf = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   const { shown, more } = fitting(rows.map(lineOf), limitBytes);
   const lines = [lineOf(head), lineOf(head.map(() => "---")), ...shown];
-  return more === 0 ? lines.join("\n") : `${lines.join("\n")}\n\n… and ${count(more, "more row")}, in report.json.`;
+  return more === 0 ? lines.join("\n") : `${lines.join("\n")}\n\n… and ${count(more, "more row")}, ${rest}.`;
 }
 
 export function fitting(texts: readonly string[], limitBytes: number): Cut<string> {

@@ -1,3 +1,4 @@
+import { count, listed } from "../../runner/core/counts.ts";
 import type {
   JudgedFault,
   JudgedRun,
@@ -9,7 +10,7 @@ import type {
 } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { countOutages } from "./slos.ts";
-import { outageLength, utcOf } from "./times.ts";
+import { moment, outageLength, utcOf } from "./times.ts";
 
 /** Not everyone can tell the colours apart. */
 export const signs: Readonly<Record<VerdictValue, string>> = { held: "✓", broken: "✗", inconclusive: "?" };
@@ -145,7 +146,7 @@ function origin({ path, sha256, commit, changed }: NonNullable<JudgedRun["run"][
   const from =
     commit === undefined
       ? "of no known commit"
-      : `${changed ? "CHANGED since" : "of"} ${commit.includes(" ") ? commit : `commit ${commit}`}`;
+      : `${changed ? "CHANGED since" : "of"} ${/^[0-9a-f]+$/.test(commit) ? `commit ${commit}` : commit}`;
   return `${path}, ${from}, SHA-256 ${sha256}`;
 }
 
@@ -160,4 +161,35 @@ function approvedBy(
         ? `signature verified, key ${key}`
         : `signed with key ${key}, which was not checked`;
   return `${by}, ${utcOf(at)}, ${signed}${cosigner ? `; and by ${cosigner.by}, ${utcOf(cosigner.at)}, signature verified` : ""}${hash === planHash ? "" : `; not this plan, but the drill: ${hash}`}`;
+}
+
+/** What a report says about faults without a verified undo. A format passes names with its own markup around them. */
+export const alarmWords = {
+  title: "Something may still be broken",
+  faults: (open: number) => `${count(open, "fault")} with no verified undo`,
+  fault: ({ id, kind }: Pick<JudgedFault, "id" | "kind">) => `${id} (${kind}) has no verified undo`,
+  undoSaid: (atMs: number) => `the undo at ${moment(atMs)} said`,
+  byHand: <T>(command: T) => ["Run ", command, ", then check by hand."],
+};
+
+export function usedInWords(used: number): string {
+  return Number.isFinite(used) ? `${Math.round(used * 100)} % of what is allowed was used` : "far over what is allowed";
+}
+
+/** @param code marks up a name */
+export function runLine({ run, environment }: JudgedRun, code: (name: string) => string): string {
+  return `Drill ${code(run.drill)} in ${code(environment.name)}, run ${code(run.id)}, seed ${run.seed}`;
+}
+
+export function blastInWords({ blastRadius, quorum }: NonNullable<JudgedRun["plan"]>): string {
+  const { instances, nodes, pods, zonesLost, etcdMembersDown } = blastRadius;
+  const reach = [
+    count(instances, "instance"),
+    ...(nodes === undefined ? [] : [count(nodes, "node")]),
+    ...(pods === undefined ? [] : [count(pods, "pod")]),
+  ];
+  const blast = `Planned blast radius: ${reach.join(", ")}; zones lost: ${listed(zonesLost)}; etcd members down at worst: ${etcdMembersDown}.`;
+  if (!quorum) return blast;
+  const { voters, down, taken, needed, holds } = quorum;
+  return `${blast} Quorum: ${voters} voters − ${down} down − ${taken} taken = ${voters - down - taken}, needed ${needed}: ${holds ? "holds" : "is lost"}.`;
 }

@@ -55,7 +55,8 @@ function lacksOfGroups(inventory: Inventory): Lack[] {
     const standing = unitsOf(membersThere(group, inventory));
     return [
       ...(standing < group.desired
-        ? [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
+        ? // Not about a run: the state of the platform.
+          [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
         : []),
       ...(group.suspended.length > 0
         ? [{ what, why: `has ${group.suspended.toSorted().join(", ")} suspended`, mayBeMeant: true }]
@@ -78,6 +79,7 @@ function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
       .filter(({ ready, desired }) => ready < desired)
       .map(({ namespace, ref, ready, desired }) => ({
         what: `${ref} in ${namespace}`,
+        // Not about a run: the state of the platform.
         why: `has ${ready} of ${desired} pods ready`,
         mayBeMeant: true,
       })),

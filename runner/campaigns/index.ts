@@ -89,7 +89,7 @@ export {
   type TrendSeries,
 } from "./past/summary.ts";
 export { findRunOf, recentHits, tooSoon } from "./schedule/hits.ts";
-export { runSchedule, type SlotEnd } from "./schedule/scheduler.ts";
+export { runSchedule, type ScheduleWords, type SlotEnd } from "./schedule/scheduler.ts";
 export { drillsOf, type Recurring, type Slot, type SlotDrill } from "./schedule/slots.ts";
 export { openStateFile, readRecords, type StateFile } from "./schedule/state-file.ts";
 export { stateOf, type OpenSlot } from "./schedule/state.ts";

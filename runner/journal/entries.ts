@@ -78,11 +78,11 @@ export const planSchema = passedOn<Plan>({
 
 /**
  * The states of each facet. instance: EC2's state. group: `<lifecycle>` or `activity: <status>`. volume: EC2's
- * attachment state or `available`. dns: the address or `none`. member: `up`, `behind`, `down` with its reason as `why`,
- * or `starting` when its port is open again but nobody answers yet. door: `open` or `closed` to new connections.
- * leader: the leader's name or `none`. pod: `created`, `scheduled`, `started`, `ready`, `not ready`, `terminating`,
- * `gone`, or `waiting` with the platform's reason as `why`. endpoint: whether a Service sends requests to a pod,
- * `ready` or `not ready`. node: `registered`, `ready`, `not ready` or `gone`.
+ * attachment state or `available`. dns: the address or `none`. member: `up`, `behind`, `down` with its reason as `why`
+ * and `socket`, or `starting` when its port is open again but nobody answers yet. door: `open` or `closed` to new
+ * connections. leader: the leader's name or `none`. pod: `created`, `scheduled`, `started`, `ready`, `not ready`,
+ * `terminating`, `gone`, or `waiting` with the platform's reason as `why`. endpoint: whether a Service sends requests
+ * to a pod, `ready` or `not ready`. node: `registered`, `ready`, `not ready` or `gone`.
  */
 export const milestoneSchema = z
   .object({

@@ -4,7 +4,7 @@ import type { Milestone } from "../journal/index.ts";
 import type { Cause } from "./facts/slo.ts";
 import { faultBar } from "./history.ts";
 import type { Outage, RecoveryFacts, SloFacts } from "./judged-run.ts";
-import { waitIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
+import { wasRefused, waitIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
 import { outagesIn } from "./slo/finding.ts";
 import { newsOf } from "./waterfall/steps.ts";
 
@@ -302,7 +302,7 @@ const stillCutOff: FindCause = (trouble) => {
 
 /** A refused connection means that the host was reached. */
 function isSilent({ facet, state, detail }: Milestone): boolean {
-  if (facet === "member") return state === "down" && detail?.["why"] !== "connection refused";
+  if (facet === "member") return state === "down" && !wasRefused(detail);
   return facet === "door" ? state === "closed" : state === "not ready";
 }
 

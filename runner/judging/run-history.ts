@@ -184,3 +184,8 @@ export function waitIn({ why, reason, finalizers = "" }: Detail = {}): { reason:
   const [first = "", rest = ""] = String(why).split(": ");
   return { reason: first, finalizers: rest.split(", ") };
 }
+
+/** That a member refused the connection was recorded only in words. */
+export function wasRefused({ socket, why }: Detail = {}): boolean {
+  return socket === undefined ? why === "connection refused" : socket === "ECONNREFUSED";
+}

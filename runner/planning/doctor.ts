@@ -134,17 +134,17 @@ async function examineAws({ iam }: Rights, world: World, about: InstancesFor | U
       ? await simulate(open, examples, world)
       : new Map(open.map((action) => [action, { answer: "unknown", says: "there is no dry run for these" } as const]));
   const denied = iam.filter((action) => answers.get(action) === "denied" && !worksWithout.includes(action));
-  const parts = [...answers].flatMap(([action, answer]) =>
-    typeof answer === "object" ? [{ action, lacks: answer.lacks }] : [],
-  );
+  const parts = [...answers].flatMap(([action, answer]) => (typeof answer === "object" ? [{ action, ...answer }] : []));
   const unknown = [...simulated].filter(([, { answer }]) => answer === "unknown");
   return {
     missing: [
       ...denied.map((action) => `AWS: may not ${action}`),
-      ...[...Map.groupBy(parts, ({ lacks }) => lacks)].map(([lacks, some]) => {
-        const whole = some.filter(({ action }) => !lacks.startsWith(`${action} on `)).map(({ action }) => action);
-        return `AWS: may not ${lacks}${whole.length === 0 ? "" : ` as part of ${whole.join(", ")}`}`;
-      }),
+      ...[...Map.groupBy(parts, ({ lacks, role }) => (role === undefined ? lacks : `${lacks} on ${role}`))].map(
+        ([lacks, some]) => {
+          const whole = some.filter((one) => one.lacks !== one.action).map(({ action }) => action);
+          return `AWS: may not ${lacks}${whole.length === 0 ? "" : ` as part of ${whole.join(", ")}`}`;
+        },
+      ),
       ...[...simulated].flatMap(([action, { answer, says }]) =>
         answer === "denied" ? [`AWS: may not ${action}${says}`] : [],
       ),

@@ -146,10 +146,10 @@ export class MemberHistory {
     if (before?.state !== state) {
       const detail: Detail = status
         ? { role: roleOf(voter, status), term: status.term, raftIndex: status.raftIndex, lag }
-        : { why };
+        : whyDown(answer);
       this.#tell(voter.name, state, detail, notYet, round.arrivedMs);
     } else if (state === "down" && (isReplaced || absence.runsMs === undefined) && !absence.whys.has(why)) {
-      this.#tell(voter.name, state, { why }, notYet, this.#context.clock.now());
+      this.#tell(voter.name, state, whyDown(answer), notYet, this.#context.clock.now());
     }
     absence.whys.add(why);
     const trueAtMs = state === "down" ? this.#sawDown(round, answer, absence) : round.startMs;
@@ -162,7 +162,8 @@ export class MemberHistory {
    *
    * @returns the last time it is known not to have answered
    */
-  #sawDown({ startMs }: Round, { voter, why }: VoterAnswer, absence: Absence): number {
+  #sawDown({ startMs }: Round, answer: VoterAnswer, absence: Absence): number {
+    const { voter } = answer;
     const { shutMs, openMs } = voter.client?.knocks?.() ?? {};
     if (shutMs === undefined) return startMs;
     if (openMs !== undefined && absence.runsMs === undefined && absence.starts < mostStarts) {
@@ -170,7 +171,7 @@ export class MemberHistory {
       absence.runsMs = openMs;
       absence.starts += 1;
     } else if (openMs === undefined && absence.runsMs !== undefined) {
-      this.#tell(voter.name, "down", { why }, absence.runsMs, shutMs);
+      this.#tell(voter.name, "down", whyDown(answer), absence.runsMs, shutMs);
       absence.runsMs = undefined;
     }
     return Math.min(startMs, openMs === undefined ? shutMs : Math.max(shutMs, this.#context.clock.now() - answerMs));
@@ -189,4 +190,8 @@ export class MemberHistory {
 function roleOf(voter: VoterAnswer["voter"], { leader }: NonNullable<VoterAnswer["status"]>): string {
   if (leader === undefined) return "without a leader";
   return leader === voter.id ? "leader" : "follower";
+}
+
+function whyDown({ why, socket }: VoterAnswer): Detail {
+  return { why, ...(socket !== undefined && { socket }) };
 }

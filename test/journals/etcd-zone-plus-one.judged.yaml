@@ -8,7 +8,7 @@ notes: "firedrill itself stalled and could not observe: 46 times, 300 ms at the 
   DescribeScalingActivities 17, DescribeAvailabilityZones 4, GetCallerIdentity 3, TerminateInstances 3"
 SLO quorum is never lost: held, measured, 109 of 109 answers good, used 0.000
 SLO writes are back within 10 s: held, longest-outage, 1.16 s (752 ms to 1.21 s), used 0.116, 753..1205
-SLO failed writes spend at most 2 % of the month's error budget: held, measured, 3.1 s ± 2.4 s, used 0.131
+SLO failed writes spend at most 2 % of the month's error budget: held, measured, 3.1 s ± 2.4 s, used 0.206
 SLO every group is whole again: held, recovered, 3.16 s ± 0.81 s, used 0.011, 2352..3962
 SLO every member is back and caught up: held, recovered, 7.69 s ± 0.18 s, used 0.026, 7517..7861
 SLO etcd tells no lie: held, checked, no violation in 291 operations, used 0.000

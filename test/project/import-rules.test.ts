@@ -5,13 +5,40 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { checkImports } from "../../scripts/import-rules.ts";
 import { readImports } from "../../scripts/read-imports.ts";
+import { readSentences } from "../../scripts/read-sentences.ts";
 
 describe("the import-direction check", () => {
   const check = (sources: Record<string, string>): string[] =>
     checkImports(
-      Object.entries(sources).map(([path, source]) => ({ path, imports: readImports(source) })),
+      Object.entries(sources).map(([path, source]) => ({
+        path,
+        imports: readImports(source),
+        sentences: readSentences(source),
+      })),
       ["@aws-sdk/client-ec2", "@opentelemetry/api", "ws", "zod"],
     ).map(({ file, line, message }) => `${file}:${line} ${message}`);
+
+  it("finds a sentence about a run outside of reports/words, and leaves errors, labels and comments alone", () => {
+    const source = [
+      "print(`run ${run} has ended${end ? `; its report is in ${folder}` : ''}`);",
+      'const quote = /[`"(]/; // `run ${run} has ended`',
+      "if (a) throw new ExpectedError(`run ${run} holds no lock; ${list((one) => `${one} is under way`)}`);",
+      "warn(`${path} could not be written: ${messageOf(error)}`);",
+      "const more = html`<p class='was is are'>and ${count} more, in report.json</p>`;",
+      "// Not about a run: bad input.",
+      "warn(`the suite has ${names}`);",
+      "const page = html`<p>${name} was replaced in time</p>`;",
+    ].join("\n");
+    const found = (path: string) =>
+      check({ [path]: source }).map((line) => /:(\d+) only .*"(.*)" there/.exec(line)?.slice(1));
+    for (const path of ["cli/stop/a.ts", "runner/campaigns/a.ts", "reports/page/a.ts"])
+      assert.deepEqual(found(path), [
+        ["1", "; its report is in …"],
+        ["1", "run … has ended…"],
+        ["8", "<p>… was replaced in time</p>"],
+      ]);
+    assert.deepEqual(found("reports/words/a.ts"), []);
+  });
 
   const forbidden: [what: string, path: string, source: string, message: RegExp][] = [
     [

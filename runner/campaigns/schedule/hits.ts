@@ -68,6 +68,7 @@ export function tooSoon(
     recent.map(({ group, atMs, run }) => `${group} (${new Date(atMs).toISOString()}, run ${run})`),
     3,
   );
+  // Not about a run: a refusal before one.
   return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it may again from ${new Date(freeMs).toISOString()} on`;
 }
 

@@ -1,5 +1,4 @@
 import { hostname } from "node:os";
-import { formatDuration } from "../../../scenarios/duration.ts";
 import type { Clock } from "../../core/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
 import type { Recurring, Slot } from "./slots.ts";
@@ -14,6 +13,19 @@ const behindMs = 2_000;
 /** The outcome of a slot's run; for a skipped slot, `exit` is the refusal's code, if that should count as a failure. */
 export type SlotEnd = { readonly exit: number } | { readonly skipped: string; readonly exit?: number };
 
+/** What a scheduler prints and records about its slots. */
+export interface ScheduleWords {
+  missed(slots: { readonly first: Slot; readonly last: Slot; readonly count: number }, why: string): string;
+  busyWith(slot: Slot): string;
+  whyInterrupted(open: OpenSlot): string;
+  interrupted(open: OpenSlot, why: string, todo: string): string;
+  behind(lastAt: string): string;
+  stepped(step: ClockStep): string;
+  claimed(slot: Slot): string;
+  ended(slot: Slot, exit: number): string;
+  skipped(slot: Slot, why: string): string;
+}
+
 interface SchedulerInput {
   readonly recurring: readonly Recurring[];
   /** Windows and blackouts; none when left out. */
@@ -27,6 +39,7 @@ interface SchedulerInput {
   /** For a slot whose scheduler died: its run, if it got that far, and what a human should do. */
   look(open: OpenSlot): Promise<{ readonly run?: string; readonly todo: string }>;
   note(text: string): void;
+  readonly words: ScheduleWords;
   /** Exits once everything due has run, instead of waiting for the next slot; each entry runs at most once. */
   readonly once?: boolean;
 }
@@ -39,7 +52,7 @@ interface SchedulerInput {
  * @throws ExpectedError when the state can't be written
  */
 export async function runSchedule(input: SchedulerInput): Promise<number[]> {
-  const { recurring, calendar = {}, state, clock, stop, note, once = false } = input;
+  const { recurring, calendar = {}, state, clock, stop, note, words, once = false } = input;
   const exits: number[] = [];
   const step = watchClock(clock);
   const ran = new Set<string>();
@@ -50,20 +63,17 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
   while (!stop.aborted) {
     const stepped = step();
     if (stepped) {
-      missedBecause = stepped.says;
-      note(stepped.says);
-      await state.append({ type: "clock", ...stepped });
+      const says = words.stepped(stepped);
+      missedBecause = says;
+      note(says);
+      await state.append({ type: "clock", byMs: stepped.byMs, says });
     }
     const nowMs = clock.wall();
     const { missed, due, next } = decide(recurring, stateOf(state.records), nowMs);
     for (const { first, last, count, overtaken } of missed) {
       const why = overtaken ? "a later one was due by then" : missedBecause;
       await state.append({ type: "missed", ...dueOf(last), count, first: timeOf(first.atMs), why });
-      note(
-        count === 1
-          ? `missed: ${last.key}: ${why}`
-          : `missed: ${count} slots of ${last.of}, from ${first.wall} to ${last.wall} in ${last.timeZone}: ${why}`,
-      );
+      note(words.missed({ first, last, count }, why));
     }
     missedBecause = "its time passed between two checks of the clock";
     const slot = due.find(mayRun);
@@ -71,7 +81,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
       ran.add(slot.of);
       const end = await runSlot(slot, input, calendar);
       if (end !== undefined) exits.push(end);
-      missedBecause = `slot ${slot.key} was under way`;
+      missedBecause = words.busyWith(slot);
       continue;
     }
     const startMs = next[0]?.startMs ?? Infinity;
@@ -83,13 +93,11 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
   return exits;
 }
 
-async function start({ recurring, state, clock, look, note, once = false }: SchedulerInput): Promise<void> {
+async function start({ recurring, state, clock, look, note, words, once = false }: SchedulerInput): Promise<void> {
   const before = stateOf(state.records);
   for (const open of before.open) {
     const { run, todo } = await look(open);
-    const why = open.begun
-      ? `its scheduler was gone before drill ${open.begun.drill} had ended`
-      : "its scheduler was gone before its first drill, or between two drills";
+    const why = words.whyInterrupted(open);
     await state.append({
       type: "interrupted",
       slot: open.claimed.slot,
@@ -97,11 +105,11 @@ async function start({ recurring, state, clock, look, note, once = false }: Sche
       todo,
       ...(run === undefined ? {} : { run }),
     });
-    note(`interrupted: ${open.claimed.slot}: ${why}; it is not run again; ${todo}`);
+    note(words.interrupted(open, why, todo));
   }
   const nowMs = clock.wall();
   if (before.lastMs !== undefined && before.lastMs - nowMs > behindMs) {
-    const says = `the clock is behind the last record, of ${timeOf(before.lastMs)}: it was set back`;
+    const says = words.behind(timeOf(before.lastMs));
     note(says);
     await state.append({ type: "clock", byMs: nowMs - before.lastMs, says });
   }
@@ -115,7 +123,7 @@ async function start({ recurring, state, clock, look, note, once = false }: Sche
 
 async function runSlot(
   slot: Slot,
-  { state, clock, stop, note, run }: SchedulerInput,
+  { state, clock, stop, note, words, run }: SchedulerInput,
   calendar: Calendar,
 ): Promise<number | undefined> {
   const outside = outsideHours(calendar, { wallMs: clock.wall(), takesMs: 0 });
@@ -124,21 +132,19 @@ async function runSlot(
     return undefined;
   }
   await state.append({ type: "claimed", ...dueOf(slot), ...(slot.asked === undefined ? {} : { asked: slot.asked }) });
-  note(
-    `slot ${slot.key}${slot.asked === undefined ? "" : `, asked for ${slot.asked}, which the clocks skip on this day`}`,
-  );
+  note(words.claimed(slot));
   const end = await run(slot, stop);
   if ("skipped" in end) {
     await skip(end.skipped);
     return end.exit;
   }
   await state.append({ type: "ended", slot: slot.key, exit: end.exit });
-  note(`ended: ${slot.key}: exit code ${end.exit}`);
+  note(words.ended(slot, end.exit));
   return end.exit;
 
   async function skip(why: string): Promise<void> {
     await state.append({ type: "skipped", ...dueOf(slot), why });
-    note(`skipped: ${slot.key}: ${why}`);
+    note(words.skipped(slot, why));
   }
 }
 
@@ -168,7 +174,7 @@ const toleranceMs = 2_000;
 interface ClockStep {
   /** By how much the clock was set, or for how long the machine slept. */
   readonly byMs: number;
-  readonly says: string;
+  readonly slept: boolean;
 }
 
 /**
@@ -185,8 +191,8 @@ function watchClock(clock: Pick<Clock, "now" | "wall" | "slept">): () => ClockSt
     // Gradual slewing must not add up to a step.
     aheadMs = nowAheadMs;
     sleptMs += asleepMs;
-    if (asleepMs >= toleranceMs) return { byMs: asleepMs, says: `this machine slept for ${formatDuration(asleepMs)}` };
+    if (asleepMs >= toleranceMs) return { byMs: asleepMs, slept: true };
     if (Math.abs(byMs) < toleranceMs) return undefined;
-    return { byMs, says: `the clock was set ${byMs < 0 ? "back" : "forward"} by ${formatDuration(Math.abs(byMs))}` };
+    return { byMs, slept: false };
   };
 }

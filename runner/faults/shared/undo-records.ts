@@ -40,7 +40,8 @@ export async function requireToUndo<T extends { readonly name: string }>(
       await undo(group);
     } catch (error) {
       if (!isDenied(error)) throw error;
-      denied.push({ name: shortName(group.name), needs: missingRight(error) ?? (await right(group)) });
+      const { lacks, role } = missingRight(error) ?? { lacks: await right(group) };
+      denied.push({ name: shortName(group.name), needs: role === undefined ? lacks : `${lacks} on ${role}` });
     }
   }
   if (denied.length === 0) return;

@@ -108,7 +108,8 @@ export function judgeErrorBudget({ slo, probe, window }: SloInput): Finding {
     verdict: isUnheard ? "inconclusive" : kept,
     measure: { code: "budget", ...most, allowedMs },
     basis: isUnheard ? { code: "no-data", stream: unheard[0]! } : { code: "measured" },
-    used: usedOf(most.bestMs, allowedMs),
+    // Like the margin beside it: what is left is what the error bar proves.
+    used: usedOf(kept === "held" ? most.length.max : most.bestMs, allowedMs),
   };
 }
 

@@ -80,10 +80,11 @@ export function isThrottled(error: unknown): boolean {
  * The permission that a service says is missing; for `iam:PassRole` with the role: `iam:PassRole on arn:aws:iam::…`.
  * Undefined if it names none.
  */
-export function missingRight(error: unknown): string | undefined {
+export function missingRight(error: unknown): { readonly lacks: string; readonly role?: string } | undefined {
   const [, right, resource] =
     /not authorized to perform: ([\w-]+:\w+)(?: on resource: "?([^\s"]+))?/.exec(messageOf(error)) ?? [];
-  return right === "iam:PassRole" && resource !== undefined ? `${right} on ${resource}` : right;
+  if (right === undefined) return undefined;
+  return { lacks: right, ...(right === "iam:PassRole" && resource !== undefined && { role: resource }) };
 }
 
 /** Whatever answers at a service's address is not that service. */

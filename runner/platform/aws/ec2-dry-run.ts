@@ -12,8 +12,10 @@ export type DryRun = "allowed" | "denied" | "unknown" | "ignored" | LacksAnother
 
 /** The call itself is allowed, but something it involves is not, such as tagging what it creates. */
 export interface LacksAnother {
-  /** Such as `ec2:CreateTags`; for `iam:PassRole`, with the role. */
+  /** Such as `ec2:CreateTags`. */
   readonly lacks: string;
+  /** For `iam:PassRole`. */
+  readonly role?: string;
 }
 
 export interface Ec2DryRun {
@@ -62,8 +64,8 @@ export function dryRunCalls({ sdk, client, send, describe }: Ec2Connection): Ec2
       const code = codeOf(error);
       if (code === "DryRunOperation") return "allowed";
       if (isDenied(error)) {
-        const lacks = missingRight(error);
-        return lacks === undefined || lacks.endsWith(`:${action}`) ? "denied" : { lacks };
+        const missing = missingRight(error);
+        return missing === undefined || (missing.lacks.endsWith(`:${action}`) && !missing.role) ? "denied" : missing;
       }
       // It failed on the resource, which some calls check before permissions.
       if (/^(Invalid|Incorrect|Missing|Unsupported|VolumeInUse)/.test(code)) return "unknown";

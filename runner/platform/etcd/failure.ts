@@ -16,19 +16,27 @@ export class EtcdFailure extends Error {
   readonly unsent: boolean;
   /** The id of the cluster that answered instead of ours, if that is the cause. */
   readonly clusterId: string | undefined;
+  /** The error of the socket, such as `ECONNREFUSED`. */
+  readonly socket: string | undefined;
   constructor(
     kind: EtcdFailure["kind"],
     message: string,
     {
       unsent = false,
       clusterId,
+      socket,
       ...options
-    }: ErrorOptions & { readonly unsent?: boolean; readonly clusterId?: string | undefined } = {},
+    }: ErrorOptions & {
+      readonly unsent?: boolean;
+      readonly clusterId?: string | undefined;
+      readonly socket?: string;
+    } = {},
   ) {
     super(message, options);
     this.kind = kind;
     this.unsent = unsent;
     this.clusterId = clusterId;
+    this.socket = socket;
   }
 }
 
@@ -58,6 +66,7 @@ export function failureOf(thrown: unknown): EtcdFailure {
   )?.[1];
   if (socket)
     return new EtcdFailure(isBroken.has(socket) ? "lost" : "refused", socketReasons[socket] ?? socket, {
+      socket,
       cause: error,
     });
   if (isOfTls(error) || /ssl\/tls alert|SSL routines|certificate|altname/i.test(message))

@@ -1,5 +1,6 @@
 // A scheduler process with a stand-in for firedrill, and a wall clock on which a minute takes a second. `node
 // scheduler-process.ts <state folder> <runs folder> <real time at which the clock started>`
+import { scheduleWords } from "../../../reports/words/status.ts";
 import { realClock, type Clock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
 import { platformKey } from "../../../runner/environment/environment.ts";
@@ -33,6 +34,7 @@ try {
   const lock = await lockState(folder, realClock, note);
   const slots = [{ drills: [{ drill: "small" }] }];
   const exits = await runSchedule({
+    words: scheduleWords,
     recurring: [{ name: "often", cron: "* * * * *", timeZone: "UTC", jitterMs: 0, lateMs: 50_000 }],
     state: { ...state, append: (record) => state.append(record) },
     clock,

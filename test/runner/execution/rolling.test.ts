@@ -78,7 +78,7 @@ describe("a rolling fault", () => {
     assert.equal(service.log.filter((line) => line.startsWith("kill")).length, 1);
     assert.match(
       of("run.ended")[0]!.reason,
-      /a wall was breached, so no more targets were hit: .*\(wall w: a reached b\)/,
+      /a wall was breached, so no more targets were hit: .*\(wall w reported “a reached b”\)/,
     );
   });
 
@@ -88,7 +88,7 @@ describe("a rolling fault", () => {
     assert.equal(service.log.filter((line) => line.startsWith("kill")).length, 1);
     assert.match(
       of("run.ended")[0]!.reason,
-      /hadn't recovered after 20 s, so no more targets were hit: .*\(probe p: broken\)/,
+      /hadn't recovered after 20 s, so no more targets were hit: .*\(probe p reported “broken”\)/,
     );
   });
 

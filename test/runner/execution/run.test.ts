@@ -145,7 +145,7 @@ describe("a run", () => {
     assert.equal(outcome, "finished");
     assert.match(
       of("run.ended")[0]!.reason,
-      /recovery timeout of 10 s ran out: checks were still failing \(probe p: broken\)/,
+      /recovery timeout of 10 s ran out: checks were still failing \(probe p reported “broken”\)/,
     );
   });
 
@@ -169,7 +169,7 @@ describe("a run", () => {
     const [ended] = of("run.ended");
     assert.equal(
       ended!.reason,
-      "something was permanently lost, and everything else recovered: checks were still failing (probe p: entry 3 is missing)",
+      "something was permanently lost, and everything else recovered: checks were still failing (probe p reported “entry 3 is missing”)",
     );
     assert.ok(ended!.t < 30_000, `ended after ${ended!.t} ms`);
     const { verdict } = judge(entries);

@@ -123,7 +123,7 @@ describe("a drill without faults", () => {
       assert.equal(outcome, "finished");
       assert.match(
         of("run.ended")[0]!.reason,
-        exitCode === 0 ? /SIGINT.*with every probe good/ : /SIGINT.*still failing \(probe p: broken\)/,
+        exitCode === 0 ? /SIGINT.*with every probe good/ : /SIGINT.*still failing \(probe p reported “broken”\)/,
       );
       assert.equal(judge(entries).verdict.exitCode, exitCode);
     });

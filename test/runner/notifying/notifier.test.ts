@@ -133,7 +133,7 @@ describe("notifications", () => {
       objections: [],
     });
     const plan = {
-      faults: [fault("peer-1", "0s"), fault("peer-2", "after peer-1")],
+      faults: [fault("zone", "0s"), fault("extra", "after zone")],
       blastRadius: { instances: 2, zonesLost: [], etcdMembersDown: 2 },
       quorum: null,
       zones: {},
@@ -141,7 +141,7 @@ describe("notifications", () => {
     const { sent } = await told([started!, { ...started!, type: "plan", plan } as unknown as Entry, ...rest], fine);
     assert.equal(
       bodies(sent, "ops.example.com")[0]!["says"],
-      "A drill is starting in lab: Lose a whole zone and one more etcd member. Once all has been steady for 5 s: terminate peer-1; terminate peer-2 (after peer-1). To stop it: firedrill stop --run 20261123T102133Z-etcd-zone-plus-one-7f3a",
+      "A drill is starting in lab: Lose a whole zone and one more etcd member. Once all has been steady for 5 s: terminate zone; terminate extra (after zone). To stop it: firedrill stop --run 20261123T102133Z-etcd-zone-plus-one-7f3a",
     );
   });
 

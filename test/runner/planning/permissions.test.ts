@@ -281,7 +281,7 @@ describe("doctor", () => {
   it("checks permissions of the undo, and irreversible ones only if EC2 has honoured every dry run so far", async () => {
     const asked: string[] = [];
     const answers: Record<string, () => unknown> = {
-      PassRole: () => ({ lacks: "iam:PassRole on arn:aws:iam::1:role/machine" }),
+      PassRole: () => ({ lacks: "iam:PassRole", role: "arn:aws:iam::1:role/machine" }),
     };
     const ec2 = {
       examples: async () => ({ instances: [] }),

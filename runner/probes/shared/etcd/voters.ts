@@ -21,6 +21,8 @@ export interface VoterAnswer {
   readonly voter: Voter;
   readonly status: EtcdSelf | undefined;
   readonly why: string;
+  /** The error of the socket, such as `ECONNREFUSED`. */
+  readonly socket?: string;
   /** A different member answers at its endpoint: waiting won't bring it back. */
   readonly isReplaced?: true;
 }
@@ -101,6 +103,7 @@ export class EtcdVoters {
         voter,
         status: undefined,
         why: messageOf(error),
+        ...(error instanceof EtcdFailure && error.socket !== undefined && { socket: error.socket }),
         ...(error instanceof EtcdFailure && error.clusterId !== undefined && { isReplaced: true }),
       };
     }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { scheduleWords } from "../../../../reports/words/status.ts";
 import type { Calendar } from "../../../../runner/planning/calendar.ts";
 import type { NewRecord, StateFile } from "../../../../runner/campaigns/schedule/state-file.ts";
 import { recordSchema, type ScheduleRecord } from "../../../../runner/campaigns/schedule/state.ts";
@@ -67,6 +68,7 @@ function begin(
   options: { once?: boolean; calendar?: Calendar } = {},
 ): Promise<number[]> {
   return runSchedule({
+    words: scheduleWords,
     recurring,
     state: one.disk.file(one.clock),
     clock: one.clock,
@@ -330,7 +332,7 @@ describe("a schedule and clocks", () => {
       ["2026-07-01T10:00", "2026-07-01T11:00"],
     );
     assert.equal(one.disk.of("clock")[0]!.byMs, -hour / 2);
-    assert.match(one.said.join("\n"), /the clock was set back by 30m/);
+    assert.match(one.said.join("\n"), /the clock was set back by 30 min/);
   });
 
   it("misses the slots that the clock jumps over, except those still in time", async () => {
@@ -344,7 +346,7 @@ describe("a schedule and clocks", () => {
       one.ran.map((text) => text.slice(6, 22)),
       ["2026-07-01T13:00"],
     );
-    assert.deepEqual(missed(one), ["3 until 2026-07-01T12:00: the clock was set forward by 214m"]);
+    assert.deepEqual(missed(one), ["3 until 2026-07-01T12:00: the clock was set forward by 3 h 34 min"]);
   });
 
   it("loses no future slot when a clock that was years ahead is corrected", async () => {
@@ -396,7 +398,7 @@ describe("a schedule and clocks", () => {
     );
     assert.deepEqual(
       one.disk.of("clock").map(({ says }) => says),
-      ["this machine slept for 8h"],
+      ["this machine slept for 8 h"],
     );
   });
 

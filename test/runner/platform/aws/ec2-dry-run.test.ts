@@ -5,7 +5,7 @@ import { loadKinds } from "../../../../runner/kinds/kinds.ts";
 import { eventually, imageId, startAws, zones, type AwsUnderTest } from "../../../lab/aws/aws-under-test.ts";
 import { ec2Behind } from "./ec2-behind.ts";
 
-const lacksTheRole = { lacks: "iam:PassRole on arn:aws:iam::123456789012:role/machine" };
+const lacksTheRole = { lacks: "iam:PassRole", role: "arn:aws:iam::123456789012:role/machine" };
 
 describe("an EC2 dry run", () => {
   let aws: AwsUnderTest;

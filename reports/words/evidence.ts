@@ -1,4 +1,5 @@
 import type { Evidence, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
+import type { Receipt, VerifiedRun } from "../../runner/journal/index.ts";
 
 export function ranBy({ by }: Pick<TestedRun, "by">): string {
   if (by === null) return "not recorded";
@@ -78,4 +79,37 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
       ? ["where only a changed drill has held, somebody has to say whether the change was meant to hide the finding"]
       : []),
   ];
+}
+
+/** What `verify`, `evidence` and `history` say about the record of a run. */
+export const recordWords = {
+  changed: (run: string, changes: readonly string[]) =>
+    `${run} was changed after it was written: ${changes.join("; ")}`,
+  leftOut: ({ folder, why }: Evidence["odd"][number]) => `${folder} is left out: ${why}`,
+  /** It may be on another machine, or have been deleted because it was old: only a person can tell. */
+  missing: ({ from }: Receipt) => `it is missing, so it can't be verified; there is a receipt ${from}`,
+  previousMissing: (run: string) => `the run before it, ${run}, is missing and can't be verified`,
+  previousChanged: (run: string, why: string) => `the run before it, ${run}: ${why}`,
+  noReceipt: (against: string | undefined, run = "it") => `${against} has no receipt for ${run}`,
+};
+
+export function verifiedText(
+  { run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun,
+  folder: string,
+): string {
+  const whole = {
+    signature: "unchanged since it was signed",
+    hashes: "its hashes match",
+    none: "no signature and no hashes: it can't be verified",
+  }[proof];
+  const signer =
+    signature &&
+    `signed up to line ${signature.lines} by ${signature.signer === null ? "the key" : `${signature.signer}, key`} ${signature.key}`;
+  return [
+    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : whole} (${lines} lines)`,
+    ...changes.map((change) => `  ${change}`),
+    ...(signer === null ? [] : [`  ${signer}`]),
+    ...receipts.map((receipt) => `  up to line ${receipt.lines} it matches the receipt ${receipt.from}`),
+    ...notes.map((note) => `  note: ${note}`),
+  ].join("\n");
 }

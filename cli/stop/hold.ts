@@ -1,0 +1,74 @@
+import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { holdText, type LockStore } from "../../runner/recovery/index.ts";
+import { heldLocks, holdsIn, ownRuns, withStores } from "../platform/locks.ts";
+import { userAtHost } from "../run/who-runs.ts";
+import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
+import { mask, print } from "../terminal/output.ts";
+import { stop, theOneMeant } from "./stop.ts";
+
+/** Stops the current run in an environment and blocks new ones. Returns the same exit codes as `firedrill stop`. */
+export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
+  if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
+  return withStores(options, async (stores, environment) => {
+    const store = environment ? stores[0]! : await lockOfRun(stores);
+    const earlier = await store.readHold();
+    const hold = { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };
+    await store.setHold(hold);
+    if (!(await store.readHold()))
+      throw new ExpectedError(
+        `the hold can't be written next to ${store.where}; name a lock in the environment file: ${sharedLock}`,
+      );
+    print(
+      `on hold: ${holdText(hold)}; nothing will start until you run: ${shellWords(["firedrill", "stop", "--release", ...platformWords(options)])}`,
+    );
+    if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
+    if (!environment?.lock?.lease) print(howFarItHolds(environment));
+    const record = await store.read();
+    if (!record) return exitCodes.held;
+    const exitCode = await stop({ store, record });
+    // A run of an earlier version deletes its Lease, with all that is in it.
+    if (environment?.lock?.lease && !(await store.readHold())) await store.setHold(hold);
+    return exitCode;
+  });
+}
+
+const sharedLock = "lock: { lease: { namespace: firedrill } }";
+
+function howFarItHolds(environment: Environment | undefined): string {
+  const file = environment?.lock?.file;
+  const whom =
+    file === undefined
+      ? "the hold only applies to this machine"
+      : `the hold only applies to this machine, unless others share ${file}`;
+  return `${whom}; to hold CI and all other machines, give the environment file a shared lock: ${sharedLock}`;
+}
+
+/** If no environment is named, uses that of the run that `firedrill stop` would stop. */
+async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
+  const held = await heldLocks(stores);
+  if (held.length === 0)
+    throw new ExpectedError("nothing is running here, so specify the environment to hold with --env or --lab");
+  return theOneMeant(held, await ownRuns()).store;
+}
+
+/** Lifts a hold, so that drills can start again. */
+export async function releaseCommand(options: NamedPlatform): Promise<number> {
+  return withStores(options, async (stores, environment) => {
+    const holds = await holdsIn(stores);
+    if (holds.length > 1)
+      throw new ExpectedError(
+        `several environments are on hold; choose one with --env or --lab:${holds.map(({ hold }) => `\n  ${holdText(hold)}`).join("")}`,
+      );
+    const [one] = holds;
+    await one?.store.setHold(undefined);
+    if (one) print(`released: ${holdText(one.hold)}`);
+    else
+      print(
+        environment
+          ? `${environment.name} is not on hold`
+          : "nothing is on hold on this machine; for an environment with a shared lock, add --env",
+      );
+    return exitCodes.held;
+  });
+}

@@ -1,0 +1,106 @@
+// What stop, recover, the sweep and the watchdog say about a run.
+import { count } from "../../runner/core/counts.ts";
+import { roughTime } from "../../runner/core/durations.ts";
+import type { EntryBodies } from "../../runner/journal/index.ts";
+import type { LockRecord, Swept } from "../../runner/recovery/index.ts";
+import type { Undone } from "../../runner/undoing/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { visible } from "./untrusted.ts";
+
+type ForHuman = Swept["forHuman"][number];
+
+export function undoneText(what: string, { verified, said }: Undone): string {
+  return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visible(said)}`;
+}
+
+export const stopWords = {
+  nothingRuns: (locks: readonly string[]) =>
+    `nothing is running: nobody holds ${locks.join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover`,
+  asking: (run: string) => `asking run ${run} to stop and undo its faults`,
+  asked: ({ run, pid, host }: LockRecord) => `asked run ${run} (process ${pid} on ${host}) to stop and undo its faults`,
+  died: (run: string) => `run ${run} had died`,
+  noUndo: (fault: string) =>
+    `${fault} has no undo: the platform has to recover by itself; check: firedrill status --health`,
+  endedUnread: ({ run, host, folder }: LockRecord, here: boolean) =>
+    `run ${run} has ended${here ? "" : `; its report is on ${host} in ${folder}`}`,
+  ended: ({ run, folder }: LockRecord, end: Pick<EntryBodies["run.ended"], "outcome" | "reason"> | undefined) =>
+    `run ${run} has ended${end ? ` (${end.outcome}: ${end.reason})` : ""}; its report is in ${folder}`,
+};
+
+export const recoverWords = {
+  onlyElsewhere: (out: string) => `no run in ${out} has left a fault to undo, but:`,
+  nothingLeft: (run: string) => `run ${run} has left nothing to undo`,
+  notRecovered: (missing: readonly string[]) =>
+    `when it ended, not everything it hit had recovered: ${visible(missing.join("; "))}`,
+  needsHuman: (run: string) => `run ${run}: a human is needed, then run firedrill recover again`,
+  foreign: (folder: string, environment: string) =>
+    `${visible(folder)} is not a run that you started on this machine. In environment ${environment}, its journal would undo:`,
+  outOfReach: (what: string, folder: string) =>
+    `its journal names ${what}; if the run did hit that, allow it in the environment file, or restore it by hand and remove ${folder}`,
+};
+
+export const watchdogWords = {
+  killing: (pid: number, silentForMs: number) =>
+    `the harness (process ${pid}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`,
+  secretGone: (secret: string) => `${secret} is gone: nothing is left to do`,
+  watching: (run: string) => `watching run ${run}`,
+  undoing: (run: string, ids: readonly string[]) => `the harness of run ${run} is gone; undoing ${ids.join(", ")}`,
+};
+
+/** A Lease or a Secret that a run left behind. */
+interface Remnant {
+  readonly kind: "Lease" | "Secret";
+  readonly name: string;
+  readonly namespace: string;
+  readonly run: string;
+}
+
+const ownerOf = ({ kind, run }: Remnant): string => `${kind === "Lease" ? "a probe" : "the watchdog"} of run ${run}`;
+
+export const sweepWords = {
+  wouldUndo: (title: string, record: string) => `would undo ${title}: ${record}`,
+  notInJournal: (howToRecover: string) => `its journal does not record this yet: ${howToRecover}`,
+  untagged: ({
+    run,
+    fault,
+    host,
+    folder,
+    byHand,
+  }: Record<"run" | "fault" | "host" | "folder" | "byHand", string>): ForHuman => ({
+    what: `fault ${fault} of run ${run}`,
+    why: "what it changed carries no tags, so whether it is undone can't be seen here",
+    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${byHand === "" ? "" : `, or by hand: ${byHand}`}; once it is undone: firedrill status --env <file> --break-lock ${quoted(run)}`,
+  }),
+  deleted: (one: Remnant) =>
+    `deleted the ${one.kind} ${one.name} in namespace ${one.namespace}, left by ${ownerOf(one)}`,
+  notDeleted: (one: Remnant, failure: string, todo: string): ForHuman => ({
+    what: `${one.kind} ${one.namespace}/${one.name}`,
+    why: `${one.kind === "Lease" ? "a probe" : ownerOf(one)} left it, and it could not be deleted: ${failure}`,
+    todo,
+  }),
+  notSearched: (what: "Leases" | "keys", why: string) =>
+    `could not search for ${what} that probes may have left${what === "keys" ? " in etcd" : ""}: ${why}`,
+  secretsNotSearched: (namespace: string | undefined, why: string) =>
+    `could not search for Secrets that watchdogs may have left in namespace ${namespace}: ${why}`,
+  /** A probe with other credentials may have had its Lease elsewhere. */
+  searchedOnly: (namespaces: readonly string[]) =>
+    `searched only ${namespaces.join(", ")} for Leases that probes may have left, as these credentials may not list them everywhere; ` +
+    "where a drill names another namespace for kube-api, look for firedrill-<run>-<probe> with: kubectl -n <namespace> get leases",
+  /** Finding no tags proves nothing for a run that died just now. */
+  tagsMayBeLate(nowMs: number, lateMs: number): string {
+    const utc = (ms: number): string => `${new Date(ms).toISOString().slice(11, 19)} UTC`;
+    return `AWS may report tags up to ${lateMs / 60_000} minutes late: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`;
+  },
+  leftAlone: ({ things, run, environment }: Swept["elsewhere"][number]) =>
+    `left alone: ${things.join(", ")}: run ${run} of environment ${environment}; sweep it with that environment's file`,
+  forHuman: ({ what, why, todo }: ForHuman) => `A HUMAN IS NEEDED: ${what}: ${why}; ${todo}`,
+  keysLeft: (run: string, keys: number, todo: string) =>
+    `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
+  moreWithKeys: (runs: number) => `${count(runs, "more run has", "more runs have")} keys in etcd`,
+  conclusion({ undone, forHuman, elsewhere }: Swept, environment: string): string {
+    const done = `undid ${count(undone.length, "fault")} of ${count(new Set(undone.map(({ run }) => run)).size, "run")}`;
+    const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment} carries firedrill's ownership tags`;
+    if (forHuman.length > 0) return `${undone.length > 0 ? `${done}; ` : ""}a human is needed, then sweep again`;
+    return undone.length > 0 ? `${done}; ${nothing} any more` : nothing;
+  },
+};

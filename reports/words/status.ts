@@ -1,0 +1,103 @@
+// What status, watch and a schedule say about runs that are under way, or that left something broken.
+import type { Broken, ScheduleWords, Status } from "../../runner/campaigns/index.ts";
+import { roughTime } from "../../runner/core/durations.ts";
+import type { LeftRun, LockRecord } from "../../runner/recovery/index.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { signs } from "./verdicts.ts";
+
+export const statusWords = {
+  notUndone: ({ started, open }: Pick<LeftRun, "started" | "open">) =>
+    `run ${started.run} has left ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")} not undone`,
+  diedWithLock: ({ run, environment }: LockRecord, where: string) =>
+    `run ${run} has died holding the lock of environment ${environment} (${where})`,
+  tagsLeft: ({ run, fault }: { readonly run: string; readonly fault: string }, things: readonly string[]) =>
+    `fault ${fault || "(unknown)"} of run ${run || "(unknown)"} has left its ownership tags on ${things.join(", ")}`,
+  notSearched: ({ what, why }: { readonly what: string; readonly why: string }) =>
+    `${what} could not be searched: ${why}`,
+  last({ drill, running, verdict, exitCode, at, run }: Status["last"][number]): string {
+    if (running) return `… ${drill}: running since ${at}, run ${run}`;
+    return `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`;
+  },
+  breaking: ({ run, fault, says }: Status["breaking"][number]) =>
+    `fault ${fault} of run ${run}, which is under way: ${says}`,
+  elsewhere: ({ run, environment, folder, underWay }: Status["elsewhere"][number]) =>
+    `run ${run} in ${environment} ${underWay ? "is under way" : "has died, and may have left something"}; its records are in ${folder}`,
+  broken({ what, todo, since, tried = [] }: Broken): string {
+    const failed = tried.map(({ at, said }) => `; tried at ${at}: ${said}`).join("");
+    return `${what}${since === undefined ? "" : `, since ${since}`}${failed}; undo it with: ${todo}`;
+  },
+};
+
+export type LockState = "under way" | "died" | "over";
+
+export const lockWords = {
+  /** @param endsAtMs when it expires, on the wall clock */
+  held(record: LockRecord, where: string, state: LockState, endsAtMs: number): string {
+    const end = (): string => new Date(endsAtMs).toISOString();
+    const how = {
+      "under way": () => (record.undoing ? "over; what it has left is being undone" : "under way"),
+      died: () => `died; the lock expires at ${end()}`,
+      over: () => `died; the lock expired at ${end()} and can be taken once nothing is left to undo`,
+    }[state]();
+    return [
+      `${record.environment}: run ${record.run}, ${how}`,
+      `  process ${record.pid} on ${record.host}, since ${record.since}; ${where}`,
+      `  journal in ${record.folder}`,
+      ...(record.stop ? [`  ${record.stop.by} asked it to stop at ${record.stop.at}`] : []),
+    ].join("\n");
+  },
+  broken: ({ run, folder }: LockRecord, where: string) =>
+    `broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(folder)}`,
+};
+
+const andNext = (next: string | null | undefined): string => (next == null ? "" : `; next: ${next}`);
+
+export const wallWords = {
+  silent: (quietMs: number) =>
+    `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.`,
+  gate: ({ suite, done, all, next }: { suite: string; done: number; all: number; next: string | null }) =>
+    `Gate ${suite}: ${done} of ${all} runs done${andNext(next)}`,
+  day: (day: { title: string; step: number; steps: number; done: number; all: number; next: string | undefined }) =>
+    `Game day ${day.title}: step ${day.step} of ${day.steps}, ${day.done} of ${day.all} drills done${andNext(day.next)}`,
+};
+
+export const scheduleWords: ScheduleWords = {
+  missed: ({ first, last, count }, why) =>
+    count === 1
+      ? `missed: ${last.key}: ${why}`
+      : `missed: ${count} slots of ${last.of}, from ${first.wall} to ${last.wall} in ${last.timeZone}: ${why}`,
+  busyWith: ({ key }) => `slot ${key} was under way`,
+  whyInterrupted: ({ begun }) =>
+    begun
+      ? `its scheduler was gone before drill ${begun.drill} had ended`
+      : "its scheduler was gone before its first drill, or between two drills",
+  interrupted: ({ claimed }, why, todo) => `interrupted: ${claimed.slot}: ${why}; it is not run again; ${todo}`,
+  behind: (lastAt) => `the clock is behind the last record, of ${lastAt}: it was set back`,
+  stepped: ({ byMs, slept }) =>
+    slept
+      ? `this machine slept for ${roughTime(byMs)}`
+      : `the clock was set ${byMs < 0 ? "back" : "forward"} by ${roughTime(Math.abs(byMs))}`,
+  claimed: ({ key, asked }) =>
+    `slot ${key}${asked === undefined ? "" : `, asked for ${asked}, which the clocks skip on this day`}`,
+  ended: ({ key }, exit) => `ended: ${key}: exit code ${exit}`,
+  skipped: ({ key }, why) => `skipped: ${key}: ${why}`,
+};
+
+const recoverIn = (run: string, out: string): string => `firedrill recover ${quoted(run)} --out ${quoted(out)}`;
+
+export const slotWords = {
+  willBeLeftOut: (why: string) => `will be left out: ${why}`,
+  refused: (drill: string, why: string) => `drill ${drill}: ${why}`,
+  restLeftOut: (slot: string, why: string) => `the rest of slot ${slot} is left out: ${why}`,
+  begins: (drill: string, slot: string, log: string) =>
+    `drill ${drill} of slot ${slot} begins; its output is in ${log}`,
+  /** @param left the run's folder, or the last lines of a drill that has none */
+  ended: (drill: string, slot: string, exit: number, left: { readonly run: string } | { readonly said: string }) =>
+    `drill ${drill} of slot ${slot} has ended with exit code ${exit}${"run" in left ? `; ${left.run}` : `: ${left.said}`}`,
+  noRun: (hadBegun: boolean, environmentFile: string) =>
+    `${hadBegun ? "it had not broken anything yet" : "none of its drills was running"}; to be sure that nothing is left broken: firedrill recover --sweep --env ${quoted(environmentFile)}`,
+  stillRuns: (run: string, out: string) =>
+    `run ${run} is still running on its own, and will undo its faults; afterwards: ${recoverIn(run, out)}`,
+  leftNothing: (run: string, out: string) =>
+    `run ${run} has left nothing to undo, according to its journal; to be sure: ${recoverIn(run, out)}`,
+};
