@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { runToVerdict } from "../e2e/run-to-verdict.ts";
+import { put, textAt } from "../scratch.ts";
 
 /** Drills in which every lost member is replaced. */
 const drills = ["etcd-member-loss", "etcd-leader-loss", "etcd-zone-plus-one"];
@@ -45,7 +46,7 @@ describe("drills of etcd, in the lab", function () {
         assert.ok(existsSync(join(runs.newest(), file)), file);
       assert.equal(
         stdout,
-        readFileSync(join(runs.newest(), "journal.ndjson"), "utf8"),
+        textAt(runs.newest(), "journal.ndjson"),
         "with --json standard output is the journal's lines",
       );
       await expectSameReportsAgain(runs.newest());
@@ -59,7 +60,7 @@ async function expectSameReportsAgain(run: string): Promise<void> {
   const again = join(run, "again");
   await expectExit(0, "report", run, "--out", again);
   for (const file of ["report.json", "report.html", "report.md"]) {
-    assert.equal(readFileSync(join(again, file), "utf8"), readFileSync(join(run, file), "utf8"), file);
+    assert.equal(textAt(again, file), textAt(run, file), file);
   }
 }
 
@@ -68,8 +69,8 @@ async function expectHalfAJournalToTell(run: string): Promise<void> {
   const journal = readFileSync(join(run, "journal.ndjson"));
   const half = join(run, "half");
   mkdirSync(half);
-  writeFileSync(join(half, "journal.ndjson"), journal.subarray(0, journal.length / 2));
+  put(half, "journal.ndjson", journal.subarray(0, journal.length / 2));
   const { stdout } = await expectExit(4, "report", half);
   assert.match(stdout, /did not end/);
-  assert.match(readFileSync(join(half, "report.html"), "utf8"), /did not end/);
+  assert.match(textAt(half, "report.html"), /did not end/);
 }

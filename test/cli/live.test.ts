@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { Chalk } from "chalk";
 import { outageTeller } from "../../cli/live/outages.ts";
@@ -7,10 +6,10 @@ import { drawBoard } from "../../cli/live/board.ts";
 import { liveOutput } from "../../cli/live/output.ts";
 import { follow, newProgress } from "../../cli/live/progress.ts";
 import { lineTeller, turnLine } from "../../reports/words/live.ts";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { Entry, EntryBodies, EntryType, RawObservation } from "../../runner/journal/entries.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
+import { savedEntries } from "../judged.ts";
 
 let seq = 0;
 function entry<T extends EntryType>(t: number, type: T, body: EntryBodies[T]): Entry {
@@ -147,11 +146,10 @@ describe("the live view", () => {
   });
 
   const journals = {
-    "node-loss": "../journals/node-loss.ndjson",
-    "etcd-zone-plus-one": "../released/stored/etcd-zone-plus-one/journal.ndjson",
+    "node-loss": "journals/node-loss.ndjson",
+    "etcd-zone-plus-one": "released/stored/etcd-zone-plus-one/journal.ndjson",
   };
-  const saved = (name: keyof typeof journals) =>
-    parseJournal(readFileSync(new URL(journals[name], import.meta.url), "utf8"), name);
+  const saved = (name: keyof typeof journals) => savedEntries(journals[name]);
 
   it("fits the terminal at every moment of a run, and keeps the phase in view", () => {
     const entries = saved("node-loss");

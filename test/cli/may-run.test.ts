@@ -1,31 +1,22 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseEnvironment, type ChosenEnvironment } from "../../cli/platform/environment-file.ts";
 import { agree, noteOwnRecord } from "../../cli/trust/agreements.ts";
 import { requireMayRun } from "../../cli/trust/may-run.ts";
 import { programsOf } from "../../cli/trust/programs.ts";
 import { secretsSentBy } from "../../cli/trust/secrets-sent.ts";
+import { tempFolder, put, setVariable } from "../scratch.ts";
 
 describe("an environment that nobody has named", () => {
   let folder: string;
-  const state = process.env["XDG_STATE_HOME"];
+
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-may-run-"));
-    process.env["XDG_STATE_HOME"] = folder;
-  });
-  afterEach(() => {
-    if (state === undefined) delete process.env["XDG_STATE_HOME"];
-    else process.env["XDG_STATE_HOME"] = state;
-    rmSync(folder, { recursive: true });
+    folder = tempFolder();
+    setVariable("XDG_STATE_HOME", folder);
   });
 
-  function file(name: string, text: string | Buffer): string {
-    writeFileSync(join(folder, name), text);
-    return join(folder, name);
-  }
+  const file = (name: string, text: string | Buffer): string => put(folder, name, text);
   const chosen = async (says: object, name = "theirs.yaml"): Promise<ChosenEnvironment> =>
     (await chooseEnvironment({ env: file(name, JSON.stringify({ name: "theirs", ...says })) }))!;
   const loggingIn = (user: object, server = "https://127.0.0.1:1"): object => ({
@@ -83,12 +74,12 @@ describe("an environment that nobody has named", () => {
       /ssh: PKCS11Provider one\.so/,
     ],
     [
-      "a configuration of ssh that is no UTF-8",
+      "an ssh configuration that isn't UTF-8",
       (word) => bySsh(Buffer.from(`# \xff\nProxyCommand ${word}\n`, "latin1")),
       /ssh: ProxyCommand one/,
     ],
     [
-      "a host that is code of a shell",
+      "a host name with shell code",
       (word) => ({ reach: { ssh: {} }, machines: [{ name: `$(${word})` }] }),
       /to a shell: \$\(one\)/,
     ],
@@ -156,16 +147,12 @@ describe("an environment that nobody has named", () => {
   });
 
   it("takes the place of --env through FIREDRILL_INSIDE only if it has enter", async () => {
-    try {
-      for (const [more, name] of [
-        ["enter: { pid: 2, startTime: 1 }", "inside"],
-        ["# enter", "theirs"],
-      ]) {
-        process.env["FIREDRILL_INSIDE"] = file("inside.yaml", `name: inside\n${more}\n`);
-        assert.equal((await chosen({})).environment.name, name);
-      }
-    } finally {
-      delete process.env["FIREDRILL_INSIDE"];
+    for (const [more, name] of [
+      ["enter: { pid: 2, startTime: 1 }", "inside"],
+      ["# enter", "theirs"],
+    ]) {
+      setVariable("FIREDRILL_INSIDE", file("inside.yaml", `name: inside\n${more}\n`));
+      assert.equal((await chosen({})).environment.name, name);
     }
   });
 

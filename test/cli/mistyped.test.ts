@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { makeProgram } from "../../cli/program.ts";
 import { claim, socketOf } from "../../lab/host/registry.ts";
@@ -11,6 +10,7 @@ import { realClock } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/index.ts";
 import { lockStore, takeLock, type Lock } from "../../runner/recovery/index.ts";
 import { root } from "../e2e/firedrill.ts";
+import { tempFolder } from "../scratch.ts";
 
 const run = "20261123T100000Z-pod-kill-ab12";
 const typo = "20261123T100000Z-pod-kil-ab12";
@@ -88,7 +88,7 @@ describe("a mistyped name is answered with the nearest one, and nothing else:", 
   let lock: Lock;
 
   before(async () => {
-    process.chdir((folder = mkdtempSync(join(tmpdir(), "firedrill-mistyped-"))));
+    process.chdir((folder = tempFolder()));
     process.env.FIREDRILL_RUNTIME_DIR = join(folder, "runtime");
     cpSync(join(root, "test/released/stored/pod-kill"), join("runs", run), { recursive: true });
     for (const [path, text] of Object.entries(files)) {
@@ -112,7 +112,6 @@ describe("a mistyped name is answered with the nearest one, and nothing else:", 
     process.chdir(cwd);
     if (variables.FIREDRILL_RUNTIME_DIR === undefined) delete process.env.FIREDRILL_RUNTIME_DIR;
     else process.env.FIREDRILL_RUNTIME_DIR = variables.FIREDRILL_RUNTIME_DIR;
-    rmSync(folder, { recursive: true });
   });
 
   for (const [typed, meant] of mistakes) {

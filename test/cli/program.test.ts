@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync } from "node:fs";
 import { commands, firstScreen, renamed } from "../../cli/commands.ts";
 import { makeProgram } from "../../cli/program.ts";
 import { firedrill, root } from "../e2e/firedrill.ts";
+import { textAt } from "../scratch.ts";
 
 const listed = (screen: string): string[] => [...screen.matchAll(/^ {2}([a-z]+) {2,}\S/gm)].map(([, name]) => name!);
 
@@ -61,9 +61,7 @@ describe("the former names of commands", () => {
       cwd: root,
     });
     assert.ok(files.length > 100);
-    const found = files.flatMap((file) =>
-      (readFileSync(join(root, file), "utf8").match(former) ?? []).map((line) => `${file}: ${line}`),
-    );
+    const found = files.flatMap((file) => (textAt(root, file).match(former) ?? []).map((line) => `${file}: ${line}`));
     assert.deepEqual(found, []);
   });
 });

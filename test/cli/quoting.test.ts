@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync } from "node:fs";
 import { forCiLog, guardLog, tellCi } from "../../cli/terminal/output.ts";
 import { optionIn, shellWords } from "../../cli/terminal/arguments.ts";
 import { drillCommand } from "../../reports/forecast/words.ts";
@@ -11,8 +10,7 @@ import { groupsThatCannotReplace } from "../../runner/forecast/risks/machines.ts
 import type { Notice } from "../../runner/notifying/notice.ts";
 import { slackMessage } from "../../runner/notifying/slack.ts";
 import { quoted } from "../../scenarios/shell.ts";
-
-const root = join(import.meta.dirname, "../..");
+import { root, textAt } from "../scratch.ts";
 
 describe("text from the platform", () => {
   it("is a single word to a shell", () => {
@@ -62,7 +60,7 @@ describe("text from the platform", () => {
       /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break-lock|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
     // emit writes only names that it has checked or chosen.
     const lines = globSync("{cli,runner,reports}/**/*.ts", { cwd: root, exclude: ["cli/emit/**"] }).flatMap((file) =>
-      readFileSync(join(root, file), "utf8")
+      textAt(root, file)
         .split("\n")
         .map((line) => `${file}: ${line}`),
     );

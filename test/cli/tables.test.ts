@@ -15,10 +15,15 @@ import { historyText } from "../../reports/past/history-text.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import text from "../../reports/text.ts";
 import { notComparedInWords } from "../../reports/words/gate.ts";
-import { drillBaseline, type Baseline } from "../../runner/campaigns/gate/baseline.ts";
-import { compareWith } from "../../runner/campaigns/gate/compare.ts";
-import { compareRuns } from "../../runner/campaigns/past/compare.ts";
-import { listingOf, summaryOf, trendOf } from "../../runner/campaigns/past/summary.ts";
+import {
+  compareRuns,
+  compareWith,
+  drillBaseline,
+  listingOf,
+  summaryOf,
+  trendOf,
+  type Baseline,
+} from "../../runner/campaigns/index.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { forecast } from "../../runner/forecast/report.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { root } from "./firedrill.ts";
 
 type Variables = Readonly<Record<string, string>>;
@@ -13,26 +13,20 @@ interface Job {
   readonly variables: Variables;
 }
 
-const read = (path: string): unknown => parse(readFileSync(join(root, "deploy/ci", path), "utf8"));
+const read = (path: string): unknown => parse(textAt(root, "deploy/ci", path));
 
 describe("the CI templates around a change", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-ci-"));
+    folder = tempFolder();
     // Prints its arguments and runs the command, as firedrill during does.
-    writeFileSync(
-      join(folder, "firedrill"),
-      '#!/bin/sh\nwhile [ "$1" != -- ]; do echo "$1"; shift; done\nshift; "$@"\n',
-      { mode: 0o755 },
-    );
-    writeFileSync(join(folder, "git"), "#!/bin/sh\n", { mode: 0o755 });
+    put(folder, "firedrill", '#!/bin/sh\nwhile [ "$1" != -- ]; do echo "$1"; shift; done\nshift; "$@"\n', 0o755);
+    put(folder, "git", "#!/bin/sh\n", 0o755);
     // A pull request could commit this, and runs/ is uploaded.
     mkdirSync(join(folder, "private"));
     symlinkSync("private", join(folder, "runs"));
-    for (const tool of ["terraform", "argocd", "helm"])
-      writeFileSync(join(folder, tool), `#!/bin/sh\necho "${tool} $*"\n`, { mode: 0o755 });
+    for (const tool of ["terraform", "argocd", "helm"]) put(folder, tool, `#!/bin/sh\necho "${tool} $*"\n`, 0o755);
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const run = (script: string, variables: Variables): { status: number | null; lines: string[] } => {
     const { status, stdout, stderr } = spawnSync("sh", ["-e", "-c", script], {
@@ -122,6 +116,6 @@ describe("the CI templates around a change", () => {
       "http https://shop.example.com/*",
       "terraform apply a b",
     ]);
-    assert.equal(readFileSync(join(folder, "output"), "utf8"), "artifact=firedrill-during-2\nexit-code=7\n");
+    assert.equal(textAt(folder, "output"), "artifact=firedrill-during-2\nexit-code=7\n");
   });
 });

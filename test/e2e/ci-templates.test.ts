@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { collect, main, root, type Ended } from "./firedrill.ts";
 
 type Tree = { readonly [key: string]: Tree } & readonly Tree[] & string;
@@ -16,7 +16,7 @@ interface Template {
   readonly names: { readonly suite: string; readonly env: string; readonly baseline: string };
 }
 
-const read = (path: string): string => readFileSync(join(root, "deploy/ci", path), "utf8");
+const read = (path: string): string => textAt(root, "deploy/ci", path);
 const yaml = (path: string): Tree => parse(read(path)) as Tree;
 const plain = { suite: "SUITE", env: "ENVIRONMENT", baseline: "BASELINE" };
 
@@ -38,7 +38,7 @@ function filled(
 
 /** A container of firedrill's image, which has only its entrypoint, and no shell. */
 function ofImage({ command, args }: Tree, parameter: RegExp, values: Readonly<Record<string, string>>): Template {
-  const [, entrypoint] = /^ENTRYPOINT (.*)$/m.exec(readFileSync(join(root, "deploy/Dockerfile"), "utf8"))!;
+  const [, entrypoint] = /^ENTRYPOINT (.*)$/m.exec(textAt(root, "deploy/Dockerfile"))!;
   assert.deepEqual(command, JSON.parse(entrypoint!));
   const variables: Record<string, string> = { FIREDRILL: "firedrill" };
   const words = [...args!].map((word) => {
@@ -134,10 +134,10 @@ const templates: Record<string, () => Template> = {
 describe("the templates for CI systems", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-ci-"));
+    folder = tempFolder();
     // An empty environment: every drill is bad input there, and nothing is touched.
-    writeFileSync(join(folder, "nothing.yaml"), "name: nothing\n");
-    writeFileSync(join(folder, "suite.yaml"), "name: suite\ndrills:\n  - { drill: etcd-member-loss }\n");
+    put(folder, "nothing.yaml", "name: nothing\n");
+    put(folder, "suite.yaml", "name: suite\ndrills:\n  - { drill: etcd-member-loss }\n");
     // Like a pull request's checkout: no protected branch, and a modified environment file.
     const git = "git -c user.name=t -c user.email=t@example.com";
     execFileSync(
@@ -149,9 +149,8 @@ describe("the templates for CI systems", () => {
       ],
       { cwd: folder },
     );
-    writeFileSync(join(folder, "nothing.yaml"), "the file of the pull request\n");
+    put(folder, "nothing.yaml", "the file of the pull request\n");
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   /** Runs a template's script as its CI system would, with the real firedrill. */
   function run({ script, variables }: Template, set: Record<string, string>): Promise<Ended> {
@@ -172,7 +171,7 @@ describe("the templates for CI systems", () => {
    */
   function prepared(name: string, template: () => Template): Template {
     if (name.includes("Tekton")) execFileSync("git", ["fetch", "--quiet", "origin"], { cwd: folder });
-    if (name.includes("Argo")) writeFileSync(join(folder, "nothing.yaml"), "name: nothing\n");
+    if (name.includes("Argo")) put(folder, "nothing.yaml", "name: nothing\n");
     return template();
   }
 
@@ -191,9 +190,8 @@ describe("the templates for CI systems", () => {
         .map((path) => join(folder, path))
         .find((path) => existsSync(path));
       assert.match(readFileSync(written!, "utf8"), /<testsuite name="etcd-member-loss"/);
-      if (name.includes("GitHub"))
-        assert.equal(readFileSync(join(folder, "output"), "utf8"), "artifact=firedrill-runs\nexit-code=2\n");
-      if (name.includes("Tekton")) assert.equal(readFileSync(join(folder, "result"), "utf8"), "2");
+      if (name.includes("GitHub")) assert.equal(textAt(folder, "output"), "artifact=firedrill-runs\nexit-code=2\n");
+      if (name.includes("Tekton")) assert.equal(textAt(folder, "result"), "2");
     });
 
     it(`${name} passes the baseline on`, async () => {
@@ -227,14 +225,13 @@ describe("the templates for CI systems", () => {
     it(`${name} logs and uploads receipts whatever the verdict, and doesn't pass if they can't be listed or uploaded`, () => {
       const { script, variables } = templates[name]!();
       mkdirSync(join(folder, "runs"));
-      writeFileSync(
-        join(folder, "firedrill"),
+      put(
+        folder,
+        "firedrill",
         '#!/bin/sh\n[ "$1" = verify ] || exit "$GATE"\necho a.1.x; echo b.2.y; exit "$VERIFY"\n',
-        { mode: 0o755 },
+        0o755,
       );
-      writeFileSync(join(folder, "aws"), '#!/bin/sh\n{ echo "$*"; cat; } > uploaded\nexit "$UPLOAD"\n', {
-        mode: 0o755,
-      });
+      put(folder, "aws", '#!/bin/sh\n{ echo "$*"; cat; } > uploaded\nexit "$UPLOAD"\n', 0o755);
       const end = (GATE: string, UPLOAD: string, VERIFY = "0", bucket = "s3://receipts/"): unknown[] => {
         const env = {
           ...variables,
@@ -246,7 +243,7 @@ describe("the templates for CI systems", () => {
           UPLOAD,
         };
         const { status, stdout } = spawnSync("sh", ["-e", "-c", script], { cwd: folder, env, encoding: "utf8" });
-        return [status, stdout, readFileSync(join(folder, "uploaded"), "utf8")];
+        return [status, stdout, textAt(folder, "uploaded")];
       };
       assert.deepEqual(end("1", "0"), [1, "a.1.x\nb.2.y\n", "s3 cp - s3://receipts/b.2.y.txt\na.1.x\nb.2.y\n"]);
       assert.deepEqual([end("0", "0")[0], end("0", "1")[0], end("4", "1")[0]], [0, 2, 4]);
@@ -280,7 +277,7 @@ describe("the templates for CI systems", () => {
       };
       assert.equal(spawnSync("sh", ["-e", "-c", script], { cwd: folder, env }).status, 1);
       assert.equal(lstatSync(join(folder, link), { throwIfNoEntry: false }), undefined);
-      assert.equal(readFileSync(join(folder, "private", junit), "utf8"), "secret\n");
+      assert.equal(textAt(folder, "private", junit), "secret\n");
     });
   }
 
@@ -310,7 +307,7 @@ describe("the templates for CI systems", () => {
   it("the GitHub Action names each shard's artifact differently", async () => {
     const template = templates["the GitHub Action"]!();
     await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", SHARD: "2/4" });
-    assert.match(readFileSync(join(folder, "output"), "utf8"), /^artifact=firedrill-runs-2-of-4$/m);
+    assert.match(textAt(folder, "output"), /^artifact=firedrill-runs-2-of-4$/m);
     const upload = [...yaml("github/action.yml")["runs"]!["steps"]!].at(-1)!;
     assert.equal(upload["with"]?.["name"], "${{ steps.gate.outputs.artifact }}");
   });
@@ -319,7 +316,7 @@ describe("the templates for CI systems", () => {
     const template = templates["the GitHub Action"]!();
     const named = async (set: Record<string, string>): Promise<string> => {
       await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", ...set });
-      return readFileSync(join(folder, "output"), "utf8")
+      return textAt(folder, "output")
         .split("\n")
         .findLast((line) => line.startsWith("artifact="))!;
     };

@@ -1,23 +1,17 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { hostname, tmpdir } from "node:os";
+import { mkdirSync, rmSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
+import { tempFolder, put } from "../scratch.ts";
 import { expectExit, startFiredrill } from "./firedrill.ts";
 import { answers } from "./in-process.ts";
 
 describe("the command line", () => {
   let folder: string;
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-cli-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => (folder = tempFolder()));
 
-  const file = (name: string, text: string): string => {
-    const path = join(folder, name);
-    writeFileSync(path, text);
-    return path;
-  };
+  const file = (name: string, text: string): string => put(folder, name, text);
 
   it("prints its version", async () => assert.match((await expectExit(0, "--version")).stdout, /^\d+\.\d+\.\d+\n$/));
 
@@ -222,7 +216,7 @@ describe("the command line", () => {
   it("has nothing to recover for a run that died before it began", async () => {
     const run = join(folder, "20260101T000000Z-a-drill-cafe");
     mkdirSync(run);
-    writeFileSync(join(run, "journal.ndjson"), "");
+    put(run, "journal.ndjson", "");
     const { stdout } = await answers(0, "recover", "--out", folder);
     assert.equal(stdout, "run 20260101T000000Z-a-drill-cafe has left nothing to undo: it crashed during start-up\n");
   });

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { exitCodes } from "../../runner/core/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
+import { tempFolder, put, textAt, listen } from "../scratch.ts";
 import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from "./firedrill.ts";
 
 /** A service that is down while a file exists, and an environment whose command creates that file. */
@@ -18,17 +17,19 @@ describe("a drill that runs a command from the environment file", function () {
   const isDown = (): boolean => existsSync(join(folder, "down"));
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-command-"));
+    folder = tempFolder();
     server = createServer((_request, response) => void response.writeHead(isDown() ? 503 : 200).end());
-    await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
-    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    writeFileSync(
-      join(folder, "down.sh"),
+
+    const host = `127.0.0.1:${await listen(server)}`;
+    put(
+      folder,
+      "down.sh",
       '#!/bin/sh\ncd "$(dirname "$0")"\ntouch down\necho "the service is down"\necho "logged in with $DB_PASSWORD"\nsleep "$1"\n',
-      { mode: 0o755 },
+      0o755,
     );
-    writeFileSync(
-      join(folder, "environment.yaml"),
+    put(
+      folder,
+      "environment.yaml",
       `name: commands
 lock: { file: '${join(folder, "lock")}' }
 traffic: { hosts: ['${host}'], maxRate: 100/s, maxRequests: 100000 }
@@ -42,8 +43,9 @@ commands:
       ["slowly-down", "slowly-down", "1s"],
       ["late", "down", "4s"],
     ]) {
-      writeFileSync(
-        join(folder, `${name}.yaml`),
+      put(
+        folder,
+        `${name}.yaml`,
         `name: ${name}
 title: Take the service down
 why: To see what it does.
@@ -58,10 +60,7 @@ recovery: { timeout: 1m, stableFor: 1s }
   });
   beforeEach(() => (runs = new RunsFolder()));
   afterEach(() => runs.remove());
-  after(() => {
-    server.close();
-    rmSync(folder, { recursive: true });
-  });
+  after(() => server.close());
   const start = (drill: string, ...more: string[]): Running =>
     startFiredrill(
       [
@@ -93,10 +92,10 @@ recovery: { timeout: 1m, stableFor: 1s }
       join(folder, "signers"),
       ...keys.map(({ publicKey }, index) => `signer-${index} namespaces="firedrill-approval" ${publicKey}`),
     );
-    const env = join(folder, "protected.yaml");
-    writeFileSync(
-      env,
-      `${readFileSync(join(folder, "environment.yaml"), "utf8")}protected: true\nrequireApproval: { signers: signers, folder: approvals }\n`,
+    const env = put(
+      folder,
+      "protected.yaml",
+      `${textAt(folder, "environment.yaml")}protected: true\nrequireApproval: { signers: signers, folder: approvals }\n`,
     );
     const drill = [join(folder, "down.yaml"), "--env", env, "--allow-protected", "commands"];
     const { stdout } = await expectExit(0, "plan", ...drill, "--out", runs.path);

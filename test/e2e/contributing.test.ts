@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { checkoutWithExamples } from "../project/guide-examples.ts";
 import { root } from "./firedrill.ts";
@@ -21,21 +20,17 @@ describe("the guide in CONTRIBUTING.md", () => {
     ]);
     const run = (program: string, ...args: string[]) =>
       spawnSync(join(root, "node_modules/.bin", program), args, { cwd: checkout, encoding: "utf8" });
-    try {
-      const types = run("tsc", "--pretty", "false");
-      assert.equal(types.status, 0, types.stdout);
-      const contracts = run(
-        "mocha",
-        "test/contracts/*.test.ts",
-        "--grep",
-        String.raw`\b(brand-new|vault-unsealed|tap)\b`,
-        "--reporter",
-        "dot",
-      );
-      assert.equal(contracts.status, 0, contracts.stdout + contracts.stderr);
-      assert.match(contracts.stdout, /^ +[3-9]\d passing/m, "the contract tests have found all three");
-    } finally {
-      rmSync(checkout, { recursive: true });
-    }
+    const types = run("tsc", "--pretty", "false");
+    assert.equal(types.status, 0, types.stdout);
+    const contracts = run(
+      "mocha",
+      "test/contracts/*.test.ts",
+      "--grep",
+      String.raw`\b(brand-new|vault-unsealed|tap)\b`,
+      "--reporter",
+      "dot",
+    );
+    assert.equal(contracts.status, 0, contracts.stdout + contracts.stderr);
+    assert.match(contracts.stdout, /^ +[3-9]\d passing/m, "the contract tests have found all three");
   });
 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectEnded, RunsFolder, startFiredrill, type Ended } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { besideWitness, expectAgreement } from "../witness/beside-witness.ts";
@@ -26,7 +26,7 @@ describe("firedrill during", function () {
 
   before(async () => {
     etcd = await startLocalEtcd(3);
-    cwd = mkdtempSync(join(tmpdir(), "firedrill-during-"));
+    cwd = tempFolder();
     const { stdout } = expectEnded(
       0,
       [],
@@ -36,10 +36,7 @@ describe("firedrill during", function () {
   });
   beforeEach(() => (runs = new RunsFolder()));
   afterEach(() => runs.remove());
-  after(async () => {
-    await etcd.close();
-    rmSync(cwd, { recursive: true });
-  });
+  after(() => etcd.close());
 
   it("measures the write outage as a witness does, names the output line, and passes on output and exit code", async () => {
     const { ended, testimony } = await besideWitness([etcdWrites(etcd.endpoints)], () =>
@@ -82,9 +79,10 @@ describe("firedrill during", function () {
   });
 
   it("takes probes and objectives from a drill, and runs nothing without a steady baseline", async () => {
-    writeFileSync(
-      join(cwd, "drill.yaml"),
-      readFileSync(join(import.meta.dirname, "../../scenarios/catalogue/etcd-leader-paused.yaml"), "utf8")
+    put(
+      cwd,
+      "drill.yaml",
+      textAt(import.meta.dirname, "../../scenarios/catalogue/etcd-leader-paused.yaml")
         .replace(/baseline: .*/, "baseline: { for: 1s, within: 3s }")
         .replace(/writes: .*/, "writes: { kind: etcd-write, every: 500ms, timeout: 1ms }"),
     );

@@ -1,7 +1,6 @@
-import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { listen } from "../scratch.ts";
 
 /** A platform that refuses everything and echoes what it was sent: the worst case for a secret. */
 export interface EchoingPlatform {
@@ -40,13 +39,7 @@ export async function startEchoingPlatform(): Promise<EchoingPlatform> {
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     return stream.end(authenticated(token || "a-token-that-nobody-knows"));
   });
-  const ports = await Promise.all(
-    [http, etcd].map(async (server) => {
-      server.listen(0, "127.0.0.1");
-      await once(server, "listening");
-      return (server.address() as AddressInfo).port;
-    }),
-  );
+  const ports = await Promise.all([http, etcd].map(listen));
   return {
     http: `http://127.0.0.1:${ports[0]}`,
     etcd: `http://127.0.0.1:${ports[1]}`,

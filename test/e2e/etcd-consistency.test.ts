@@ -1,20 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startEtcdLayer } from "../../lab/lies/etcd-layer.ts";
-import { connect } from "../../runner/platform/clients.ts";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { costOf } from "../../runner/consistency/checks.ts";
 import { checkEtcd } from "../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../runner/consistency/read-history.ts";
 import { noLimit } from "../../runner/consistency/facts.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
 import { openFile } from "../../runner/journal/journal-file.ts";
-import { createMask } from "../../runner/core/mask.ts";
 import etcdConsistency from "../../runner/probes/etcd-consistency.ts";
 import type { World } from "../../runner/platform/world.ts";
+import { tempFolder, textAt } from "../scratch.ts";
+import { worldFor } from "../world.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import type { ProbeContext } from "../../runner/kinds/index.ts";
@@ -32,24 +30,14 @@ for (const { name, program } of someEtcds)
 
     before(async () => {
       etcd = await startLocalEtcd(3, { program });
-      world = connect(
-        environmentSchema.parse({
-          name: "local",
-          etcd: { endpoints: etcd.endpoints, clusterId: "0", prefix: "drills/" },
-        }),
-        {
-          run: "run-1",
-          version: "0",
-          clock,
-          mask: createMask(),
-        },
-      );
-      folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
+      world = worldFor({
+        etcd: { endpoints: etcd.endpoints, clusterId: "0", prefix: "drills/" },
+      });
+      folder = tempFolder();
     });
     after(async () => {
       await world.close();
       await etcd.close();
-      rmSync(folder, { recursive: true });
     });
 
     it("records members that are killed, paused and compacted, and finds no violation", async () => {
@@ -65,8 +53,7 @@ for (const { name, program } of someEtcds)
       await sleep(2_500);
       etcd.start(0);
       // If only reads are in flight when a member goes silent, nothing is in doubt.
-      const isInDoubt = (): boolean =>
-        readFileSync(join(folder, "etcd-history.ndjson"), "utf8").includes('"is":"ambiguous"');
+      const isInDoubt = (): boolean => textAt(folder, "etcd-history.ndjson").includes('"is":"ambiguous"');
       for (let pauses = 1; pauses === 1 || (!isInDoubt() && pauses <= 10); pauses += 1) {
         await etcd.pause(1);
         await sleep(2_500);
@@ -118,13 +105,8 @@ for (const { name, program } of someEtcds)
         });
         const endpoints = [etcd.endpoints[0]!, `http://127.0.0.1:${layer.port}`, etcd.endpoints[2]!];
         const run = `run-${lie ?? "honest"}`;
-        const world = connect(environmentSchema.parse({ name: "local", etcd: { endpoints, clusterId: "0" } }), {
-          run,
-          version: "0",
-          clock,
-          mask: createMask(),
-        });
-        const folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
+        const world = worldFor({ etcd: { endpoints, clusterId: "0" } }, run);
+        const folder = tempFolder();
         try {
           const probe = await openProbe(world, run, folder);
           await untilAnswered(join(folder, "etcd-history.ndjson"), 100);
@@ -138,7 +120,6 @@ for (const { name, program } of someEtcds)
         } finally {
           await world.close();
           layer.close();
-          rmSync(folder, { recursive: true });
         }
       });
     }

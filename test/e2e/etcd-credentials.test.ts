@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
 import { lacksAtEtcd } from "../../runner/planning/doctor.ts";
+import { tempFolder, put } from "../scratch.ts";
 import { etcds, someEtcds } from "./etcds.ts";
 import { firedrill, RunsFolder } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -25,8 +24,11 @@ for (const { name, program, etcdctl: client } of etcds)
     let runs: RunsFolder;
     const etcdctl = (...args: string[]): string => ask(client, etcd, args);
     const plan = async (user: object) => {
-      const env = join(runs.drills(), "environment.yaml");
-      writeFileSync(env, stringify({ name: "locked", etcd: { endpoints: etcd.endpoints, clusterId: "0", ...user } }));
+      const env = put(
+        runs.drills(),
+        "environment.yaml",
+        stringify({ name: "locked", etcd: { endpoints: etcd.endpoints, clusterId: "0", ...user } }),
+      );
       return firedrill("plan", "etcd-member-loss", "--env", env);
     };
 
@@ -105,12 +107,14 @@ for (const { name, program, etcdctl: client } of etcds)
       assert.match(warnings.join("\n"), /^probe lies: cannot check that the members hold the same data, because etcd/);
 
       const files = runs.drills();
-      writeFileSync(
-        join(files, "hashes.yaml"),
+      put(
+        files,
+        "hashes.yaml",
         "name: hashes\ntitle: t\nwhy: w\nprobes: { data: { kind: etcd-hash } }\nbaseline: { for: 3s }\nfaults: []\nobserve: 1m\nrecovery: { timeout: 1m, stableFor: 3s }\nslos: [{ name: same, probe: data, always: true }]\n",
       );
-      writeFileSync(
-        join(files, "drills.yaml"),
+      put(
+        files,
+        "drills.yaml",
         stringify({
           name: "locked",
           etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "drills", password: "drills-password" },
@@ -193,10 +197,10 @@ for (const { name, program, etcdctl: client } of etcds)
     const etcdctl = (...args: string[]): string => ask(client, etcd, args);
 
     before(async () => {
-      folder = mkdtempSync(join(tmpdir(), "firedrill-keys-"));
+      folder = tempFolder();
       const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-      writeFileSync(join(folder, "public.pem"), publicKey.export({ type: "spki", format: "pem" }));
-      writeFileSync(join(folder, "private.pem"), privateKey.export({ type: "pkcs1", format: "pem" }));
+      put(folder, "public.pem", publicKey.export({ type: "spki", format: "pem" }));
+      put(folder, "private.pem", privateKey.export({ type: "pkcs1", format: "pem" }));
       etcd = await startLocalEtcd(1, {
         program,
         flags: [
@@ -207,10 +211,7 @@ for (const { name, program, etcdctl: client } of etcds)
       etcdctl("user", "add", `root:${password}`);
       etcdctl("auth", "enable");
     });
-    after(async () => {
-      await etcd.close();
-      rmSync(folder, { recursive: true });
-    });
+    after(() => etcd.close());
 
     it("accepts every write while user changes invalidate the token", async () => {
       const fleet = await worldOf({

@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "../../runner/platform/clients.ts";
 import { connectDns } from "../../runner/platform/network.ts";
 import { connectEtcd } from "../../runner/platform/etcd/client.ts";
-import { realClock as clock } from "../../runner/core/clock.ts";
+import { createMask, realClock as clock } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { EtcdVoters } from "../../runner/probes/shared/etcd/voters.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { tempFolder, put } from "../scratch.ts";
 import { writeCertificates } from "./certificates.ts";
 import { someEtcds } from "./etcds.ts";
 import { firedrill } from "./firedrill.ts";
@@ -31,17 +30,15 @@ for (const { name, program, etcdctl } of someEtcds)
         stdio: "pipe",
       });
     /** Writes an environment file with this etcd section. */
-    const environmentFile = (endpoints: string, clusterId: string): string => {
-      const file = join(folder, "environment.yaml");
-      writeFileSync(
-        file,
+    const environmentFile = (endpoints: string, clusterId: string): string =>
+      put(
+        folder,
+        "environment.yaml",
         `name: own\netcd:\n  endpoints: ${endpoints}\n  clusterId: '${clusterId}'\n  tls: { ca: ca.pem, cert: cert.pem, key: key.pem }\n`,
       );
-      return file;
-    };
 
     before(async () => {
-      folder = mkdtempSync(join(tmpdir(), "firedrill-tls-"));
+      folder = tempFolder();
       await writeCertificates(folder, ["::1", "localhost"]);
       const [plain, secure] = await freePorts(2);
       port = secure!;
@@ -63,10 +60,7 @@ for (const { name, program, etcdctl } of someEtcds)
         ],
       });
     });
-    after(async () => {
-      await etcd.close();
-      rmSync(folder, { recursive: true });
-    });
+    after(() => etcd.close());
 
     it("is healthy under every endpoint spelling that etcdctl accepts, and with a decimal or hex id", async () => {
       const id = /"ClusterID" : (\d+)/.exec(
@@ -124,9 +118,9 @@ for (const { name, program, etcdctl } of someEtcds)
     it("says at once why it rejects our certificate, or the lack of one", async () => {
       const own = join(folder, "own");
       const says = async (cert: string, key: string, scheme = "https"): Promise<string> => {
-        const file = join(folder, "environment.yaml");
-        writeFileSync(
-          file,
+        const file = put(
+          folder,
+          "environment.yaml",
           `name: own\netcd: { endpoints: ['${scheme}://[::1]:${port}'], clusterId: cafe, tls: { ca: ca.pem, cert: ${cert}, key: ${key} } }\n`,
         );
         const { code, stderr } = await firedrill("whole", "--env", file);

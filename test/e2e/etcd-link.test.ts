@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectEtcd, type EtcdFleet } from "../../runner/platform/etcd/client.ts";
-import { realClock as clock } from "../../runner/core/clock.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { createMask, realClock as clock } from "../../runner/core/index.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 

@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Answer } from "../../runner/core/answer.ts";
-import { connect } from "../../runner/platform/clients.ts";
+import { realClock as clock, type Answer } from "../../runner/core/index.ts";
 import type { EtcdFleet } from "../../runner/platform/etcd/client.ts";
-import { realClock as clock } from "../../runner/core/clock.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
 import type { Milestone } from "../../runner/journal/entries.ts";
-import { takeInventory } from "../../runner/platform/discovery.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { takeInventory, type World } from "../../runner/platform/index.ts";
 import type { OpenProbe } from "../../runner/kinds/probe.ts";
 import { startStream } from "../../runner/execution/ask-repeatedly.ts";
-import type { World } from "../../runner/platform/world.ts";
+import { worldFor } from "../world.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import etcdMembers from "../../runner/probes/etcd-members.ts";
@@ -30,13 +26,9 @@ for (const { name, program } of someEtcds)
 
     before(async () => {
       etcd = await startLocalEtcd(3, { program });
-      world = connect(
-        environmentSchema.parse({
-          name: "local",
-          etcd: { endpoints: etcd.endpoints, clusterId: "0", prefix: "drills/" },
-        }),
-        { run: "run-1", version: "0", clock, mask: createMask() },
-      );
+      world = worldFor({
+        etcd: { endpoints: etcd.endpoints, clusterId: "0", prefix: "drills/" },
+      });
       fleet = await world.etcd();
     });
     afterEach(async () => {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { listen } from "../scratch.ts";
 
 describe("the connection to an etcd member that stops reading for a while", function () {
   // Longer than any wait in the test, which has to kill a hung process itself.
@@ -25,10 +25,8 @@ describe("the connection to an etcd member that stops reading for a while", func
       if (takes) answer(stream);
       else held.push(stream);
     });
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    const client = fork(join(import.meta.dirname, "etcd-session-process.ts"), [
-      String((server.address() as AddressInfo).port),
-    ]);
+
+    const client = fork(join(import.meta.dirname, "etcd-session-process.ts"), [String(await listen(server))]);
     const said = async (): Promise<unknown> =>
       ((await once(client, "message", { signal: AbortSignal.timeout(20_000) })) as unknown[])[0];
     try {

@@ -1,18 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { realClock } from "../../runner/core/clock.ts";
-import { createMask } from "../../runner/core/mask.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
 import etcdSpace from "../../runner/faults/etcd-space.ts";
-import { connect } from "../../runner/platform/clients.ts";
 import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
+import { tempFolder } from "../scratch.ts";
+import { worldFor } from "../world.ts";
 import { someEtcds } from "./etcds.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -38,12 +36,7 @@ for (const { name, program } of someEtcds)
 
     before(async () => {
       etcd = await startLocalEtcd(3, { program, flags: ["--quota-backend-bytes", String(quota)] });
-      world = connect(environmentSchema.parse({ name: "local", etcd: { endpoints: etcd.endpoints, clusterId: "0" } }), {
-        run: "run-1",
-        version: "0",
-        clock: realClock,
-        mask: createMask(),
-      });
+      world = worldFor({ etcd: { endpoints: etcd.endpoints, clusterId: "0" } });
       one = underTest(etcdSpace, new FakeAws(), world, {
         ...simulatedClock(),
         ...realClock,
@@ -112,13 +105,10 @@ describe("an etcd that firedrill makes refuse writes", function () {
 
   before(async () => {
     etcd = await startLocalEtcd(3);
-    cwd = mkdtempSync(join(tmpdir(), "firedrill-space-"));
+    cwd = tempFolder();
     await expect(0, "init", "--etcd", etcd.endpoints[0]!);
   });
-  after(async () => {
-    await etcd.close();
-    rmSync(cwd, { recursive: true });
-  });
+  after(() => etcd.close());
 
   it("must be one that may lose all its members", async () => {
     assert.match(

@@ -1,25 +1,23 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { createHash, createHmac } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { JetStreamManager } from "@nats-io/jetstream";
 import { credsAuthenticator, type ConnectionOptions } from "@nats-io/transport-node";
 import { realClock as clock } from "../../runner/core/clock.ts";
-import { createMask } from "../../runner/core/mask.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
-import { connect } from "../../runner/platform/clients.ts";
 import { readStream } from "../../runner/platform/events/nats-reader.ts";
+import { tempFolder, put } from "../scratch.ts";
+import { worldFor } from "../world.ts";
 import { writeCertificates } from "./certificates.ts";
 import type { KafkaLogin } from "./kafka-sasl.ts";
 import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats } from "./local-nats.ts";
 import { writeAccounts } from "./nats-accounts.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "firedrill-access-"));
+const folder = tempFolder();
 await writeCertificates(folder, ["127.0.0.1", "localhost"]);
 const [ca, cert, key] = ["ca.pem", "cert.pem", "key.pem"].map((name) => join(folder, name)) as [string, string, string];
 const secretAccessKey = "a-secret-of-aws";
@@ -30,15 +28,8 @@ const aws = {
 };
 
 describe("an event log with authentication", () => {
-  after(() => rmSync(folder, { recursive: true }));
-
   function worldOf(events: object) {
-    return connect(environmentSchema.parse({ name: "local", aws, events: { topics: ["drills*"], ...events } }), {
-      run: "run-1",
-      version: "0",
-      clock,
-      mask: createMask(),
-    });
+    return worldFor({ aws, events: { topics: ["drills*"], ...events } });
   }
 
   /** Publishes, and reads it back. */
@@ -112,9 +103,9 @@ describe("an event log with authentication", () => {
   }
 
   it("NATS, where consumers may not be deleted: that is tried only once", async () => {
-    const config = join(folder, "permissions.conf");
-    writeFileSync(
-      config,
+    const config = put(
+      folder,
+      "permissions.conf",
       'authorization: { users: [{ user: drill, password: drill, permissions: { publish: { deny: "$JS.API.CONSUMER.DELETE.>" } } }] }',
     );
     const local = await startLocalNats(1, ["--jetstream", "--config", config], { user: "drill", pass: "drill" });

@@ -3,16 +3,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AckPolicy, type JetStreamManager } from "@nats-io/jetstream";
 import { Admin } from "@platformatic/kafka";
 import { realClock as clock } from "../../runner/core/clock.ts";
-import { createMask } from "../../runner/core/mask.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
 import { addEvents, fatesIn } from "../../runner/judging/events.ts";
 import type { EventHistory } from "../../runner/judging/run-history.ts";
 import type { EventFates, ProbeContext } from "../../runner/kinds/probe.ts";
-import { connect } from "../../runner/platform/clients.ts";
 import { readStream } from "../../runner/platform/events/nats-reader.ts";
 import { failedIn, type RequestWindow } from "../../runner/platform/http/request.ts";
 import events from "../../runner/probes/events.ts";
+import { worldFor } from "../world.ts";
 import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats, type LocalNats } from "./local-nats.ts";
 
@@ -28,11 +26,9 @@ describe("events on a real three-server NATS cluster", () => {
   after(() => nats.close());
 
   function worldOf(settings: object = {}) {
-    const environment = environmentSchema.parse({
-      name: "local",
+    return worldFor({
       events: { nats: { servers: nats.servers, ...settings }, topics: ["drills.*"], maxRate: "1000/s" },
     });
-    return connect(environment, { run: "run-1", version: "0", clock, mask: createMask() });
   }
 
   it("loses no acknowledged event when the stream's leader is killed, and continues with another", async () => {
@@ -173,12 +169,7 @@ describe("events on a real three-server NATS cluster", () => {
       "unreachable",
     );
     await world.close();
-    const nowhere = connect(environmentSchema.parse({ name: "local", events: { nats: { servers: "127.0.0.1:1" } } }), {
-      run: "r",
-      version: "0",
-      clock,
-      mask: createMask(),
-    });
+    const nowhere = worldFor({ events: { nats: { servers: "127.0.0.1:1" } } }, "r");
     await assert.rejects(
       nowhere.events(),
       /NATS can't be reached at 127\.0\.0\.1:1: .*; check events\.nats in the environment file/,
@@ -188,8 +179,7 @@ describe("events on a real three-server NATS cluster", () => {
 
 it("Kafka events are published, read back from all partitions, and counted for a group", async () => {
   const kafka = await startMockKafka("drills");
-  const environment = environmentSchema.parse({ name: "local", events: { kafka: { brokers: kafka.brokers } } });
-  const world = connect(environment, { run: "run-1", version: "0", clock, mask: createMask() });
+  const world = worldFor({ events: { kafka: { brokers: kafka.brokers } } });
   const log = await world.events();
   const texts = Array.from({ length: 40 }, (_, n) => `event ${n}`);
   const arrived: string[] = [];

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { hashedLines } from "../../runner/journal/journal-file.ts";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
+import { hashedLines, parseJournal } from "../../runner/journal/index.ts";
 import { signJournal } from "../../runner/journal/receipts.ts";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectExit, root } from "./firedrill.ts";
 import { answers } from "./in-process.ts";
 
@@ -17,16 +16,15 @@ describe("what an auditor gets", () => {
   const journal = (): string => join(runs, run, "journal.ndjson");
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-evidence-"));
+    folder = tempFolder();
     runs = join(folder, "runs");
     cpSync(join(root, "test/released/stored"), runs, { recursive: true });
     // In this version's format.
     writeFileSync(journal(), parseJournal(readFileSync(journal(), "utf8"), run).map(hashedLines()).join(""));
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, "key")]);
-    writeFileSync(join(folder, "signers"), `drills@example.com ${readFileSync(join(folder, "key.pub"), "utf8")}`);
+    put(folder, "signers", `drills@example.com ${textAt(folder, "key.pub")}`);
     await signJournal(join(runs, run), join(folder, "key"));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   /** An otherwise invisible forgery: a bad answer turned good. */
   const forge = (): void => writeFileSync(journal(), readFileSync(journal(), "utf8").replace(/,"b","[^"]*"/, ',"g"'));
@@ -62,7 +60,7 @@ describe("what an auditor gets", () => {
     );
     assert.match(stdout, /^2 tests, 0 open findings, 0 addressed\n/);
     assert.equal(statSync(out).mode & 0o777, 0o700);
-    const sums = readFileSync(join(out, "SHA256SUMS"), "utf8")
+    const sums = textAt(out, "SHA256SUMS")
       .trimEnd()
       .split("\n")
       .map((line) => line.split("  ") as [string, string]);
@@ -101,13 +99,10 @@ describe("what an auditor gets", () => {
 
     const out = join(folder, "evidence");
     await answers(0, "evidence", "--runs", runs, "--out", out, "--signers", join(folder, "signers"));
-    assert.match(readFileSync(join(out, "evidence.html"), "utf8"), /Game days[^]*The spring game day/);
+    assert.match(textAt(out, "evidence.html"), /Game days[^]*The spring game day/);
     const copy = join(out, "runs", day);
     await verify(0, copy);
-    writeFileSync(
-      join(copy, "day.ndjson"),
-      readFileSync(join(copy, "day.ndjson"), "utf8").replace('"go":true', '"go":false'),
-    );
+    put(copy, "day.ndjson", textAt(copy, "day.ndjson").replace('"go":true', '"go":false'));
     assert.match(
       (await verify(1, copy)).stdout,
       /CHANGED.*\n {2}line \d+ was changed or added\n {2}day\.\d+\.sig does not fit/,

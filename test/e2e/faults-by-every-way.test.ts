@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
 import { familyOf, kill } from "../../lab/procfs.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { tempFolder } from "../scratch.ts";
 import { onOwnKernel, rows } from "./fault-table.ts";
 import { openShops, smallDisk, type ShopAnswer, type Shops } from "./shops.ts";
 import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
@@ -37,7 +37,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     let shops: Shops;
     const before = new Map<number, ShopAnswer>();
     beforeEach(async () => {
-      folder = mkdtempSync(join(tmpdir(), "every-way-"));
+      folder = tempFolder();
       makeSshKeys(folder, [`BindAddress ${ownAddress}`]);
       machines = await twoMachines();
       assert.ok(machines.can("there", `ip addr add ${ownAddress}/24 dev eth0`));
@@ -55,10 +55,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
         before.set(port, shops(port) as ShopAnswer);
       }
     });
-    afterEach(async () => {
-      await machines.end();
-      rmSync(folder, { recursive: true });
-    });
+    afterEach(() => machines.end());
 
     const hit = (): string[] =>
       rows.flatMap(({ kind, port, isHit }) => (isHit(shops(port), before.get(port)!) ? [kind] : []));

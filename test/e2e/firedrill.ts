@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { root } from "../scratch.ts";
 
-export const root = join(import.meta.dirname, "../..");
+export { root };
 export const main = join(root, "cli/main.js");
 
 /** The URL and the stop token in the output of `watch --serve`. */

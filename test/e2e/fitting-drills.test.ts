@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { tempFolder } from "../scratch.ts";
 import { expectExit } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { answers } from "./in-process.ts";
@@ -14,7 +14,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
 
   before(async () => {
     etcd = await startLocalEtcd(3, { apart: true });
-    folder = mkdtempSync(join(tmpdir(), "firedrill-fits-"));
+    folder = tempFolder();
     env = join(folder, "zones.yaml");
     const status = await fetch(`${etcd.endpoints[0]}/v3/maintenance/status`, { method: "POST", body: "{}" });
     const { header } = (await status.json()) as { header: { cluster_id: string } };
@@ -35,10 +35,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
       }),
     );
   });
-  after(async () => {
-    await etcd.close();
-    rmSync(folder, { recursive: true });
-  });
+  after(() => etcd.close());
 
   it("are listed, the best first one on top, with what blocks the others", async () => {
     const { stdout } = await answers(0, "list", "drills", "--fits", "--env", env);

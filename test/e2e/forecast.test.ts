@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { fillCluster } from "../../bench/kubernetes-scale/cluster.ts";
 import { forecastPage } from "../../reports/forecast/page.ts";
-import { forecast, type Forecast } from "../../runner/forecast/report.ts";
-import type { Snapshot } from "../../runner/forecast/snapshot.ts";
+import { forecast, type Forecast, type Snapshot } from "../../runner/forecast/index.ts";
 import { platformWith, soundPlatform } from "../runner/forecast/sound-platform.ts";
 import { hostileTexts } from "../reports/any-run.ts";
+import { tempFolder } from "../scratch.ts";
 import { launchBrowser } from "./browser.ts";
 import { firedrill } from "./firedrill.ts";
 import { sharedApiServer } from "./local-api-server.ts";
@@ -49,7 +48,7 @@ describe("firedrill forecast", function () {
   let browser: Browser;
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-forecast-"));
+    folder = tempFolder();
     await Promise.all(
       [["sound.json", soundPlatform()] as const, ["single.json", single] as const].map(([name, snapshot]) =>
         writeFile(join(folder, name), JSON.stringify(snapshot)),
@@ -58,10 +57,7 @@ describe("firedrill forecast", function () {
     browser = await launchBrowser();
   });
 
-  after(async () => {
-    await browser?.close();
-    await rm(folder, { recursive: true });
-  });
+  after(() => browser?.close());
 
   const run = (...args: string[]): ReturnType<typeof firedrill> =>
     firedrill("forecast", "--out", join(folder, "runs"), ...args);

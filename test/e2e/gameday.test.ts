@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { readDay } from "../../runner/campaigns/gameday/day.ts";
+import { put, textAt } from "../scratch.ts";
 import { firedrill, RunsFolder, startFiredrill } from "./firedrill.ts";
 import { onTerminal, type OnTerminal } from "./terminal.ts";
 import { answers } from "./in-process.ts";
@@ -20,12 +19,14 @@ describe("firedrill gameday", () => {
 
   /** A game day in an empty environment: every drill is refused at once. */
   const gameday = (text: string): string => {
-    writeFileSync(join(runs.drills(), "nowhere.yaml"), "name: nowhere\n");
-    const path = join(runs.drills(), "gameday.yaml");
-    writeFileSync(path, `name: spring\ntitle: The spring game day\nenvironment: nowhere.yaml\ncountdown: 0s\n${text}`);
-    return path;
+    put(runs.drills(), "nowhere.yaml", "name: nowhere\n");
+    return put(
+      runs.drills(),
+      "gameday.yaml",
+      `name: spring\ntitle: The spring game day\nenvironment: nowhere.yaml\ncountdown: 0s\n${text}`,
+    );
   };
-  const report = (): string => readFileSync(join(runs.newest(), "report.md"), "utf8");
+  const report = (): string => textAt(runs.newest(), "report.md");
 
   it("conducts a day on a terminal: answers, notes, a refused drill, a report", async () => {
     const file = gameday(
@@ -78,7 +79,7 @@ describe("firedrill gameday", () => {
     const note = (await readDay(runs.newest())).find(({ type }) => type === "note");
     assert.equal(note?.type === "note" && note.step, 1);
 
-    writeFileSync(join(runs.newest(), "report.md"), told.replace("1.\n", "1. The alarm came late.\n"));
+    put(runs.newest(), "report.md", told.replace("1.\n", "1. The alarm came late.\n"));
     const again = await answers(4, "gameday", "report", runs.newest());
     assert.match(again.stdout, /report\.html\n.*report\.md\n$/);
     assert.match(report(), /1\. The alarm came late\./);

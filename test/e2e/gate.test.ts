@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
 import type { Baseline } from "../../runner/campaigns/gate/baseline.ts";
+import { tempFolder, textAt, put, gitIn, listen } from "../scratch.ts";
 import { expectEnded, root, startFiredrill, type Ended } from "./firedrill.ts";
 import { expectAnswer } from "./in-process.ts";
 
@@ -20,27 +18,17 @@ gate:
 describe("firedrill gate, on the command line", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-gate-"));
+    folder = tempFolder();
     // An empty environment: every drill is bad input there, and nothing is touched.
     file("nothing.yaml", "name: nothing\n");
     file("suite.yaml", suite);
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
-  function file(name: string, text: string): string {
-    const path = join(folder, name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text);
-    return path;
-  }
+  const file = (name: string, text: string): string => put(folder, name, text);
 
   const firedrill = (code: number, ...args: string[]): Promise<Ended> => expectAnswer(code, args, folder);
 
-  const git = (...args: string[]): string =>
-    execFileSync("git", ["-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.com", ...args], {
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "pipe"],
-    });
+  const git = (...args: string[]): string => gitIn(folder, ...args);
 
   const wrong: [what: string, args: () => string[], says: RegExp][] = [
     ["nothing to run", () => ["gate"], /missing required argument 'what'/],
@@ -159,12 +147,12 @@ describe("firedrill gate, on the command line", () => {
     );
     assert.match(lines[1]!, /^✗ bad input {2}etcd-leader-loss {2}.*, 2 of 2 {2}/);
     assert.ok(lines.includes("✗ Bad input: etcd-member-loss, etcd-leader-loss (exit 2)"), stdout);
-    assert.match(readFileSync(join(folder, "out/junit.xml"), "utf8"), /<testsuite name="etcd-leader-loss"/);
+    assert.match(textAt(folder, "out/junit.xml"), /<testsuite name="etcd-leader-loss"/);
     const gate = readdirSync(join(folder, "runs")).find((name) => name.includes("-gate-"));
     assert.match(gate!, /^\d{8}T\d{6}Z-gate-[0-9a-f]{4}$/);
     const files = readdirSync(join(folder, "runs", gate!)).sort();
     assert.equal(files.filter((name) => name.endsWith(".log")).length, 2);
-    const record = JSON.parse(readFileSync(join(folder, "runs", gate!, "gate.json"), "utf8")) as {
+    const record = JSON.parse(textAt(folder, "runs", gate!, "gate.json")) as {
       exitCode: number;
       runs: { exitCode: number }[];
     };
@@ -240,9 +228,8 @@ describe("firedrill gate, on the command line", () => {
   });
 
   it("exits with 130 on Ctrl-C while checking a silent platform, and says what was not run", async () => {
-    const silent: Server = createServer(() => {}).listen(0, "127.0.0.1");
-    await once(silent, "listening");
-    const { port } = silent.address() as { port: number };
+    const silent = createServer(() => {});
+    const port = await listen(silent);
     file("silent.yaml", `name: silent\netcd: { endpoints: ['http://127.0.0.1:${port}'], clusterId: cafe }\n`);
     const asked = new Promise((resolve) => silent.once("connection", resolve));
     const running = startFiredrill(["gate", "suite.yaml", "--env", "silent.yaml", "--yes"], { cwd: folder });
@@ -298,7 +285,7 @@ describe("firedrill gate, on the command line", () => {
         stdout,
         new RegExp(`^firedrill\\.baseline\\.json: etcd-zone-plus-one as measured by gate ${gate}; commit it$`, "m"),
       );
-      const text = readFileSync(join(folder, "firedrill.baseline.json"), "utf8");
+      const text = textAt(folder, "firedrill.baseline.json");
       const { drills } = JSON.parse(text) as Baseline;
       assert.equal(drills["etcd-zone-plus-one"]!.runs, 1);
       assert.match(

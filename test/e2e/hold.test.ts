@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { existsSync, globSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { eventually } from "../lab/aws/aws-under-test.ts";
+import { textAt } from "../scratch.ts";
+import { eventually } from "../eventually.ts";
 import { root, type Running } from "./firedrill.ts";
 import { sharedApiServer } from "./local-api-server.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
@@ -56,7 +57,7 @@ describe("an environment on hold", function () {
         env: { ...process.env, KUBECONFIG: server.kubeconfig, USER: "ada" },
       });
     const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m
-      .exec(readFileSync(join(root, "docs/safety.md"), "utf8"))!
+      .exec(textAt(root, "docs/safety.md"))!
       .slice(1) as [string, string];
     await shell("kubectl create namespace firedrill");
     service.environment({

@@ -1,23 +1,22 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectExit, root } from "./firedrill.ts";
 import { answers } from "./in-process.ts";
 
-const good = readFileSync(join(root, "scenarios/catalogue/etcd-member-loss.yaml"), "utf8");
+const good = textAt(root, "scenarios/catalogue/etcd-member-loss.yaml");
 const canary = "what-lies-outside-4711";
 
 /** Files that someone might pass as a drill or an environment: each is refused with a message and exit code 2. */
 describe("a hostile file", () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-hostile-"));
+    folder = tempFolder();
     mkdirSync(join(folder, "project"));
-    writeFileSync(join(folder, "outside"), `${canary}\n`);
+    put(folder, "outside", `${canary}\n`);
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   /** @returns the path of a file in the project */
   const file = (make: (path: string) => void): string => {

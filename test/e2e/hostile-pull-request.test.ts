@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
 import { createServer, type AddressInfo, type Server } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tempFolder, put, textAt, listen } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
@@ -45,9 +44,9 @@ describe("a hostile pull request", () => {
     listener = createServer((socket) => {
       calls += 1;
       socket.on("data", (data) => (heard += data.toString("latin1"))).on("error", (error) => (heard += error.message));
-    }).listen(0, "127.0.0.1");
-    await once(listener, "listening");
-    folder = mkdtempSync(join(tmpdir(), "firedrill-pull-request-"));
+    });
+    await listen(listener);
+    folder = tempFolder();
     file("secret", inFile);
     file("staging.yaml", JSON.stringify({ name: "staging" }));
     file(
@@ -74,15 +73,9 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
 `,
     );
   });
-  afterEach(() => {
-    listener.close();
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => listener.close());
 
-  function file(name: string, text: string): void {
-    mkdirSync(join(folder, name, ".."), { recursive: true });
-    writeFileSync(join(folder, name), text);
-  }
+  const file = (name: string, text: string): string => put(folder, name, text);
   const addressOf = (server: Server | HttpServer): string => `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const start = (...args: string[]): Running =>
     startFiredrill(args, { cwd: folder, env: { ...process.env, CI_TOKEN: inVariable } });
@@ -124,7 +117,7 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
   });
 
   it("can't impersonate an environment with a file name", async () => {
-    file("theirs=staging.yaml", readFileSync(join(folder, "pr/theirs.yaml"), "utf8"));
+    file("theirs=staging.yaml", textAt(folder, "pr/theirs.yaml"));
     const ended = await firedrill(2, "gate", "pr/suite.yaml", "--env", "theirs=staging.yaml", "--yes");
     assert.match(ended.stdout, /the environment file names no etcd/);
     nothingHeard(ended);
@@ -186,8 +179,8 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
       service = createHttpServer((request, response) => {
         asked.push(`${request.url} ${JSON.stringify(request.headers)}`);
         response.end(answer);
-      }).listen(0, "127.0.0.1");
-      await once(service, "listening");
+      });
+      await listen(service);
       const traffic = { hosts: [addressOf(service)], maxRate: "100/s", maxRequests: 100_000 };
       file(
         "cluster.yaml",

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { tempFolder, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended } from "./firedrill.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -16,7 +15,7 @@ describe("firedrill init, on a cluster with a Deployment and an etcd beside it",
     expectEnded(code, args, await startFiredrill(args, { cwd }).ended);
 
   before(async () => {
-    cwd = mkdtempSync(join(tmpdir(), "firedrill-init-"));
+    cwd = tempFolder();
     [cluster, etcd] = await Promise.all([
       startLocalCluster({ "node-1": "eu-west-1a", "node-2": "eu-west-1b" }),
       startLocalEtcd(3),
@@ -29,7 +28,6 @@ describe("firedrill init, on a cluster with a Deployment and an etcd beside it",
   });
   after(async () => {
     await Promise.all([cluster.close(), etcd.close()]);
-    rmSync(cwd, { recursive: true });
   });
 
   it("says which Service is missing, and how to make it", async () => {
@@ -57,7 +55,7 @@ describe("firedrill init, on a cluster with a Deployment and an etcd beside it",
       etcd.endpoints[0]!,
     );
     assert.match(stdout, /^then {5}firedrill run etcd-/m);
-    const { machines, kubernetes } = parse(readFileSync(join(cwd, "both.yaml"), "utf8")) as {
+    const { machines, kubernetes } = parse(textAt(cwd, "both.yaml")) as {
       machines: object[];
       kubernetes: object;
     };

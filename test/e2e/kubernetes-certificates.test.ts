@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { whoAreWe } from "../../runner/platform/kubernetes/api.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
+import { tempFolder } from "../scratch.ts";
 import { createAuthority } from "./certificates.ts";
 import { openWire } from "./cut-connections.ts";
 import { connectTo, withClient } from "./kubernetes-clients.ts";
@@ -18,9 +18,8 @@ describe("logging in to a real API server", () => {
   let folder: string;
   beforeEach(async () => {
     server = await sharedApiServer();
-    folder = await mkdtemp(join(tmpdir(), "firedrill-certificates-"));
+    folder = tempFolder();
   });
-  afterEach(() => rm(folder, { recursive: true }));
 
   const issue = (name: string, days?: readonly [number, number]) =>
     server.issue(`O=system:masters, CN=${name}`, [name], days);

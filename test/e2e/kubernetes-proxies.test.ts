@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
-import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { connect, createServer, type Server, type Socket } from "node:net";
 import { KubernetesFailure } from "../../runner/platform/kubernetes/failure.ts";
+import { listen } from "../scratch.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
@@ -62,9 +63,9 @@ function join(near: Socket, host: string, port: number): Socket {
 async function listening(server: Server, scheme: string, destinations: string[]): Promise<Proxy> {
   const open = new Set<Socket>();
   server.on("connection", (socket) => open.add(socket));
-  await once(server.listen(0, "127.0.0.1"), "listening");
+
   return {
-    url: `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: `${scheme}://127.0.0.1:${await listen(server)}`,
     destinations,
     async close() {
       for (const socket of open) socket.destroy();

@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Change, ClusterWatch, WatchedCollection, WatchedPod } from "../../runner/core/cluster-watch.ts";
+import {
+  realClock,
+  type Change,
+  type ClusterWatch,
+  type WatchedCollection,
+  type WatchedPod,
+} from "../../runner/core/index.ts";
 import { snapshotOf } from "../../runner/platform/kubernetes/check.ts";
 import type { KubernetesConnection, KubernetesRequest } from "../../runner/platform/kubernetes/connection.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
-import { realClock } from "../../runner/core/clock.ts";
 import { openWire, type Wire } from "./cut-connections.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { compact, putMany, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";

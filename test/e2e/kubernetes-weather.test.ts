@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { put } from "../scratch.ts";
 import { RunsFolder, startFiredrill } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 import { startStormyApiServer, weathers, type StormyApiServer } from "./stormy-api-server.ts";
@@ -126,16 +126,15 @@ describe("a Kubernetes API in bad weather", () => {
   }
 
   function environment(): string {
-    const path = join(runs.drills(), "environment.yaml");
-    writeFileSync(
-      path,
+    return put(
+      runs.drills(),
+      "environment.yaml",
       JSON.stringify({
         name: "stormy",
         kubernetes: { kubeconfig: stormy.kubeconfig, context: "local" },
         lock: { file: join(runs.drills(), "lock") },
       }),
     );
-    return path;
   }
 
   const changes = ({ method, url = "" }: IncomingMessage): boolean =>
@@ -146,8 +145,7 @@ describe("a Kubernetes API in bad weather", () => {
       it(`that is ${name} while things are ${phase} doesn't change the faults, and nothing is left behind`, async () => {
         await replaceEvicted();
         const before = await state();
-        const path = join(runs.drills(), "weather.yaml");
-        writeFileSync(path, drill);
+        const path = put(runs.drills(), "weather.yaml", drill);
         const run = startFiredrill(["run", path, "--env", environment(), "--out", runs.path, "--no-watchdog", "--yes"]);
         await run.says(phase === "broken" ? /phase: baseline/ : /fault drain: injected/);
         stormy.change(weather, phase === "broken" ? changes : undefined);

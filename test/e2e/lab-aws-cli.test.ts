@@ -3,8 +3,9 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import zonalShift from "../../runner/faults/zonal-shift.ts";
 import { removeRuleByHand } from "../../runner/undoing/untaggable.ts";
-import { eventually, region, startAws, zones, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
+import { region, startAws, zones, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
+import { eventually } from "../eventually.ts";
 
 interface Outcome {
   readonly code: number;

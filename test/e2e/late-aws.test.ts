@@ -1,17 +1,9 @@
 import assert from "node:assert/strict";
-import { readdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { AttachVolumeCommand, RunInstancesCommand } from "@aws-sdk/client-ec2";
+import { readdirSync } from "node:fs";
 import { lags, profiles } from "../../lab/aws/index.ts";
-import {
-  accountId,
-  eventually,
-  imageId,
-  region,
-  startAws,
-  zones,
-  type AwsUnderTest,
-} from "../lab/aws/aws-under-test.ts";
+import { accountId, imageId, region, startAws, zones, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
+import { put } from "../scratch.ts";
+import { eventually } from "../eventually.ts";
 import { expectExit, RunsFolder, startFiredrill } from "./firedrill.ts";
 
 const names = ["peer-1", "peer-2", "peer-3"];
@@ -31,30 +23,26 @@ describe("a drill on an eventually consistent AWS", function () {
     for (const [index, name] of names.entries()) {
       const VolumeId = await lab.aws.createVolume({ name: `${name}-ssd`, zone: zones[index]! });
       lab.aws.createGroup({ name, zones: [zones[index]!], userData: "true", tags: { role: `${name}.etcd3` } });
-      await lab.ec2.send(
-        new AttachVolumeCommand({ VolumeId, InstanceId: (await machine(name)).id, Device: "/dev/xvdf" }),
-      );
+      await lab.ec2.attachVolume({ VolumeId, InstanceId: (await machine(name)).id, Device: "/dev/xvdf" });
     }
     const Tags = [
       { Key: "Name", Value: "solo" },
       { Key: "role", Value: "solo" },
     ];
-    await lab.ec2.send(
-      new RunInstancesCommand({
-        ImageId: imageId,
-        MinCount: 1,
-        MaxCount: 1,
-        TagSpecifications: [{ ResourceType: "instance", Tags }],
-      }),
-    );
+    await lab.ec2.runInstances({
+      ImageId: imageId,
+      MinCount: 1,
+      MaxCount: 1,
+      TagSpecifications: [{ ResourceType: "instance", Tags }],
+    });
     await machine("solo");
     await eventually("all volumes", () => lab.hypervisor.attached.size === names.length);
     lab.aws.markWhole();
     const credentials = { accessKeyId: "tester", secretAccessKey: "any-key-opens-this-door" };
     const roles = { etcd: { role: "*.etcd3" }, solo: { role: "solo" } };
-    environment = join(runs.drills(), "late.yaml");
-    writeFileSync(
-      environment,
+    environment = put(
+      runs.drills(),
+      "late.yaml",
       JSON.stringify({ name: "late", aws: { region, accountId, endpoint: lab.endpoint, credentials }, roles }),
     );
   });
@@ -65,9 +53,9 @@ describe("a drill on an eventually consistent AWS", function () {
 
   /** @returns the arguments that run it */
   const drillWith = (fault: string): string[] => {
-    const drill = join(runs.drills(), "drill.yaml");
-    writeFileSync(
-      drill,
+    const drill = put(
+      runs.drills(),
+      "drill.yaml",
       `name: late
 title: One fault on an AWS that shows it late
 why: What is not seen yet may be there all the same.

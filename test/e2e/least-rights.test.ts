@@ -1,32 +1,22 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { stringify } from "yaml";
 import { pods, startInformer } from "../../lab/kubernetes/client/index.ts";
-import { realClock } from "../../runner/core/clock.ts";
-import { createMask } from "../../runner/core/mask.ts";
-import type { UndoRecord } from "../../runner/core/plan.ts";
-import { seeded } from "../../runner/core/rng.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
+import { realClock, seeded, type UndoRecord } from "../../runner/core/index.ts";
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
-import type { InjectContext } from "../../runner/kinds/fault.ts";
-import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { examine } from "../../runner/planning/doctor.ts";
-import { namespacesHit } from "../../runner/planning/target-policy.ts";
-import { rightsOf } from "../../runner/planning/permissions.ts";
-import { bindingsFor, rolesFor, type Role } from "../../runner/planning/roles.ts";
-import { connect } from "../../runner/platform/clients.ts";
+import { loadKinds, type InjectContext } from "../../runner/kinds/index.ts";
+import { bindingsFor, examine, namespacesHit, rightsOf, rolesFor, type Role } from "../../runner/planning/index.ts";
 import { mayWe } from "../../runner/platform/kubernetes/api.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
-import { takeInventory } from "../../runner/platform/discovery.ts";
-import type { World } from "../../runner/platform/world.ts";
+import { takeInventory, type World } from "../../runner/platform/index.ts";
 import { findTaggedResources } from "../../runner/undoing/tagged-resources.ts";
 import { FakeKubernetes, failure } from "../runner/faults/fake-kubernetes.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
+import { tempFolder, put } from "../scratch.ts";
+import { worldFor } from "../world.ts";
 import { collect, expectEnded, expectExit, main } from "./firedrill.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 import { sample } from "./sample.ts";
@@ -50,7 +40,7 @@ const faults: Readonly<Record<string, object>> = {
 
 describe("a harness with only the printed roles", function () {
   this.timeout(300_000);
-  const folder = mkdtempSync(join(tmpdir(), "firedrill-rights-"));
+  const folder = tempFolder();
   const account = { namespace: "default", name: "harness" };
   let cluster: LocalCluster;
   let world: World;
@@ -123,21 +113,13 @@ describe("a harness with only the printed roles", function () {
     ownToken = token.trim();
     const kubeconfig = cluster.api.kubeconfigWith({ user: { token: token.trim() } });
     const environment = { name: "staging", kubernetes: { kubeconfig, context: "local", namespaces: ["shop"] } };
-    writeFileSync(join(folder, "staging.yaml"), stringify(environment));
-    world = withPlayedContainers(
-      connect(environmentSchema.parse(environment), {
-        run: "run-1",
-        version: "0",
-        clock: realClock,
-        mask: createMask(),
-      }),
-    );
+    put(folder, "staging.yaml", stringify(environment));
+    world = withPlayedContainers(worldFor(environment));
   });
   after(async () => {
     await world?.close();
     stopPlaying?.();
     await cluster?.close();
-    rmSync(folder, { recursive: true });
   });
 
   it("cover every kind of fault that needs only Kubernetes", () => {

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../runner/core/clock.ts";
 import type { KubernetesConnection } from "../../runner/platform/kubernetes/connection.ts";
-import { lockStore, takeLock } from "../../runner/recovery/lock/lock.ts";
-import type { LockStore } from "../../runner/recovery/lock/record.ts";
+import { lockStore, takeLock, type LockStore } from "../../runner/recovery/index.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { describeLocks } from "../runner/recovery/lock/any-store.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";

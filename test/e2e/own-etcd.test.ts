@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Plan } from "../../runner/core/index.ts";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { onTerminal, type OnTerminal } from "./terminal.ts";
@@ -19,17 +19,14 @@ describe("an etcd of three plain processes", function () {
 
   before(async () => {
     etcd = await startLocalEtcd(3);
-    cwd = mkdtempSync(join(tmpdir(), "firedrill-own-"));
+    cwd = tempFolder();
   });
-  after(async () => {
-    await etcd.close();
-    rmSync(cwd, { recursive: true });
-  });
+  after(() => etcd.close());
 
   it("is described by firedrill init, from one of its members", async () => {
     const { stdout } = await expect(0, "init", "--etcd", etcd.endpoints[0]!);
     assert.match(stdout, /^found {4}etcd cluster [0-9a-f]+ of 3 members: /);
-    const file = readFileSync(join(cwd, "environments/default.yaml"), "utf8");
+    const file = textAt(cwd, "environments/default.yaml");
     for (const endpoint of etcd.endpoints) assert.ok(file.includes(endpoint));
     await assert.rejects(
       expect(0, "init", "--etcd", etcd.endpoints[0]!),
@@ -45,8 +42,8 @@ describe("an etcd of three plain processes", function () {
   it("is planned and drilled without naming it again, and the report shows its leader back", async () => {
     const { stdout } = await expect(0, "plan", "etcd-leader-paused");
     assert.match(stdout, /quorum {9}3 voters - 0 not healthy - 1 to be taken = 2, and quorum needs 2: kept/);
-    const file = readFileSync(join(cwd, "environments/default.yaml"), "utf8");
-    writeFileSync(join(cwd, "environments/elsewhere.yaml"), `${file}\nlock: { file: ../nowhere/it.lock }\n`);
+    const file = textAt(cwd, "environments/default.yaml");
+    put(cwd, "environments/elsewhere.yaml", `${file}\nlock: { file: ../nowhere/it.lock }\n`);
     const { stderr } = await expect(2, "plan", "etcd-leader-paused", "--env", "environments/elsewhere.yaml");
     assert.match(stderr, /^the lock \S+nowhere\/it\.lock can't be taken: ENOENT/);
     const ended = await start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=3s").ended;
@@ -84,9 +81,9 @@ describe("an etcd of three plain processes", function () {
     try {
       const portOf = (endpoint: string | undefined): string => new URL(endpoint!).port;
       const planned = async (code: number, meant: string) => {
-        const drill = join(cwd, "one.yaml");
-        writeFileSync(
-          drill,
+        const drill = put(
+          cwd,
+          "one.yaml",
           `name: one\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 3s }\nfaults: [{ id: f, kind: process-pause, for: 5s, ${meant} }]\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 3s }\nlimits: { instances: 1, etcdMembersDown: 1 }\n`,
         );
         const { stdout } = await expect(code, "plan", drill, "--json");
@@ -122,9 +119,9 @@ describe("an etcd of three plain processes", function () {
   });
 
   it("keeps no keys or lock of a killed run, even one with nothing to undo", async () => {
-    const drill = join(cwd, "watch.yaml");
-    writeFileSync(
-      drill,
+    const drill = put(
+      cwd,
+      "watch.yaml",
       "name: watch\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 1s }\nfaults: []\nobserve: 10m\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 1s }\n",
     );
     const keys = (): string =>
@@ -144,7 +141,7 @@ describe("an etcd of three plain processes", function () {
   it("shows a drill in status from any folder, and as over in history once the run is killed", async () => {
     const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=60s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
-    const elsewhere = mkdtempSync(join(tmpdir(), "firedrill-elsewhere-"));
+    const elsewhere = tempFolder();
     try {
       assert.match(
         (await expect(0, "status")).stdout,
@@ -166,7 +163,6 @@ describe("an etcd of three plain processes", function () {
       await expect(0, "recover");
     } finally {
       process.kill(Number(pid), "SIGCONT");
-      rmSync(elsewhere, { recursive: true });
     }
   });
 

@@ -1,23 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import {
-  accessSync,
-  chmodSync,
-  constants,
-  cpSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { accessSync, chmodSync, constants, cpSync, globSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { librariesOf } from "../../lab/world/mounts.ts";
-
-const root = resolve(import.meta.dirname, "../..");
+import { root, tempFolder, put, textAt } from "../scratch.ts";
 
 describe("the built package", function () {
   this.timeout(300_000);
@@ -25,7 +11,7 @@ describe("the built package", function () {
   let folder: string;
   let installed: string;
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-package-"));
+    folder = tempFolder();
     const [sources, archives] = [join(folder, "sources"), join(folder, "archives")];
     installed = join(folder, "installed");
     mkdirSync(archives);
@@ -46,7 +32,6 @@ describe("the built package", function () {
       "1",
     ]);
   });
-  after(() => rmSync(folder, { recursive: true }));
 
   const firedrill = (...args: string[]): ReturnType<typeof run> =>
     run(process.execPath, [join(installed, "dist/cli/main.js"), ...args]);
@@ -72,12 +57,15 @@ describe("the built package", function () {
   });
 
   it("judges a history, and draws what is wrong", () => {
-    const history = join(installed, "history.txt");
-    writeFileSync(history, "0 :invoke :write 4\n0 :ok :write 4\n0 :invoke :read nil\n0 :ok :read 3\n");
+    const history = put(
+      installed,
+      "history.txt",
+      "0 :invoke :write 4\n0 :ok :write 4\n0 :invoke :read nil\n0 :ok :read 3\n",
+    );
     const { status, stdout, stderr } = firedrill("check", history, "--svg", join(installed, "wrong.svg"));
     assert.equal(status, 1, stderr);
     assert.match(stdout, /“read of 3” \(client 0, line 3\) found a value that nobody had written/);
-    assert.match(readFileSync(join(installed, "wrong.svg"), "utf8"), /^<svg/);
+    assert.match(textAt(installed, "wrong.svg"), /^<svg/);
     assert.match(firedrill("check", "--help").stdout, /--model <model>/);
   });
 
@@ -93,7 +81,7 @@ describe("the built package", function () {
   });
 
   it("knows its version", () => {
-    const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+    const { version } = JSON.parse(textAt(root, "package.json")) as { version: string };
     assert.equal(firedrill("--version").stdout, `${version}\n`);
     assert.match(firedrill("--version", "--json").stdout, /"from": "package"/);
   });
@@ -104,11 +92,12 @@ describe("the built package", function () {
     for (const name of ["@types/node", "undici-types"])
       cpSync(join(root, "node_modules", name), join(user, "node_modules", name), { recursive: true });
     symlinkSync(installed, join(user, "node_modules/firedrill"));
-    writeFileSync(join(user, "package.json"), '{ "type": "module" }');
+    put(user, "package.json", '{ "type": "module" }');
     const compilerOptions = { module: "nodenext", target: "es2024", strict: true, noEmit: true, types: ["node"] };
-    writeFileSync(join(user, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["drill.ts"] }));
-    writeFileSync(
-      join(user, "drill.ts"),
+    put(user, "tsconfig.json", JSON.stringify({ compilerOptions, files: ["drill.ts"] }));
+    put(
+      user,
+      "drill.ts",
       `import { ExpectedError, runDrill, type Entry, type JudgedRun } from 'firedrill';
       const run: JudgedRun = await runDrill('pod-kill', { onEntry: (entry: Entry) => void entry.type });
       export const known: ['held' | 'broken' | 'inconclusive', string | undefined] = [run.verdict.value, run.scenario.faults[0]?.kind];
@@ -121,9 +110,9 @@ describe("the built package", function () {
   });
 
   it("says what is wrong with a drill as the checkout does", () => {
-    const drill = join(installed, "wrong.yaml");
-    writeFileSync(
-      drill,
+    const drill = put(
+      installed,
+      "wrong.yaml",
       "name: wrong\nfaults: [{ id: a, kind: pod-kil }]\nprobes: { p: { kind: pods-ready, evry: 1s } }\n",
     );
     const words = ["validate", drill, "no-such-drill", join(root, "deploy/kubernetes/config")];
@@ -142,7 +131,7 @@ describe("the built package", function () {
 
   describe("in its container image", () => {
     // As the image runs it; as root by dropping to its user.
-    const userId = /^USER (\d+):\1$/m.exec(readFileSync(join(root, "deploy/Dockerfile"), "utf8"))![1]!;
+    const userId = /^USER (\d+):\1$/m.exec(textAt(root, "deploy/Dockerfile"))![1]!;
     let node: string;
     before(() => {
       node = join(folder, "runtime/bin/node");

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { tempFolder, textAt } from "../scratch.ts";
 import { root } from "./firedrill.ts";
 import { answers } from "./in-process.ts";
 
@@ -15,7 +15,7 @@ const journals = {
 describe("past runs on the command line", () => {
   let runs: string;
   before(() => {
-    runs = mkdtempSync(join(tmpdir(), "firedrill-past-"));
+    runs = tempFolder();
     for (const [run, journal] of Object.entries(journals)) {
       mkdirSync(join(runs, run));
       cpSync(join(root, `test/journals/${journal}.ndjson`), join(runs, run, "journal.ndjson"));
@@ -24,7 +24,6 @@ describe("past runs on the command line", () => {
     mkdirSync(join(runs, "20261124T071000Z-node-loss-3333"));
     writeFileSync(join(runs, "20261124T071000Z-node-loss-3333", "journal.ndjson"), "");
   });
-  after(() => rmSync(runs, { recursive: true }));
 
   it("are listed, also as a page, and other folders are named", async () => {
     const { stdout } = await answers(0, "history", "--out", runs);
@@ -32,7 +31,7 @@ describe("past runs on the command line", () => {
     assert.match(stdout, /Not listed\n(?:.*\n)*? {2}photos: it has no journal/);
     assert.match(stdout, /3333: .*has no entry: this run never started/);
     await answers(0, "history", "--out", runs, "--html", "--drill", "node-loss");
-    assert.match(readFileSync(join(runs, "index.html"), "utf8"), /<h1>2 runs<\/h1>/);
+    assert.match(textAt(runs, "index.html"), /<h1>2 runs<\/h1>/);
   });
 
   it("are compared and drawn", async () => {

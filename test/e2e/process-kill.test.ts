@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import processKill from "../../runner/faults/process-kill.ts";
+import { tempFolder } from "../scratch.ts";
 import { faultHere } from "./fault-here.ts";
 import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
@@ -15,11 +15,10 @@ const listens =
 describe("process-kill", () => {
   let folder: string;
   let child: ChildProcess;
-  beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "process-kill-"))));
+  beforeEach(() => (folder = tempFolder()));
   afterEach(async () => {
     // A supervisor's children are in its process group.
     process.kill(-child.pid!, "SIGKILL");
-    await rm(folder, { recursive: true });
   });
 
   /** @returns the port on which it listens now */

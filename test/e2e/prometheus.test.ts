@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
-import type { Answer } from "../../runner/core/answer.ts";
-import { connect } from "../../runner/platform/clients.ts";
-import { realClock } from "../../runner/core/clock.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { realClock, type Answer } from "../../runner/core/index.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { startServer, type TestServer } from "../runner/platform/http/server.ts";
 import { sampleContext } from "../runner/probes/sample-fleet.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
+import { worldFor } from "../world.ts";
 import { startLocalPrometheus, type LocalPrometheus } from "./local-prometheus.ts";
 import prometheus from "../../runner/probes/prometheus.ts";
 
@@ -23,8 +20,7 @@ describe("probe prometheus, against a real Prometheus", () => {
       (_, response) => void response.end(`shop_queued{queue="a"} ${queued}\nshop_queued{queue="b"} 1\n`),
     );
     server = await startLocalPrometheus([`127.0.0.1:${shop.port}`]);
-    const environment = environmentSchema.parse({ name: "e", prometheus: { url: server.url } });
-    world = connect(environment, { run: "r", version: "0", clock: realClock, mask: createMask() });
+    world = worldFor({ name: "e", prometheus: { url: server.url } }, "r");
   });
 
   after(async () => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { exitCodes } from "../../runner/core/index.ts";
+import { tempFolder, textAt } from "../scratch.ts";
 import { main, root, type Ended } from "./firedrill.ts";
 import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { commandOnTerminal } from "./terminal.ts";
@@ -11,7 +11,7 @@ import { twoMachines, type TwoMachines } from "./two-machines.ts";
 
 /** Verbatim. */
 const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
-  .exec(readFileSync(join(root, "README.md"), "utf8"))![1]!
+  .exec(textAt(root, "README.md"))![1]!
   .trim()
   .split("\n");
 const [, network, host, user] = /http:\/\/([\d.]+\.)(\d+):2379 --ssh (\w+)@/.exec(commands[0]!)!;
@@ -24,7 +24,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     let folder: string;
     let machines: TwoMachines;
     before(async () => {
-      folder = mkdtempSync(join(tmpdir(), "firedrill-readme-"));
+      folder = tempFolder();
       const keys = join(folder, ".ssh");
       mkdirSync(keys);
       makeSshKeys(keys);
@@ -72,10 +72,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
       )
         await wait(200);
     });
-    after(async () => {
-      await machines.end();
-      rmSync(folder, { recursive: true });
-    });
+    after(() => machines.end());
 
     const type = async (line: string): Promise<Ended> => {
       // With separate locks and copies: `stop` ends the only run it finds, and other tests have runs too.

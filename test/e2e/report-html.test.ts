@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
@@ -12,6 +11,7 @@ import { hostileTexts, runFullOf } from "../reports/any-run.ts";
 import { sampleDay } from "../reports/gameday/sample-day.ts";
 import { nodesRun } from "../reports/sample/requests.ts";
 import { sampleRuns } from "../reports/sample-runs.ts";
+import { tempFolder } from "../scratch.ts";
 import { launchBrowser } from "./browser.ts";
 
 const widths = [360, 768, 1440];
@@ -58,7 +58,7 @@ describe("the HTML report in a real browser", function () {
   let folder: string;
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-report-"));
+    folder = tempFolder();
     await Promise.all(Object.keys(pages).map((name) => writeFile(fileOf(name), pages[name]!)));
     browser = await launchBrowser();
     usual = await browser.newPage();
@@ -66,10 +66,7 @@ describe("the HTML report in a real browser", function () {
 
   const fileOf = (name: string): string => join(folder, `${Object.keys(pages).indexOf(name)}.html`);
 
-  after(async () => {
-    await browser?.close();
-    if (folder) await rm(folder, { recursive: true });
-  });
+  after(() => browser?.close());
 
   interface Opened {
     readonly page: Page;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { readRecords } from "../../runner/campaigns/schedule/state-file.ts";
+import { tempFolder, textAt } from "../scratch.ts";
 import { collect, type Running } from "./firedrill.ts";
 
 describe("a scheduler, as a process", function () {
@@ -15,11 +15,10 @@ describe("a scheduler, as a process", function () {
   let out: string;
   const began = Date.now();
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-schedule-"));
+    folder = tempFolder();
     [state, out] = [join(folder, "state"), join(folder, "runs")];
     mkdirSync(out);
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const start = (env: NodeJS.ProcessEnv = {}): Running =>
     collect(
@@ -29,7 +28,7 @@ describe("a scheduler, as a process", function () {
         { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, NODE_NO_WARNINGS: "1", ...env } },
       ),
     );
-  const started = (): string[] => readFileSync(join(out, "started.log"), "utf8").trim().split("\n");
+  const started = (): string[] => textAt(out, "started.log").trim().split("\n");
 
   it("runs each slot in its own process, and stops the current drill when it is stopped", async () => {
     const one = start({ STAND_IN_TAKES_MS: "60000" });

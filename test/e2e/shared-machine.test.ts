@@ -1,25 +1,14 @@
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
-import {
-  chmodSync,
-  cpSync,
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { hostname, tmpdir } from "node:os";
+import { chmodSync, cpSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
-import { realClock } from "../../runner/core/clock.ts";
-import { createMask } from "../../runner/core/mask.ts";
-import { ownFolder } from "../../runner/core/own-folder.js";
+import { createMask, ownFolder, realClock } from "../../runner/core/index.ts";
 import { openJournal } from "../../runner/journal/journal-file.ts";
 import { handOver, notBelieved } from "../runner/recovery/lock/another-user.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
+import { tempFolder, put, textAt } from "../scratch.ts";
 import { collect, expectEnded, main, root, type Ended } from "./firedrill.ts";
 
 const stored = join(root, "test/released/stored/etcd-zone-plus-one");
@@ -29,7 +18,7 @@ describe("on a shared machine", () => {
   let env: NodeJS.ProcessEnv;
   let bystander: ChildProcess;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-shared-"));
+    folder = tempFolder();
     for (const name of ["tmp", "home", "runs"]) mkdirSync(join(folder, name), { mode: 0o700 });
     env = {
       PATH: process.env["PATH"],
@@ -39,10 +28,7 @@ describe("on a shared machine", () => {
     };
     bystander = spawn("sleep", ["600"], { stdio: "ignore" });
   });
-  afterEach(() => {
-    bystander.kill();
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => bystander.kill());
 
   /** Without a umask, which would hide a forgotten mode. */
   const firedrill = async (code: number, ...args: string[]): Promise<Ended> => {
@@ -130,8 +116,7 @@ describe("on a shared machine", () => {
   });
 
   it("nor does another user's game day", async () => {
-    const day = join(folder, "runs/day.ndjson");
-    writeFileSync(day, "{}\n");
+    const day = put(folder, "runs/day.ndjson", "{}\n");
     handOver(day);
     const { stderr } = await firedrill(2, "gameday", "run", "--resume", "runs", "--yes");
     assert.match(stderr, notBelieved);
@@ -143,7 +128,7 @@ describe("on a shared machine", () => {
     cpSync(stored, run, { recursive: true });
     chmodSync(join(folder, "runs"), 0o755);
     const journal = join(run, "journal.ndjson");
-    const { verdict } = JSON.parse(readFileSync(join(run, "report.json"), "utf8")) as { verdict: { exitCode: number } };
+    const { verdict } = JSON.parse(textAt(run, "report.json")) as { verdict: { exitCode: number } };
     await firedrill(verdict.exitCode, "report", run, "--out", "new/reports");
     await firedrill(verdict.exitCode, "report", journal, "--format", "csv", "--out", "new/series.csv");
     await firedrill(0, "history", "--html");

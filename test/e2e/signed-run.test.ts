@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { RunInstancesCommand } from "@aws-sdk/client-ec2";
 import { lags, profiles } from "../../lab/aws/index.ts";
-import { accountId, eventually, imageId, region, startAws, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
+import { accountId, imageId, region, startAws, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
+import { put, textAt } from "../scratch.ts";
+import { eventually } from "../eventually.ts";
 import { expectExit, RunsFolder } from "./firedrill.ts";
 
 describe("a run in an environment with a signing key", function () {
@@ -19,20 +20,18 @@ describe("a run in an environment with a signing key", function () {
       { Key: "Name", Value: "solo" },
       { Key: "role", Value: "solo" },
     ];
-    await lab.ec2.send(
-      new RunInstancesCommand({
-        ImageId: imageId,
-        MinCount: 1,
-        MaxCount: 1,
-        TagSpecifications: [{ ResourceType: "instance", Tags }],
-      }),
-    );
+    await lab.ec2.runInstances({
+      ImageId: imageId,
+      MinCount: 1,
+      MaxCount: 1,
+      TagSpecifications: [{ ResourceType: "instance", Tags }],
+    });
     await eventually("the machine", () =>
       lab.aws.status().instances.find(({ name, booted }) => name === "solo" && booted),
     );
-    drill = join(runs.drills(), "drill.yaml");
-    writeFileSync(
-      drill,
+    drill = put(
+      runs.drills(),
+      "drill.yaml",
       `name: signed
 title: Stop a machine
 why: Its journal is to be signed.
@@ -48,10 +47,7 @@ recovery: { timeout: 3m, stableFor: 100ms }
 `,
     );
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(runs.drills(), "key")]);
-    writeFileSync(
-      join(runs.drills(), "signers"),
-      `drills@example.com ${readFileSync(join(runs.drills(), "key.pub"), "utf8")}`,
-    );
+    put(runs.drills(), "signers", `drills@example.com ${textAt(runs.drills(), "key.pub")}`);
   });
   after(async () => {
     await lab.close();

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { listen } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 
 /** The smallest platform for a drill: a loopback service that is down while a file exists. */
@@ -33,8 +33,8 @@ export async function startSmallService(): Promise<SmallService> {
       .on("data", (chunk: Buffer) => (body += chunk.toString()))
       .on("end", () => (posted.push({ path: request.url!, body }), response.end()));
   });
-  await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+
+  const url = `http://127.0.0.1:${await listen(server)}/`;
   const write = (file: string, value: object): void => writeFileSync(join(folder, file), JSON.stringify(value));
   const environment = (more: object): void => {
     const commands = { down: { run: ["touch", "down"], undo: ["rm", "-f", "down"], inForce: ["test", "-e", "down"] } };

@@ -12,8 +12,8 @@ import { restoreCluster } from "../../lab/kubernetes/restore.ts";
 import { deployments } from "../../lab/kubernetes/workloads.ts";
 import { configKeys, configName, followConfig } from "../../lab/specimen/linkerd/config.ts";
 import { specimen } from "../../lab/specimen/manifests.ts";
+import { eventually } from "../eventually.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
-import { eventually } from "../lab/aws/aws-under-test.ts";
 
 const clusterRoles = defineResource("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", false);
 

@@ -1,28 +1,23 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openStateFile, readRecords } from "../../runner/campaigns/schedule/state-file.ts";
 import { realClock } from "../../runner/core/clock.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { makeRun } from "../runner/campaigns/schedule/written-run.ts";
+import { tempFolder, setVariable } from "../scratch.ts";
 import { expectExit, startFiredrill } from "./firedrill.ts";
 import { answers, expectAnswer } from "./in-process.ts";
 
 describe("firedrill status and gameday schedule", function () {
   this.timeout("2m");
   let folder: string;
-  const { XDG_RUNTIME_DIR: usual } = process.env;
+
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-status-"));
+    folder = tempFolder();
     // Otherwise other runs on this machine would be listed too.
-    process.env["XDG_RUNTIME_DIR"] = folder;
-  });
-  afterEach(() => {
-    if (usual === undefined) delete process.env["XDG_RUNTIME_DIR"];
-    else process.env["XDG_RUNTIME_DIR"] = usual;
-    rmSync(folder, { recursive: true });
+    setVariable("XDG_RUNTIME_DIR", folder);
   });
   const at = (name: string): string => join(folder, name);
   const run = "20260702T080000Z-drill-aaaa";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, request as httpsRequest } from "node:https";
-import type { AddressInfo } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
+import { listen } from "../scratch.ts";
 import type { LocalApiServer } from "./local-api-server.ts";
 
 /** Handles a request, or returns false to pass it on. */
@@ -64,9 +64,7 @@ export async function startStormyApiServer(behind: LocalApiServer): Promise<Stor
     await behind.issue("CN=proxy", ["127.0.0.1"]),
     (request, response) => void answer(request, response),
   );
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
+  const port = await listen(server);
   const proxy: StormyApiServer = {
     port,
     kubeconfig: behind.kubeconfigWith({ cluster: { server: `https://127.0.0.1:${port}` } }),

@@ -1,18 +1,9 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
+import { tempFolder, put, gitIn } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
@@ -23,18 +14,17 @@ describe("programs named by a checkout's files", () => {
   let top: string;
   let checkout: string;
   beforeEach(() => {
-    top = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-trust-")));
+    top = tempFolder();
     checkout = join(top, "checkout");
     mkdirSync(join(top, "home"), { mode: 0o700 });
     plugin("theirs");
     kubeconfig("environments/kubeconfig", { exec: { command: "./plugin.sh" } });
     file(usual, "name: theirs\nkubernetes: { kubeconfig: kubeconfig, context: c }\n");
   });
-  afterEach(() => rmSync(top, { recursive: true }));
 
   function file(path: string, text: string): void {
     mkdirSync(dirname(join(checkout, path)), { recursive: true });
-    writeFileSync(join(checkout, path), text, { mode: 0o755 });
+    put(checkout, path, text, 0o755);
   }
   const plugin = (name: string, then = "exit 1"): void =>
     file("environments/plugin.sh", `#!/bin/sh\necho ${name} >> ${top}/ran\n${then}\n`);
@@ -141,11 +131,7 @@ describe("programs named by a checkout's files", () => {
   });
 
   describe("with --env-from", () => {
-    const git = (...args: string[]): string =>
-      execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.com", ...args], {
-        cwd: checkout,
-        encoding: "utf8",
-      });
+    const git = (...args: string[]): string => gitIn(checkout, ...args);
     const commit = (): void => void (git("add", "--all"), git("commit", "--quiet", "--message", "a change"));
     beforeEach(() => {
       plugin("reviewed");

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
+import { tempFolder, put } from "../scratch.ts";
 import { launchBrowser } from "./browser.ts";
 import { livePage, root, startFiredrill, type Running } from "./firedrill.ts";
 import { startSmallService } from "./small-service.ts";
@@ -25,7 +25,7 @@ describe("firedrill watch --serve in a real browser", function () {
   const complaints: string[] = [];
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-watch-"));
+    folder = tempFolder();
     mkdirSync(join(folder, run));
     const path = join(folder, run, "journal.ndjson");
     writeFileSync(path, "");
@@ -41,7 +41,6 @@ describe("firedrill watch --serve in a real browser", function () {
     appending?.kill();
     watching?.child.kill("SIGTERM");
     assert.equal((await watching?.ended)?.code, 0);
-    rmSync(folder, { recursive: true });
   });
 
   const open = async (): Promise<Page> => {
@@ -122,10 +121,7 @@ describe("firedrill watch --serve in a real browser", function () {
     await page.getByText(`in lab · 20261127T071000Z-node-loss-9cc6`).waitFor();
     const gate = join(folder, "20270101T000000Z-gate-cafe");
     mkdirSync(gate);
-    writeFileSync(
-      join(gate, "progress.json"),
-      JSON.stringify({ suite: "before-a-change", all: 4, done: 1, next: "etcd-leader-loss" }),
-    );
+    put(gate, "progress.json", JSON.stringify({ suite: "before-a-change", all: 4, done: 1, next: "etcd-leader-loss" }));
     await page.getByText("Gate before-a-change: 1 of 4 runs done; next: etcd-leader-loss").waitFor();
     const next = join(folder, "20270101T000001Z-etcd-zone-plus-one-0001");
     mkdirSync(next);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { labSabotage, labStatus } from "../../lab/index.ts";
 import type { JudgedChange } from "../../runner/judging/judged-run.ts";
 import { expectExit, RunsFolder } from "../e2e/firedrill.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
+import { put, textAt } from "../scratch.ts";
 
 /** A detached disk and a killed pod: calls to EC2 and Kubernetes, and an undo. */
 const drill = `name: audited
@@ -32,8 +32,7 @@ describe("what a drill did, in the audit logs of the lab", () => {
   beforeEach(async () => {
     lab = await sharedKubernetesLab();
     runs = new RunsFolder();
-    path = join(runs.drills(), "audited.yaml");
-    writeFileSync(path, drill);
+    path = put(runs.drills(), "audited.yaml", drill);
   });
   afterEach(() => runs.remove());
 
@@ -91,14 +90,10 @@ describe("what a drill did, in the audit logs of the lab", () => {
     assert.equal(`shop/${event?.objectRef.name}`, killed!.target);
     assert.match(event!.userAgent, new RegExp(`^firedrill/\\S+ run/${ran.id}$`));
     assert.match(
-      readFileSync(join(runs.newest(), "report.md"), "utf8"),
+      textAt(runs.newest(), "report.md"),
       new RegExp(`## Calls that changed something[^]*${killed!.requestId}`),
     );
-    assert.ok(
-      readFileSync(join(dirname((await labStatus(lab)).kubernetes!.auditLog), "cloudtrail.ndjson"), "utf8").includes(
-        ids[0]!,
-      ),
-    );
+    assert.ok(textAt(dirname((await labStatus(lab)).kubernetes!.auditLog), "cloudtrail.ndjson").includes(ids[0]!));
   });
 
   it("breaks the drill if the logs are lost", async () => {

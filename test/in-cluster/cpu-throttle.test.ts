@@ -6,6 +6,7 @@ import { cgroupName, cgroupTrees } from "../../lab/cgroups.ts";
 import { labList } from "../../lab/index.ts";
 import { busyDeployment } from "../e2e/busy-deployment.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
+import { textAt } from "../scratch.ts";
 
 const patienceMs = 60_000;
 
@@ -91,11 +92,10 @@ function quotaUs(group: string): number {
   const second = join(group, "cpu.max");
   return existsSync(second)
     ? Number(readFileSync(second, "utf8").split(" ")[0])
-    : Number(readFileSync(join(group, "cpu.cfs_quota_us"), "utf8"));
+    : Number(textAt(group, "cpu.cfs_quota_us"));
 }
 
-const throttledIn = (group: string): number =>
-  Number(/^nr_throttled (\d+)$/m.exec(readFileSync(join(group, "cpu.stat"), "utf8"))?.[1]);
+const throttledIn = (group: string): number => Number(/^nr_throttled (\d+)$/m.exec(textAt(group, "cpu.stat"))?.[1]);
 
 async function until(isSo: () => boolean): Promise<void> {
   const deadline = performance.now() + patienceMs;

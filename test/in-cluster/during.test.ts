@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { root, startFiredrill } from "../e2e/firedrill.ts";
 import { besideWitness, expectAgreement } from "../witness/beside-witness.ts";
+import { textAt } from "../scratch.ts";
 
 const port = 8_099;
 
@@ -59,7 +60,7 @@ describe("firedrill during, in the lab with Kubernetes", function () {
     const url = `http://${address}:${port}/`;
     // The lab's own environment file allows no requests.
     const environment = join(cluster.runs.drills(), "lab.yaml");
-    const own = readFileSync(join(root, "environments", `lab-${cluster.lab}.yaml`), "utf8");
+    const own = textAt(root, "environments", `lab-${cluster.lab}.yaml`);
     const [, KUBECONFIG] = /kubeconfig: (\S+)/.exec(own)!;
     writeFileSync(
       environment,

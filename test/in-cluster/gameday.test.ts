@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { readDay } from "../../runner/campaigns/gameday/day.ts";
-import type { JudgedDay } from "../../runner/campaigns/gameday/judge-day.ts";
+import { readDay, type JudgedDay } from "../../runner/campaigns/index.ts";
 import { expectAccount } from "../e2e/account.ts";
 import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
@@ -10,6 +9,7 @@ import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { onTerminal, type OnTerminal } from "../e2e/terminal.ts";
 import { judgeDay } from "../judged.ts";
+import { put, textAt } from "../scratch.ts";
 
 const kill = "id: kill, kind: etcd-member-kill, select: { names: [peer-9] }";
 const isolate = "id: alone, kind: instance-isolate, for: 5m, select: { names: [peer-9] }";
@@ -27,8 +27,11 @@ describe("a game day, in the lab", () => {
 
   const begun = async (fault: string, more: string): Promise<OnTerminal> => {
     const drill = writeSmallDrill(runs, { faults: [fault] });
-    const file = join(runs.drills(), "gameday.yaml");
-    writeFileSync(file, `name: lab\ntitle: A day in the lab\ncountdown: 1s\ndrills:\n  - { drill: ${drill} }\n${more}`);
+    const file = put(
+      runs.drills(),
+      "gameday.yaml",
+      `name: lab\ntitle: A day in the lab\ncountdown: 1s\ndrills:\n  - { drill: ${drill} }\n${more}`,
+    );
     terminal = onTerminal("gameday", "run", file, "--lab", lab, "--seed", "3", "--out", runs.path);
     await terminal.sees(/Who leads the day\?/);
     terminal.types("Ann");
@@ -68,7 +71,7 @@ describe("a game day, in the lab", () => {
     );
     const note = judged.timeline.find(({ kind }) => kind === "note");
     assert.ok(note?.tMs !== null && note!.tMs > 0, "the note has the t of the drill");
-    const page = readFileSync(join(folder, "report.html"), "utf8");
+    const page = textAt(folder, "report.html");
     const links = [...page.matchAll(/href="([^"]*)"/g)].map((match) => match[1]!);
     assert.equal(new Set(links).size, 2);
     for (const link of links) assert.ok(existsSync(resolve(folder, link)), link);
@@ -98,7 +101,7 @@ describe("a game day, in the lab", () => {
     const { code, stdout } = await terminal.ended;
     assert.equal(code, 0, stdout);
     assert.doesNotMatch(stdout, /To go on with it/);
-    const report = readFileSync(join(folder, "report.md"), "utf8");
+    const report = textAt(folder, "report.md");
     for (const line of [
       /Led by Ann/,
       /Ann: no-go: the dashboards are red/,
@@ -126,7 +129,7 @@ describe("a game day, in the lab", () => {
         ["not run", null],
       ],
     );
-    assert.match(readFileSync(join(folder, "report.md"), "utf8"), /The day was interrupted: interrupted by Ctrl-C/);
+    assert.match(textAt(folder, "report.md"), /The day was interrupted: interrupted by Ctrl-C/);
   });
 
   it("ends when a drill's process is killed, names recover, and can be resumed afterwards", async () => {
@@ -143,7 +146,7 @@ describe("a game day, in the lab", () => {
     await expectAccount(lab, before);
 
     const { folder } = await day();
-    const report = (): string => readFileSync(join(folder, "report.md"), "utf8");
+    const report = (): string => textAt(folder, "report.md");
     assert.match(report(), /Something may still be broken/);
     await expectExit(4, "gameday", "report", folder);
     assert.doesNotMatch(report(), /Something may still be broken/);

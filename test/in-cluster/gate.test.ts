@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Baseline } from "../../runner/campaigns/gate/baseline.ts";
 import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
+import { put, textAt } from "../scratch.ts";
 
 const drill = (name: string, fault: string, withinMs: number): string => `name: ${name}
 title: One member is killed
@@ -33,20 +34,17 @@ describe("a gate in the lab", function () {
   /** A suite of two quick drills, one of the leader and one of a follower. */
   function writeSuite(more = ""): string {
     const folder = runs.drills();
-    writeFileSync(
-      join(folder, "leader.yaml"),
-      drill("leader", "kind: etcd-member-kill, select: { leader: true }", 20_000),
-    );
-    writeFileSync(
-      join(folder, "follower.yaml"),
+    put(folder, "leader.yaml", drill("leader", "kind: etcd-member-kill, select: { leader: true }", 20_000));
+    put(
+      folder,
+      "follower.yaml",
       drill("follower", "kind: etcd-member-kill, select: { follower: true, pick: 1 }", 20_000),
     );
-    const path = join(folder, "gate.yaml");
-    writeFileSync(
-      path,
+    return put(
+      folder,
+      "gate.yaml",
       `name: quick\n${more}drills:\n  - { drill: ./leader.yaml }\n  - { drill: ./follower.yaml, after: [leader] }\n`,
     );
-    return path;
   }
 
   it("runs a suite with repeats, makes a baseline of it, and leaves the lab healthy", async () => {
@@ -111,10 +109,11 @@ describe("a gate in the lab", function () {
 
   it("stops after a drill that leaves the lab unhealthy", async () => {
     const suite = writeSuite("whole: { within: 5s }\n");
-    const text = readFileSync(join(runs.drills(), "leader.yaml"), "utf8");
+    const text = textAt(runs.drills(), "leader.yaml");
     // Only writes are judged and nothing is replaced, so the drill holds but leaves a group empty.
-    writeFileSync(
-      join(runs.drills(), "leader.yaml"),
+    put(
+      runs.drills(),
+      "leader.yaml",
       text.replace(/ {2}members: .*\n/, "").replace(/ {2}- \{ name: every member.*\n/, ""),
     );
     await expectExit(0, "lab", "sabotage", "no-replacement", "on", "--lab", lab);

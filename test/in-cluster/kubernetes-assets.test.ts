@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { findKubeAssets } from "../../lab/host/kube-assets.ts";
 import { labList } from "../../lab/index.ts";
@@ -8,6 +7,7 @@ import { kubePrograms } from "../../lab/kubernetes/assets/programs.ts";
 import { expectExit, firedrill, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
 import { assertNothingLeft, outside, ticks, tracesOf } from "../e2e/traces.ts";
 import { noSharedLab } from "../e2e/shared-lab.ts";
+import { tempFolder, put } from "../scratch.ts";
 
 const real = await findKubeAssets({ say: console.log });
 const lab = `assets-${process.pid}`;
@@ -21,13 +21,12 @@ describe("a lab with a given Kubernetes release", function () {
   beforeEach(() => {
     before = outside();
     runs = new RunsFolder();
-    folder = mkdtempSync(join(tmpdir(), "firedrill-kube-assets-"));
+    folder = tempFolder();
     for (const program of kubePrograms) copyFileSync(join(real.folder, program), join(folder, program));
   });
   afterEach(async () => {
     if (labList().some(({ name }) => name === lab)) await firedrill("lab", "down", "--lab", lab);
     runs.remove();
-    rmSync(folder, { recursive: true });
   });
 
   it("comes up with it, says so, passes a drill, and leaves nothing", async () => {
@@ -61,7 +60,7 @@ describe("a lab with a given Kubernetes release", function () {
 
   it("fails to start if a program keeps crashing, and shows which, with the end of its log", async () => {
     const broken = `[ "$1" = --version ] && exec echo Kubernetes ${real.version}\nexec >&2\necho "I0101 starting"; echo "Error: unknown flag: --etcd-servers"; exit 3`;
-    writeFileSync(join(folder, "kube-apiserver"), `#!/bin/sh\n${broken}\n`);
+    put(folder, "kube-apiserver", `#!/bin/sh\n${broken}\n`);
     const { stderr } = await expectExit(2, "lab", "up", "--lab", lab, "--kubernetes", "--kube-assets", folder);
     assert.match(
       stderr,

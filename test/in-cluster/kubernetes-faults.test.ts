@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
+import { textAt } from "../scratch.ts";
 
 /** The kinds that no catalogue drill uses. Each must leave nothing behind on a real cluster. */
 describe("faults of Kubernetes, in the lab", () => {
@@ -52,7 +51,7 @@ describe("faults of Kubernetes, in the lab", () => {
   };
   /** The targets of the run in progress, from its journal. */
   const targets = (): string[] => {
-    const lines = readFileSync(join(cluster.runs.newest(), "journal.ndjson"), "utf8")
+    const lines = textAt(cluster.runs.newest(), "journal.ndjson")
       .split("\n")
       .filter((line) => line.includes('"fault.intent"'));
     return lines.flatMap((line) =>
@@ -61,7 +60,7 @@ describe("faults of Kubernetes, in the lab", () => {
   };
   /** Whether each fault was seen to take effect, and how. */
   const seen = (): { took: boolean; says: string }[] => {
-    const lines = readFileSync(join(cluster.runs.newest(), "journal.ndjson"), "utf8")
+    const lines = textAt(cluster.runs.newest(), "journal.ndjson")
       .split("\n")
       .filter((line) => line.includes('"fault.effect"'));
     return lines.map((line) => JSON.parse(line) as { took: boolean; says: string });

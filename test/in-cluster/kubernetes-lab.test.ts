@@ -1,15 +1,13 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { labStatus, type LabStatus } from "../../lab/index.ts";
 import { expectExit, main, type Ended } from "../e2e/firedrill.ts";
 import { quorumToLose } from "../e2e/quorum-to-lose.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
 import { waiter } from "../e2e/until.ts";
+import { tempFolder, put } from "../scratch.ts";
 
 type Kubernetes = NonNullable<LabStatus["kubernetes"]>;
 
@@ -20,9 +18,8 @@ describe("the lab's Kubernetes", function () {
   beforeEach(async function () {
     this.timeout("8m");
     lab = await sharedKubernetesLab();
-    folder = mkdtempSync(join(tmpdir(), "firedrill-kubectl-"));
+    folder = tempFolder();
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const inside = (...argv: string[]): Promise<Ended> => insideLab(lab, ...argv);
   const kubectl = async (...args: string[]): Promise<string> => {
@@ -41,8 +38,7 @@ describe("the lab's Kubernetes", function () {
     return (await inside(process.execPath, "-e", code)).stdout.trim();
   };
   const apply = async (...objects: object[]): Promise<void> => {
-    const file = join(folder, "objects.json");
-    writeFileSync(file, objects.map((object) => JSON.stringify(object)).join("\n"));
+    const file = put(folder, "objects.json", objects.map((object) => JSON.stringify(object)).join("\n"));
     await kubectl("apply", "-f", file);
   };
   const podOf = (name: string, container: object, spec: object = {}) => ({

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { drillsFor } from "../e2e/catalogue-drills.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root, startFiredrill } from "../e2e/firedrill.ts";
+import { put, textAt } from "../scratch.ts";
 
 interface Role {
   readonly kind: string;
@@ -47,11 +47,12 @@ describe("a harness's permissions in a cluster, in the lab", () => {
     };
     const kubeconfig = parse(readFileSync(environment.kubernetes.kubeconfig, "utf8")) as Kubeconfig;
     for (const { user } of kubeconfig.users) user.token = token;
-    const own = join(cluster.runs.drills(), "kubeconfig");
-    writeFileSync(own, stringify(kubeconfig));
-    const file = join(cluster.runs.drills(), "environment.yaml");
-    writeFileSync(file, stringify({ ...environment, kubernetes: { ...environment.kubernetes, kubeconfig: own } }));
-    return file;
+    const own = put(cluster.runs.drills(), "kubeconfig", stringify(kubeconfig));
+    return put(
+      cluster.runs.drills(),
+      "environment.yaml",
+      stringify({ ...environment, kubernetes: { ...environment.kubernetes, kubeconfig: own } }),
+    );
   };
   const tokenOfHarness = (): Promise<string> => cluster.kubectl("create", "token", "harness", "-n", "default");
 
@@ -113,10 +114,10 @@ describe("a harness's permissions in a cluster, in the lab", () => {
     const env = await environmentOf(await tokenOfHarness());
     const before = await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name");
     // Time enough to revoke it: permissions are checked before the baseline.
-    const drill = join(cluster.runs.drills(), "pod-kill.yaml");
-    writeFileSync(
-      drill,
-      readFileSync(join(root, "scenarios/catalogue/pod-kill.yaml"), "utf8").replace("at: 0s", "at: 25s"),
+    const drill = put(
+      cluster.runs.drills(),
+      "pod-kill.yaml",
+      textAt(root, "scenarios/catalogue/pod-kill.yaml").replace("at: 0s", "at: 25s"),
     );
     const run = startFiredrill(["run", drill, "--env", env, "--out", cluster.runs.path, "--yes"]);
     await run.says(/phase: baseline/);

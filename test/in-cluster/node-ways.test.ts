@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
+import { put } from "../scratch.ts";
 
 describe("a fault on nodes that are only reachable through Kubernetes", function () {
   this.timeout("3m");
@@ -34,11 +34,10 @@ describe("a fault on nodes that are only reachable through Kubernetes", function
       roles: _roles,
       ...rest
     } = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as Record<string, unknown>;
-    environment = join(runs.drills(), "environment.yaml");
-    writeFileSync(environment, stringify({ ...rest, reach: { kubernetes: {} } }));
-    paused = join(runs.drills(), "paused.yaml");
-    writeFileSync(
-      paused,
+    environment = put(runs.drills(), "environment.yaml", stringify({ ...rest, reach: { kubernetes: {} } }));
+    paused = put(
+      runs.drills(),
+      "paused.yaml",
       stringify({
         name: "paused",
         title: "Pause a process on a node",

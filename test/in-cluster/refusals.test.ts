@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile, labSnapshot, labStatus } from "../../lab/index.ts";
 import { accountOf, expectAccount } from "../e2e/account.ts";
@@ -8,6 +7,7 @@ import { expectExit, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
 import { sample } from "../e2e/sample.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
+import { put, textAt } from "../scratch.ts";
 
 interface State {
   readonly account: unknown;
@@ -248,14 +248,12 @@ describe("what is refused, in the lab", () => {
       key,
       key in own && typeof value === "object" ? { ...own[key], ...(value as object) } : value,
     ]);
-    const path = join(runs.drills(), "guarded.yaml");
-    writeFileSync(path, stringify({ ...own, ...Object.fromEntries(merged), name: "guarded" }));
-    return path;
+    return put(runs.drills(), "guarded.yaml", stringify({ ...own, ...Object.fromEntries(merged), name: "guarded" }));
   };
   const writeDrill = ({ faults, limits = "zones: 1, instances: 9, podsOfWorkload: all" }: Drill): string => {
-    const path = join(runs.drills(), "small.yaml");
-    writeFileSync(
-      path,
+    return put(
+      runs.drills(),
+      "small.yaml",
       `name: small
 title: Something small
 why: It is quick.
@@ -267,7 +265,6 @@ limits: { ${limits} }
 recovery: { timeout: 60s, stableFor: 1s }
 `,
     );
-    return path;
   };
 
   for (const [what, environment, drill, says, flags = []] of sample(refused, mostRefused)) {
@@ -328,7 +325,7 @@ recovery: { timeout: 60s, stableFor: 1s }
       "--allow-protected",
       "guarded",
     );
-    const journal = readFileSync(join(runs.newest(), "journal.ndjson"), "utf8");
+    const journal = textAt(runs.newest(), "journal.ndjson");
     assert.match(journal, /"allowProtected":"guarded"/);
     const started = JSON.parse(journal.split("\n")[0]!) as { command: string };
     assert.match(started.command, /^firedrill run /);
@@ -363,7 +360,7 @@ recovery: { timeout: 60s, stableFor: 1s }
       faults.every((fault) => fault.id === "first" && !fault.open && fault.undone?.verified),
       JSON.stringify(faults),
     );
-    assert.doesNotMatch(readFileSync(join(runs.newest(), "journal.ndjson"), "utf8"), /"fault":"second"/);
+    assert.doesNotMatch(textAt(runs.newest(), "journal.ndjson"), /"fault":"second"/);
     await inside("aws", "ec2", "create-tags", "--resources", id!, "--tags", "Key=role,Value=peer-9.etcd3");
     await expectAccount(lab, untouched.account);
     assert.deepEqual(await everything(), untouched);

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { cgroupName, cgroupTrees } from "../../lab/cgroups.ts";
 import { labList } from "../../lab/index.ts";
@@ -9,6 +8,7 @@ import { expectExit, firedrill } from "../e2e/firedrill.ts";
 import { noSharedLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
 import { waiter } from "../e2e/until.ts";
+import { tempFolder, textAt } from "../scratch.ts";
 
 const lab = `limits-${process.pid}`;
 
@@ -52,13 +52,12 @@ describe("limits of containers, in the lab", function () {
   let folder: string;
   before(async function () {
     this.timeout("5m");
-    folder = mkdtempSync(join(tmpdir(), "firedrill-limits-"));
+    folder = tempFolder();
     await noSharedLab();
     await expectExit(0, "lab", "up", "--lab", lab, "--kubernetes");
   });
   after(async () => {
     if (labList().some(({ name }) => name === lab)) await firedrill("lab", "down", "--lab", lab);
-    rmSync(folder, { recursive: true });
   });
 
   const kubectl = async (...args: string[]): Promise<string> => (await expectInside(lab, "kubectl", ...args)).stdout;
@@ -110,7 +109,7 @@ describe("limits of containers, in the lab", function () {
     if (!trees) return assert.equal(stdout, "fed");
     assert.equal(code, 137, stdout);
     const [group] = groupsIn(trees.cpu).filter((path) => path.endsWith(".main.0"));
-    const throttled = () => Number(/^nr_throttled (\d+)$/m.exec(readFileSync(join(group!, "cpu.stat"), "utf8"))?.[1]);
+    const throttled = () => Number(/^nr_throttled (\d+)$/m.exec(textAt(group!, "cpu.stat"))?.[1]);
     await until("the container to be held to its share of a core", async () => throttled() > 0);
   });
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
+import { put } from "../scratch.ts";
 
 const restricted = {
   allowPrivilegeEscalation: false,
@@ -77,8 +77,11 @@ describe("a namespace with the Pod Security level restricted", function () {
       roles: _roles,
       ...settings
     } = parse(readFileSync(await labEnvironmentFile(cluster.lab), "utf8")) as Record<string, unknown>;
-    const file = join(cluster.runs.drills(), "environment.yaml");
-    writeFileSync(file, stringify({ ...settings, reach: { kubernetes: { namespace: "guarded" } } }));
+    const file = put(
+      cluster.runs.drills(),
+      "environment.yaml",
+      stringify({ ...settings, reach: { kubernetes: { namespace: "guarded" } } }),
+    );
     const node = await cluster.kubectl("get", "nodes", "-o", "jsonpath={.items[0].metadata.name}");
     const drill = cluster.write({
       faults: [`id: pause, kind: process-pause, for: 4s, process: { name: tail }, select: { names: [${node}] }`],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
@@ -11,6 +11,7 @@ import { sample } from "../e2e/sample.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
+import { put } from "../scratch.ts";
 
 /** A place for a secret: the environment file and the variables that put it there. */
 interface Place {
@@ -222,11 +223,7 @@ describe("a secret", function () {
   });
   afterEach(() => runs.remove());
 
-  const file = (name: string, text: string): string => {
-    const path = join(runs.drills(), name);
-    writeFileSync(path, text);
-    return path;
-  };
+  const file = (name: string, text: string): string => put(runs.drills(), name, text);
   /** All that the harness prints and writes for a command there. */
   const say = async (
     { environment, variables = {} }: Place,

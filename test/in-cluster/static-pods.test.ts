@@ -9,6 +9,7 @@ import { expectExit, main, RunsFolder, type Ended } from "../e2e/firedrill.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
 import { waiter } from "../e2e/until.ts";
+import { put } from "../scratch.ts";
 
 const manifests = "/var/lib/kubelet/manifests";
 
@@ -141,8 +142,7 @@ describe("static pods of the lab", function () {
     const environment = join(runs.drills(), "environment.yaml");
     const own = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object;
     writeFileSync(environment, stringify({ ...own, etcd: { endpoints, clusterId } }));
-    const drill = join(runs.drills(), "small.yaml");
-    writeFileSync(drill, smallDrill);
+    const drill = put(runs.drills(), "small.yaml", smallDrill);
     await expectExit(0, "run", drill, "--env", environment, "--out", runs.path);
 
     const [fault] = runs.report().faults;

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { accountOf, expectAccount } from "../e2e/account.ts";
 import { clusterOf, expectCluster } from "../e2e/cluster-state.ts";
 import { expectExit, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
+import { put } from "../scratch.ts";
 
 const web = "select: { namespace: shop, owner: deployment/web";
 
@@ -20,9 +21,9 @@ describe("recover --sweep of a cluster, in the lab", () => {
 
   /** Kills a run once its last fault is injected, and deletes its folder. */
   const lost = async (name: string, faults: readonly string[], last: string): Promise<void> => {
-    const path = join(runs.drills(), `${name}.yaml`);
-    writeFileSync(
-      path,
+    const path = put(
+      runs.drills(),
+      `${name}.yaml`,
       `name: ${name}
 title: Something small
 why: It is quick.

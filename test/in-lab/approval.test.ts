@@ -11,6 +11,7 @@ import { eachInLab } from "../e2e/lab-under-test.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 import { onTerminal } from "../e2e/terminal.ts";
+import { put } from "../scratch.ts";
 
 describe("a plan that was approved, in the lab", () => {
   let lab: string;
@@ -76,9 +77,9 @@ describe("a plan that was approved, in the lab", () => {
     const folder = runs.drills();
     const key = makeKey(join(folder, "second"), "id");
     allowSigners(join(folder, "signers"), `second@example.com ${key.publicKey}`);
-    const env = join(folder, "strict.yaml");
-    writeFileSync(
-      env,
+    const env = put(
+      folder,
+      "strict.yaml",
       `${readFileSync(await labEnvironmentFile(lab), "utf8")}\nrequireApproval: { signers: signers }\n`,
     );
     const { stdout } = await expectExit(0, "plan", drill, "--env", env);
@@ -121,22 +122,20 @@ describe("a plan that was approved, in the lab", () => {
   });
 
   /** The lab's environment, with approval required. */
-  const strict = async (rule: string): Promise<string> => {
-    const env = join(runs.drills(), "strict.yaml");
-    writeFileSync(env, `${readFileSync(await labEnvironmentFile(lab), "utf8")}\nrequireApproval: ${rule}\n`);
-    return env;
-  };
+  const strict = async (rule: string): Promise<string> =>
+    put(
+      runs.drills(),
+      "strict.yaml",
+      `${readFileSync(await labEnvironmentFile(lab), "utf8")}\nrequireApproval: ${rule}\n`,
+    );
   /** Runs the command that was printed for the second person. */
   const secondTypes = async (shown: string): Promise<void> => {
     const words = /firedrill (approve [^\r\n;]+)/.exec(shown)![1]!.split(" ");
     const file = /written to (.+)/.exec((await expectExit(0, ...words, "--yes")).stdout)![1]!;
     writeFileSync(file, readFileSync(file, "utf8").replace(/^by: [^@]+/m, "by: second"));
   };
-  const day = (more: string): string => {
-    const file = join(runs.drills(), "gameday.yaml");
-    writeFileSync(file, `name: d\ntitle: A day\ncountdown: 0s\n${more}`);
-    return file;
-  };
+  const day = (more: string): string =>
+    put(runs.drills(), "gameday.yaml", `name: d\ntitle: A day\ncountdown: 0s\n${more}`);
 
   it("is approved on a game day between the plan and the go", async () => {
     const env = await strict("{ folder: approvals }");

@@ -4,9 +4,9 @@ import { labSabotage, labStatus } from "../../lab/index.ts";
 import { accountOf, expectAccount } from "../e2e/account.ts";
 import { expectExit, type RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
-import { eventually } from "../lab/aws/aws-under-test.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
+import { eventually } from "../eventually.ts";
 
 const suspend =
   "id: stop, kind: asg-suspend, at: 0s, for: 3s, processes: [Launch, HealthCheck], select: { role: etcd, zone: eu-west-1a }";

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { members } from "../../lab/index.ts";
 import { startFiredrill, type Ended, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { besideWitness, expectAgreement } from "../witness/beside-witness.ts";
 import { etcdWrites } from "../witness/customers.ts";
+import { put, textAt } from "../scratch.ts";
 
 /** All members, as firedrill may ask any: each learns of the new leader at a different moment. */
 const writes = etcdWrites(members.map(({ clientUrl }) => clientUrl));
@@ -47,11 +46,7 @@ describe("firedrill during, in the lab", function () {
   eachInLab((test) => ({ lab, runs } = test));
   const during = (...args: string[]): ReturnType<typeof besideWitness<Ended>> =>
     besideWitness([writes], () => startFiredrill(["during", "--lab", lab, "--out", runs.path, ...args]).ended, lab);
-  const script = (text: string): string => {
-    const path = join(runs.drills(), "change.mjs");
-    writeFileSync(path, text);
-    return path;
-  };
+  const script = (text: string): string => put(runs.drills(), "change.mjs", text);
 
   it("measures a rolling replacement of etcd by a script, as a witness does", async () => {
     const {
@@ -79,7 +74,7 @@ describe("firedrill during, in the lab", function () {
     expectAgreement(report, "writes", testimony);
     assert.match(report.verdict.headline, /The command failed with exit code 1\.$/);
     assert.match(
-      readFileSync(join(runs.path, report.run.id, "report.xml"), "utf8"),
+      textAt(runs.path, report.run.id, "report.xml"),
       /<testcase name="the command succeeds: [^"]*"[^>]*>\s*<failure message="it failed, with exit code 1"/,
     );
   });

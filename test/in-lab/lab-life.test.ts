@@ -1,17 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  copyFileSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
@@ -24,6 +14,7 @@ import { ordinaryUser } from "../e2e/ordinary-user.ts";
 import { noSharedLab } from "../e2e/shared-lab.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { assertNothingLeft, outside, ticks, tracesOf, type Traces } from "../e2e/traces.ts";
+import { tempFolder, textAt } from "../scratch.ts";
 
 const prefix = `life-${process.pid}`;
 const first = `${prefix}-a`;
@@ -31,8 +22,7 @@ const second = `${prefix}-b`;
 
 describe("a lab's life", () => {
   let before: string[];
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-life-")));
-  after(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
   beforeEach(async () => {
     await noSharedLab();
     before = outside();
@@ -207,9 +197,7 @@ describe("a lab's life", () => {
     try {
       const { stdout } = await user.run("lab", "up", "--lab", first);
       assert.match(stdout, /is ready after/);
-      const pid = Number(
-        /^ {2}pid: (\d+)$/m.exec(readFileSync(join(user.folder, "environments", `lab-${first}.yaml`), "utf8"))?.[1],
-      );
+      const pid = Number(/^ {2}pid: (\d+)$/m.exec(textAt(user.folder, "environments", `lab-${first}.yaml`))?.[1]);
       const traces = tracesOf(pid);
       assert.equal(traces.networks, 10);
       assert.match((await user.run("lab", "exec", "--lab", first, "--", "etcdctl", "put", "a", "b")).stdout, /OK/);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ExpectedError, runDrill } from "../../cli/library.ts";
@@ -8,6 +8,7 @@ import { labEnvironmentFile } from "../../lab/index.ts";
 import { root, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
+import { put, textAt } from "../scratch.ts";
 
 describe("drills from a test suite", () => {
   let lab: string;
@@ -15,22 +16,13 @@ describe("drills from a test suite", () => {
   eachInLab((test) => ({ lab, runs } = test));
 
   it("run as the documentation shows it", async () => {
-    const [, example] = /```js\n([^]*?)```/.exec(readFileSync(join(root, "docs/gate.md"), "utf8"))!;
+    const [, example] = /```js\n([^]*?)```/.exec(textAt(root, "docs/gate.md"))!;
     // Laid out as npm would install it, but with the source instead of the build.
     const library = join(runs.path, "node_modules/firedrill");
     mkdirSync(library, { recursive: true });
-    writeFileSync(
-      join(library, "package.json"),
-      JSON.stringify({ name: "firedrill", type: "module", exports: "./index.js" }),
-    );
-    writeFileSync(
-      join(library, "index.js"),
-      `export * from ${JSON.stringify(pathToFileURL(join(root, "cli/library.ts")).href)};\n`,
-    );
-    writeFileSync(
-      join(runs.path, "resilience.test.mjs"),
-      example!.replace("environments/staging.yaml", await labEnvironmentFile(lab)),
-    );
+    put(library, "package.json", JSON.stringify({ name: "firedrill", type: "module", exports: "./index.js" }));
+    put(library, "index.js", `export * from ${JSON.stringify(pathToFileURL(join(root, "cli/library.ts")).href)};\n`);
+    put(runs.path, "resilience.test.mjs", example!.replace("environments/staging.yaml", await labEnvironmentFile(lab)));
 
     const { status, stdout, stderr } = spawnSync(
       process.execPath,

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { runToVerdict } from "../e2e/run-to-verdict.ts";
+import { put } from "../scratch.ts";
 
 const drill = `name: paused
 title: Pause a follower
@@ -28,8 +28,7 @@ describe("a fault on machines of the lab", function () {
   let paused: string;
   eachInLab((test) => {
     ({ lab, runs } = test);
-    paused = join(runs.drills(), "paused.yaml");
-    writeFileSync(paused, drill);
+    paused = put(runs.drills(), "paused.yaml", drill);
   });
 
   it("runs over SSH, and is undone", async () => {
@@ -42,8 +41,7 @@ describe("a fault on machines of the lab", function () {
       ...(parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object),
       reach: { ssm: {} },
     };
-    const file = join(runs.drills(), "environment.yaml");
-    writeFileSync(file, stringify(environment));
+    const file = put(runs.drills(), "environment.yaml", stringify(environment));
     const running = startFiredrill(["run", paused, "--env", file, "--out", runs.path, "--yes", "--no-watchdog"]);
     await running.says(/process \d+ is stopped/);
     running.child.kill("SIGKILL");

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { appendFileSync, readFileSync } from "node:fs";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { expectEnded, main, RunsFolder, type Ended } from "../e2e/firedrill.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
+import { put } from "../scratch.ts";
 
 const demand = /the next major version of firedrill will refuse drills there/g;
 
@@ -21,8 +21,11 @@ describe("an environment file of the released version, without limits", () => {
   });
   beforeEach(async () => {
     runs = new RunsFolder();
-    environment = join(runs.drills(), "staging.yaml");
-    writeFileSync(environment, readFileSync(await labEnvironmentFile(lab), "utf8").replace(/^enter:\n(?: .*\n)+/m, ""));
+    environment = put(
+      runs.drills(),
+      "staging.yaml",
+      readFileSync(await labEnvironmentFile(lab), "utf8").replace(/^enter:\n(?: .*\n)+/m, ""),
+    );
     drill = writeQuickDrill(runs, "id: f, kind: asg-suspend, for: 1s, select: { role: etcd, pick: 1 }");
   });
   afterEach(() => runs.remove());
@@ -69,8 +72,7 @@ describe("an environment file of the released version, without limits", () => {
     for (const { stdout } of [planned, looked]) {
       assert.equal(warnings(stdout), 1, stdout);
       const proposal = stdout.slice(stdout.indexOf("Add to ")).split("\n").slice(2).join("\n");
-      const file = join(runs.drills(), "bounded.yaml");
-      writeFileSync(file, readFileSync(environment));
+      const file = put(runs.drills(), "bounded.yaml", readFileSync(environment));
       appendFileSync(file, proposal);
       const again = await expectInLab(0, "plan", drill, "--env", file);
       assert.match(again.stdout, /allows it/);

@@ -6,6 +6,7 @@ import { labEnvironmentFile } from "../../lab/index.ts";
 import { startLocalPrometheus, type LocalPrometheus } from "../e2e/local-prometheus.ts";
 import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
+import { put } from "../scratch.ts";
 
 const members = Array.from({ length: 9 }, (_, index) => `peer-${index + 1}.etcd3.eu-west-1.i.lab.example.com:2379`);
 
@@ -23,9 +24,9 @@ describe("a real Prometheus in the lab, which scrapes its etcd", () => {
     const environment = join(runs.drills(), "environment.yaml");
     const own = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object;
     writeFileSync(environment, stringify({ ...own, prometheus: { url: prometheus.url } }));
-    const drill = join(runs.drills(), "by-metrics.yaml");
-    writeFileSync(
-      drill,
+    const drill = put(
+      runs.drills(),
+      "by-metrics.yaml",
       `name: by-metrics
 title: Kill the leader, seen by Prometheus
 why: What people look at during an incident has to tell the same.

@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { labSabotage } from "../../lab/index.ts";
 import { readJournal } from "../../runner/journal/read-journal.ts";
@@ -9,6 +7,7 @@ import { expectExit, type RunsFolder, startFiredrill, type Running } from "../e2
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { all } from "../e2e/sample.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
+import { textAt } from "../scratch.ts";
 
 const isolate = (lasts: string) => `id: alone, kind: instance-isolate, for: ${lasts}, select: { names: [peer-9] }`;
 const suspend = "id: stop, kind: asg-suspend, processes: [Launch], for: 5m, select: { role: etcd, zone: eu-west-1a }";
@@ -43,10 +42,7 @@ describe("the watchdog, in the lab", () => {
     assert.ok((await undone()).every(({ said }) => said.endsWith("(by firedrill watchdog)")));
     await expectAccount(lab, before);
     process.stdout.write(`      all is back ${seconds.toFixed(1)} s after the harness was killed (promised: 10 s)\n`);
-    assert.match(
-      readFileSync(join(runs.newest(), "watchdog.log"), "utf8"),
-      /is gone; undoing alone, stop|is gone; undoing stop, alone/,
-    );
+    assert.match(textAt(runs.newest(), "watchdog.log"), /is gone; undoing alone, stop|is gone; undoing stop, alone/);
     // The lock was released with the leftovers.
     await expectExit(0, "recover", "--lab", lab, "--out", runs.path);
     assert.match((await expectExit(0, "locks", "--lab", lab)).stdout, /^no environment is locked$/m);
@@ -63,7 +59,7 @@ describe("the watchdog, in the lab", () => {
     assert.equal(run.child.signalCode, "SIGKILL");
     await expectAccount(lab, before);
     assert.match(
-      readFileSync(join(runs.newest(), "watchdog.log"), "utf8"),
+      textAt(runs.newest(), "watchdog.log"),
       /has been silent for [\d.]+ s, and a fault is overdue: killing it/,
     );
   });
@@ -100,7 +96,7 @@ describe("the watchdog, in the lab", () => {
       runs.path,
     ]);
     assert.equal((await run.ended).code, 0);
-    assert.equal(readFileSync(join(runs.newest(), "watchdog.log"), "utf8"), "");
+    assert.equal(textAt(runs.newest(), "watchdog.log"), "");
     assert.ok(entries().every((entry) => entry.type !== "note" || !entry.text.includes("watchdog")));
   });
 });

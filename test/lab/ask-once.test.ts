@@ -1,17 +1,13 @@
 import { equal, rejects } from "node:assert/strict";
-import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
-import { createServer, type AddressInfo, type Server } from "node:net";
+import { createServer, type Server } from "node:net";
 import { askOnce } from "../../lab/ask-once.ts";
+import { afterTest, listen } from "../scratch.ts";
 
 describe("the lab's one-off HTTP request", () => {
-  let server: Server | undefined;
-  afterEach(() => server?.close());
-
-  const listening = async (made: Server): Promise<number> => {
-    server = made.listen(0, "127.0.0.1");
-    await once(made, "listening");
-    return (made.address() as AddressInfo).port;
+  const listening = (server: Server): Promise<number> => {
+    afterTest(() => server.close());
+    return listen(server);
   };
   const ask = (port: number, body = "") =>
     askOnce({ host: "127.0.0.1", port, method: "POST", path: "/a?b", headers: { "x-c": "d" }, body, withinMs: 200 });
@@ -43,7 +39,6 @@ describe("the lab's one-off HTTP request", () => {
     ] as const) {
       const port = await listening(createServer((socket) => void (said !== undefined && socket.end(said))));
       await rejects(ask(port), why);
-      server?.close();
     }
   });
 });

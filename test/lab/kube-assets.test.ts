@@ -1,21 +1,20 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { delimiter, join } from "node:path";
 import { LabError } from "../../lab/errors.ts";
 import { checkKubeAssets, findKubeAssets } from "../../lab/host/kube-assets.ts";
 import { kubePrograms, type KubeProgram } from "../../lab/kubernetes/assets/programs.ts";
+import { tempFolder, afterTest, setVariable, listen } from "../scratch.ts";
+import { refusalOf } from "./refusal.ts";
 
 describe("a folder of Kubernetes programs", () => {
   let folder: string;
   beforeEach(() => {
-    folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-assets-")));
+    folder = tempFolder();
     for (const program of kubePrograms) says(program, "Kubernetes v1.33.1");
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const put = (program: KubeProgram, script: string, mode = 0o755): void => {
     rmSync(join(folder, program), { force: true });
@@ -23,16 +22,7 @@ describe("a folder of Kubernetes programs", () => {
   };
   const says = (program: KubeProgram, version: string): void =>
     put(program, `#!/bin/sh\n[ "$*" = --version ] && echo "${version}"\n`);
-  const refusal = (path = folder): string => {
-    try {
-      checkKubeAssets(path);
-    } catch (error) {
-      assert.ok(error instanceof LabError);
-      assert.deepEqual([error.code, error.exitCode], ["bad-assets", 2]);
-      return error.message;
-    }
-    return "nothing to complain of";
-  };
+  const refusal = (path = folder): string => refusalOf(() => checkKubeAssets(path), "bad-assets");
 
   it("is accepted if all three are from one release, with the API server's version", () => {
     assert.deepEqual(checkKubeAssets(folder), { folder, version: "v1.33.1" });
@@ -53,7 +43,7 @@ describe("a folder of Kubernetes programs", () => {
 
   it("may have a scheduler older than its API server", () => {
     says("kube-scheduler", "Kubernetes v1.32.9");
-    assert.equal(refusal(), "nothing to complain of");
+    assert.equal(refusal(), "accepted");
   });
 
   const wrong: [what: string, change: () => void, message: RegExp][] = [
@@ -136,23 +126,21 @@ describe("a folder of Kubernetes programs", () => {
 });
 
 const program = (version: string): string => `#!/bin/sh\necho 'Kubernetes ${version}'\n`;
-const variables = ["XDG_CACHE_HOME", "KUBEBUILDER_ASSETS"] as const;
 
 describe("the programs of Kubernetes, when no folder is named", () => {
-  const before = Object.fromEntries(variables.map((name) => [name, process.env[name]]));
   let folder: string;
   let cache: string;
-  let server: Server;
+  let from: string;
   let said: string[];
   let path: string;
   /** The server's files, by the ends of their paths. */
   let files: Map<string, string>;
 
   beforeEach(async () => {
-    folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-fetch-")));
+    folder = tempFolder();
     cache = join(folder, "firedrill/kubernetes");
-    process.env.XDG_CACHE_HOME = folder;
-    delete process.env.KUBEBUILDER_ASSETS;
+    setVariable("XDG_CACHE_HOME", folder);
+    setVariable("KUBEBUILDER_ASSETS", undefined);
     said = [];
     path = folder;
     files = new Map(
@@ -161,22 +149,15 @@ describe("the programs of Kubernetes, when no folder is named", () => {
         [`${name}.sha512`, `${createHash("sha512").update(program("v1.34.3")).digest("hex")}\n`],
       ]),
     );
-    server = createServer(({ url = "" }, answer) => {
+    const server = createServer(({ url = "" }, answer) => {
       const [, name = ""] = /^\/release\/v1\.34\.3\/bin\/linux\/(?:amd64|arm64)\/([^/]+)$/.exec(url) ?? [];
       const text = files.get(name);
       if (text === undefined) return answer.writeHead(404).end();
       answer.setHeader("content-length", text.length);
       answer.end(text);
-    }).listen(0, "127.0.0.1");
-    await new Promise((resolve) => server.once("listening", resolve));
-  });
-  afterEach(() => {
-    for (const name of variables) {
-      if (before[name] === undefined) delete process.env[name];
-      else process.env[name] = before[name];
-    }
-    server.close();
-    rmSync(folder, { recursive: true });
+    });
+    from = `http://127.0.0.1:${await listen(server)}/release/`;
+    afterTest(() => server.close());
   });
 
   const find = () =>
@@ -184,10 +165,10 @@ describe("the programs of Kubernetes, when no folder is named", () => {
       path,
       say: (line) => said.push(line),
       micromamba: null,
-      from: `http://127.0.0.1:${(server.address() as AddressInfo).port}/release/`,
+      from,
     });
   const programsOf = (version: string): string => {
-    const made = mkdtempSync(join(folder, "programs-"));
+    const made = tempFolder();
     for (const name of kubePrograms) writeFileSync(join(made, name), program(version), { mode: 0o755 });
     return made;
   };

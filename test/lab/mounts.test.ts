@@ -1,22 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { installRoot, librariesOf } from "../../lab/world/mounts.ts";
+import { tempFolder, put } from "../scratch.ts";
 
 describe("the Node that machines run", () => {
   it("brings its own libraries if it has any, and otherwise uses the system's", () => {
-    const home = mkdtempSync(join(tmpdir(), "firedrill-node-"));
-    try {
-      const node = join(home, "bin/node");
-      assert.equal(librariesOf(node), "");
-      mkdirSync(join(home, "lib/node_modules"), { recursive: true });
-      assert.equal(librariesOf(node), "");
-      writeFileSync(join(home, "lib/libnode.so.137"), "");
-      assert.equal(librariesOf(node), join(home, "lib"));
-    } finally {
-      rmSync(home, { recursive: true });
-    }
+    const home = tempFolder();
+    const node = join(home, "bin/node");
+    assert.equal(librariesOf(node), "");
+    mkdirSync(join(home, "lib/node_modules"), { recursive: true });
+    assert.equal(librariesOf(node), "");
+    put(home, "lib/libnode.so.137", "");
+    assert.equal(librariesOf(node), join(home, "lib"));
   });
 });
 

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { LabError, type LabErrorCode } from "../../lab/errors.ts";
 import {
@@ -14,18 +13,13 @@ import {
   type LabEntry,
 } from "../../lab/host/registry.ts";
 import { processRef } from "../../lab/procfs.ts";
+import { tempFolder, put, setVariable } from "../scratch.ts";
 
 describe("the list of labs", () => {
-  const before = process.env.FIREDRILL_RUNTIME_DIR;
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-registry-"));
-    process.env.FIREDRILL_RUNTIME_DIR = folder;
-  });
-  afterEach(() => {
-    rmSync(folder, { recursive: true });
-    if (before === undefined) delete process.env.FIREDRILL_RUNTIME_DIR;
-    else process.env.FIREDRILL_RUNTIME_DIR = before;
+    folder = tempFolder();
+    setVariable("FIREDRILL_RUNTIME_DIR", folder);
   });
 
   const own = processRef(process.pid)!;
@@ -74,8 +68,11 @@ describe("the list of labs", () => {
       [dead, false],
       [own, true],
     ] as const) {
-      const environmentFile = join(folder, "environment.yaml");
-      writeFileSync(environmentFile, `enter: { pid: ${written.pid}, startTime: ${written.startTime} }\n`);
+      const environmentFile = put(
+        folder,
+        "environment.yaml",
+        `enter: { pid: ${written.pid}, startTime: ${written.startTime} }\n`,
+      );
       claim({ ...entry("dead", dead), environmentFile });
       assert.equal(findLab("dead"), undefined);
       assert.equal(existsSync(environmentFile), kept);
@@ -95,10 +92,9 @@ describe("the list of labs", () => {
   });
 
   it("doesn't claim a folder with other contents", () => {
-    mkdirSync(join(folder, "one"));
-    writeFileSync(join(folder, "one", "diary"), "dear");
+    const diary = put(folder, "one/diary", "dear");
     assert.throws(() => claim(entry("one")), refused("taken", /holds something that is not a lab/));
-    assert.ok(existsSync(join(folder, "one", "diary")));
+    assert.ok(existsSync(diary));
   });
 
   it("lists labs despite other files in the folder", () => {

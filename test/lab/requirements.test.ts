@@ -1,26 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { LabError } from "../../lab/errors.ts";
 import { checkEtcd, checkNats, checkRequirements, warningsOf, type System } from "../../lab/host/requirements.ts";
 import { findProgram } from "../../lab/programs.ts";
+import { tempFolder, put } from "../scratch.ts";
+import { refusalOf } from "./refusal.ts";
 
 describe("a lab's system requirements", () => {
   const good: System = { platform: "linux", has: () => true, tryNamespaces: () => undefined, setting: () => undefined };
-  const messageOn = (system: Partial<System>): string => {
-    try {
-      checkRequirements({ ...good, ...system });
-    } catch (error) {
-      assert.ok(error instanceof LabError);
-      assert.equal(error.exitCode, 2);
-      return error.message;
-    }
-    return "nothing to complain of";
-  };
+  const messageOn = (system: Partial<System>): string => refusalOf(() => checkRequirements({ ...good, ...system }));
 
   it("are met by a Linux that has everything", () => {
-    assert.equal(messageOn({}), "nothing to complain of");
+    assert.equal(messageOn({}), "accepted");
   });
 
   it("name each missing package once, on Debian and on Fedora", () => {
@@ -65,25 +56,12 @@ describe("a lab's system requirements", () => {
 
 describe("a program for the lab", () => {
   let folder: string;
-  beforeEach(() => void (folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-etcd-")))));
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => (folder = tempFolder()));
 
-  const put = (name: string, script: string, mode = 0o755): string => {
-    writeFileSync(join(folder, name), script, { mode });
-    return join(folder, name);
-  };
+  const script = (name: string, text: string, mode = 0o755): string => put(folder, name, text, mode);
   const saying = (version: string): string =>
-    put("etcd", `#!/bin/sh\n[ "$*" = --version ] && printf 'etcd Version: ${version}\\nGit SHA: 0\\n'\n`);
-  const refusal = (path: string): string => {
-    try {
-      checkEtcd(path);
-    } catch (error) {
-      assert.ok(error instanceof LabError);
-      assert.deepEqual([error.code, error.exitCode], ["bad-program", 2]);
-      return error.message;
-    }
-    return "nothing to complain of";
-  };
+    script("etcd", `#!/bin/sh\n[ "$*" = --version ] && printf 'etcd Version: ${version}\\nGit SHA: 0\\n'\n`);
+  const refusal = (path: string): string => refusalOf(() => checkEtcd(path), "bad-program");
 
   it("may be the one that is installed", () => {
     const installed = findProgram("etcd")!;
@@ -97,7 +75,7 @@ describe("a program for the lab", () => {
 
   it("brings the etcdctl that is beside it, also beside a link to it", () => {
     saying("3.5.16");
-    const etcdctl = put("etcdctl", "#!/bin/sh\n");
+    const etcdctl = script("etcdctl", "#!/bin/sh\n");
     mkdirSync(join(folder, "links"));
     symlinkSync(join(folder, "etcd"), join(folder, "links/etcd"));
     assert.equal(checkEtcd(join(folder, "etcd")).etcdctl, etcdctl);
@@ -111,14 +89,14 @@ describe("a program for the lab", () => {
       /nope as its etcd: there is no such file\n--etcd takes an etcd 3\.4 or newer/,
     ],
     ["is a folder", () => folder, /: it is not a file; name the program itself\n/],
-    ["is not executable", () => put("etcd", "#!/bin/sh\n", 0o644), /: it is not executable\n/],
+    ["is not executable", () => script("etcd", "#!/bin/sh\n", 0o644), /: it is not executable\n/],
     [
       "is something else",
-      () => put("etcd", '#!/bin/sh\necho "redis 7"\n'),
+      () => script("etcd", '#!/bin/sh\necho "redis 7"\n'),
       /: it is not etcd: its --version printed "redis 7"\n/,
     ],
-    ["says nothing", () => put("etcd", "#!/bin/sh\nexit 3\n"), /--version printed "nothing, and exited with 3"\n/],
-    ["is for another machine", () => put("etcd", "#!/no/such/interpreter\n"), /: it can't be run here: .*ENOENT/],
+    ["says nothing", () => script("etcd", "#!/bin/sh\nexit 3\n"), /--version printed "nothing, and exited with 3"\n/],
+    ["is for another machine", () => script("etcd", "#!/no/such/interpreter\n"), /: it can't be run here: .*ENOENT/],
     ["is too old", () => saying("3.3.27"), /: it is etcd 3\.3\.27, and 3\.4 is the oldest supported\n/],
   ];
   for (const [what, path, says] of wrong) {
@@ -126,7 +104,7 @@ describe("a program for the lab", () => {
   }
 
   it("may be a nats-server", () => {
-    const program = put("nats-server", '#!/bin/sh\n[ "$*" = --version ] && echo "nats-server: v2.15.1"\n');
+    const program = script("nats-server", '#!/bin/sh\n[ "$*" = --version ] && echo "nats-server: v2.15.1"\n');
     assert.equal(checkNats(program), program);
     assert.throws(
       () => checkNats(saying("3.5.16")),
@@ -136,15 +114,8 @@ describe("a program for the lab", () => {
 });
 
 describe("a lab that is up warns", () => {
-  let folder: string;
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-nats-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
-
-  const server = (version: string): string => {
-    const path = join(folder, version);
-    writeFileSync(path, `#!/bin/sh\necho "nats-server: v${version}"\n`, { mode: 0o755 });
-    return path;
-  };
+  const server = (version: string): string =>
+    put(tempFolder(), version, `#!/bin/sh\necho "nats-server: v${version}"\n`, 0o755);
   const whole = { specimen: true, events: true, sshd: "/usr/sbin/sshd", nats: null };
 
   it("of a wall that no drill watches, if its machines have no SSH server", () => {

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
 import { ownRights } from "../../cli/emit/kubernetes.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
+import { root, textAt } from "../scratch.ts";
 
 // oxlint-disable-next-line typescript/no-explicit-any
 type Any = any;
 
-const root = resolve(import.meta.dirname, "../..");
-const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const read = (path: string): string => textAt(root, path);
 /** The usual non-root user of such images, which doesn't exist here. */
 const userId = 65_532;
 

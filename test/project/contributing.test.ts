@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { ROOMS } from "../../scripts/import-rules.ts";
+import { root, put, textAt } from "../scratch.ts";
 import { checkoutWithExamples, guide } from "./guide-examples.ts";
-
-const root = resolve(import.meta.dirname, "../..");
 
 describe("the guide in CONTRIBUTING.md", () => {
   it("lists the rooms from the bottom up, as their doors describe them", () => {
     const rows = [...guide.matchAll(/^\| `([a-z]+)` \| (.*) \|$/gm)].map(([, room, has]) => [room, has]);
     const doors = ROOMS.map((room) => {
-      const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(readFileSync(join(root, "runner", room, "index.ts"), "utf8"))!;
+      const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(textAt(root, "runner", room, "index.ts"))!;
       return [room, /^.*?\.(?= |$)/.exec(comment.replaceAll(/\s+(\* )?/g, " ").trim())![0]];
     });
     assert.deepEqual(rows, doors);
@@ -33,24 +32,21 @@ describe("the guide in CONTRIBUTING.md", () => {
   it("has examples that type-check", function () {
     this.timeout(180_000);
     const { checkout, added } = checkoutWithExamples(["scenarios", "runner", "reports"]);
-    try {
-      // With all that they import, which is a third of the work of checking everything.
-      writeFileSync(
-        join(checkout, "tsconfig.examples.json"),
-        JSON.stringify({
-          extends: "./tsconfig.json",
-          include: [],
-          files: [...added, "runner/platform/clients.ts"],
-        }),
-      );
-      const { status, stdout } = spawnSync(
-        join(root, "node_modules/.bin/tsc"),
-        ["--pretty", "false", "-p", "tsconfig.examples.json"],
-        { cwd: checkout, encoding: "utf8" },
-      );
-      assert.equal(status, 0, stdout);
-    } finally {
-      rmSync(checkout, { recursive: true });
-    }
+    // With all that they import, which is a third of the work of checking everything.
+    put(
+      checkout,
+      "tsconfig.examples.json",
+      JSON.stringify({
+        extends: "./tsconfig.json",
+        include: [],
+        files: [...added, "runner/platform/clients.ts"],
+      }),
+    );
+    const { status, stdout } = spawnSync(
+      join(root, "node_modules/.bin/tsc"),
+      ["--pretty", "false", "-p", "tsconfig.examples.json"],
+      { cwd: checkout, encoding: "utf8" },
+    );
+    assert.equal(status, 0, stdout);
   });
 });

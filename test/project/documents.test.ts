@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { existsSync, globSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, globSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { makeProgram } from "../../cli/program.ts";
 import { sabotages } from "../../lab/sabotage.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
-import { exitCodes, mostSevere } from "../../runner/core/errors.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { createMask, exitCodes, mostSevere } from "../../runner/core/index.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
 import { webhookMessage } from "../../runner/notifying/webhook.ts";
 import { forecastRights } from "../../runner/forecast/index.ts";
@@ -18,8 +17,8 @@ import { loadSuite, suiteDrillSchema, suiteSchema } from "../../scenarios/suite.
 import { loadScenario } from "../../scenarios/load.ts";
 import { faultBase, limitsSchema, probeBase, sloForms } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
+import { root, textAt } from "../scratch.ts";
 
-const root = resolve(import.meta.dirname, "../..");
 const documents = [
   "README.md",
   "CONTRIBUTING.md",
@@ -28,7 +27,14 @@ const documents = [
   "CHANGELOG.md",
   ...globSync("docs/**/*.md", { cwd: root }).sort(),
 ];
-const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const read = (path: string): string => textAt(root, path);
+/** Fails with the names for which it doesn't hold. */
+const assertEach = (names: readonly string[], holds: (name: string) => boolean, where?: string): void =>
+  assert.deepEqual(
+    names.filter((name) => !holds(name)),
+    [],
+    where,
+  );
 const blocks = (path: string, language: string): string[] =>
   [...read(path).matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, "gms"))].map((match) => match[1]!);
 
@@ -79,10 +85,7 @@ describe("the documents", () => {
       const named = [...read(document).matchAll(/npm (?:run (?:-s )?)?(start|test|(?<=run (?:-s )?)[a-z][\w:]*)/g)].map(
         (match) => match[1]!,
       );
-      assert.deepEqual(
-        named.filter((name) => !(name in manifest.scripts)),
-        [],
-      );
+      assertEach(named, (name) => name in manifest.scripts);
     });
 
     it(`${document} shows only commands and options that the command line has`, () => {
@@ -106,10 +109,7 @@ describe("the documents", () => {
 
   it("the README has a link to each page, and shows how a drill is run", () => {
     const linked = linksOf("README.md").map(({ path }) => path);
-    assert.deepEqual(
-      globSync("docs/*.md", { cwd: root }).filter((page) => !linked.includes(page)),
-      [],
-    );
+    assertEach(globSync("docs/*.md", { cwd: root }), (page) => linked.includes(page));
     assert.match(blocks("README.md", "sh")[0]!, /^npm install --global .*\nfiredrill run /);
   });
 
@@ -125,10 +125,7 @@ describe("the documents", () => {
       promises.filter((_, index) => tests[index]!.length === 0),
       [],
     );
-    assert.deepEqual(
-      tests.flat().filter((path) => !existsSync(join(root, path))),
-      [],
-    );
+    assertEach(tests.flat(), (path) => existsSync(join(root, path)));
   });
 
   it("docs/safety.md names no tests that npm test leaves out", () => {
@@ -160,10 +157,7 @@ describe("the documents", () => {
     const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter(
       (key) => !["title", "baseline"].includes(key),
     );
-    assert.deepEqual(
-      keys.filter((key) => !new RegExp(`^ *(?:- )?${key}:`, "m").test(suite!)),
-      [],
-    );
+    assertEach(keys, (key) => new RegExp(`^ *(?:- )?${key}:`, "m").test(suite!));
   });
 
   it("docs/gate.md lists all exit codes, the worst first", () => {
@@ -186,19 +180,12 @@ describe("the documents", () => {
       "docs/forecast.md": forecastRights.iam,
     };
     for (const [page, names] of Object.entries(pages))
-      assert.deepEqual(
-        names.filter((name) => !read(page).includes(`\`${name}`)),
-        [],
-        page,
-      );
+      assertEach(names, (name) => read(page).includes(`\`${name}`), page);
   });
 
   it("docs/drills.md describes every form of SLO", () => {
     const text = read("docs/drills.md");
-    assert.deepEqual(
-      sloForms.filter((form) => !text.includes(`\`${form}`)),
-      [],
-    );
+    assertEach(sloForms, (form) => text.includes(`\`${form}`));
   });
 
   it("docs/faults.md and docs/probes.md have examples that load", async () => {
@@ -224,18 +211,12 @@ describe("the documents", () => {
 
   it("docs/lab.md describes every sabotage", () => {
     const text = read("docs/lab.md");
-    assert.deepEqual(
-      Object.keys(sabotages).filter((name) => !text.includes(`\`${name}`)),
-      [],
-    );
+    assertEach(Object.keys(sabotages), (name) => text.includes(`\`${name}`));
   });
 
   it("docs/gameday.yaml has every key of a game day, and names drills and parameters that exist", async () => {
     const example = parse(read("docs/gameday.yaml")) as object;
-    assert.deepEqual(
-      Object.keys(gamedaySchema.shape).filter((key) => !(key in example)),
-      [],
-    );
+    assertEach(Object.keys(gamedaySchema.shape), (key) => key in example);
     for (const { drill, set = {} } of loadGameday(read("docs/gameday.yaml"), "docs/gameday.yaml").drills!) {
       if (drill === undefined) continue;
       const values = Object.fromEntries(Object.entries(set).map(([name, value]) => [name, String(value)]));

@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
-import { copyFileSync, cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { copyFileSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { put, textAt, root, tempFolder } from "../scratch.ts";
 
-const root = resolve(import.meta.dirname, "../..");
-
-export const guide = readFileSync(join(root, "CONTRIBUTING.md"), "utf8");
+export const guide = textAt(root, "CONTRIBUTING.md");
 
 /**
  * Copies parts of this checkout and adds what the guide shows: its examples, and a new fault.
  *
- * @returns the copy's folder, which the caller removes, and the files that are new in it
+ * @returns the copy's folder, and the files that are new in it
  */
 export function checkoutWithExamples(parts: readonly string[]): { checkout: string; added: readonly string[] } {
-  const checkout = mkdtempSync(join(tmpdir(), "firedrill-examples-"));
+  const checkout = tempFolder();
   for (const part of [...parts, "tsconfig.json", "package.json"])
     cpSync(join(root, part), join(checkout, part), { recursive: true });
   symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
@@ -26,7 +24,7 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
     files.map(({ path }) => path),
     ["runner/platform/vault.ts", "runner/probes/vault-unsealed.ts", "reports/tap.ts"],
   );
-  for (const { path, code } of files) writeFileSync(join(checkout, path), code);
+  for (const { path, code } of files) put(checkout, path, code);
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
     insert(join(checkout, path!), lines!.trimEnd().split("\n"));
   const fault = "runner/faults/brand-new.ts";

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
 import { checkImports } from "../../scripts/import-rules.ts";
 import { readImports } from "../../scripts/read-imports.ts";
 import { readSentences } from "../../scripts/read-sentences.ts";
+import { tempFolder, put } from "../scratch.ts";
 
 describe("the import-direction check", () => {
   const check = (sources: Record<string, string>): string[] =>
@@ -251,19 +249,16 @@ describe("the import-direction check", () => {
   });
 
   it("exits with 1 and the reason for a checkout that breaks a rule", () => {
-    const checkout = mkdtempSync(join(tmpdir(), "firedrill-imports-"));
-    try {
-      const write = (path: string, text: string): void => {
-        mkdirSync(dirname(join(checkout, path)), { recursive: true });
-        writeFileSync(join(checkout, path), text);
-      };
-      write("package.json", "{}");
-      write("reports/html.ts", `import { judge } from '../runner/judging/index.ts';\nexport const html = judge;\n`);
-      const run = spawnSync(process.execPath, ["scripts/check-imports.ts", checkout], { encoding: "utf8" });
-      assert.match(run.stderr, /^reports\/html\.ts:1 reports\/ may only "import type"/m);
-      assert.equal(run.status, 1);
-    } finally {
-      rmSync(checkout, { recursive: true });
-    }
+    const checkout = tempFolder();
+
+    put(checkout, "package.json", "{}");
+    put(
+      checkout,
+      "reports/html.ts",
+      `import { judge } from '../runner/judging/index.ts';\nexport const html = judge;\n`,
+    );
+    const run = spawnSync(process.execPath, ["scripts/check-imports.ts", checkout], { encoding: "utf8" });
+    assert.match(run.stderr, /^reports\/html\.ts:1 reports\/ may only "import type"/m);
+    assert.equal(run.status, 1);
   });
 });

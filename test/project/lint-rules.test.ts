@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { copyFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { root, tempFolder, put } from "../scratch.ts";
 
 /** A line that must fail, its file, and the rule that must catch it. */
 const bad: [what: string, path: string, code: string, rule: string][] = [
@@ -124,34 +124,26 @@ const good: [what: string, path: string, code: string][] = [
 describe("the linter", function () {
   this.timeout(120_000);
 
-  const root = resolve(import.meta.dirname, "../..");
   let rulesByFile: Map<string, string[]>;
 
   before(() => {
-    const checkout = mkdtempSync(join(tmpdir(), "firedrill-lint-"));
-    try {
-      for (const name of [".oxlintrc.json", "tsconfig.json", "package.json"])
-        copyFileSync(join(root, name), join(checkout, name));
-      symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
-      for (const [, path, code] of [...bad, ...good]) {
-        mkdirSync(dirname(join(checkout, path)), { recursive: true });
-        writeFileSync(join(checkout, path), `${code}\n`);
-      }
-      const oxlint = spawnSync(join(root, "node_modules/.bin/oxlint"), ["--format=json"], {
-        cwd: checkout,
-        encoding: "utf8",
-      });
-      assert.equal(oxlint.status, 1, oxlint.stderr);
-      const { diagnostics } = JSON.parse(oxlint.stdout) as { diagnostics: { filename: string; code: string }[] };
-      rulesByFile = new Map(
-        [...Map.groupBy(diagnostics, ({ filename }) => filename)].map(([file, found]) => [
-          file,
-          found.map(({ code }) => code),
-        ]),
-      );
-    } finally {
-      rmSync(checkout, { recursive: true });
-    }
+    const checkout = tempFolder();
+    for (const name of [".oxlintrc.json", "tsconfig.json", "package.json"])
+      copyFileSync(join(root, name), join(checkout, name));
+    symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
+    for (const [, path, code] of [...bad, ...good]) put(checkout, path, `${code}\n`);
+    const oxlint = spawnSync(join(root, "node_modules/.bin/oxlint"), ["--format=json"], {
+      cwd: checkout,
+      encoding: "utf8",
+    });
+    assert.equal(oxlint.status, 1, oxlint.stderr);
+    const { diagnostics } = JSON.parse(oxlint.stdout) as { diagnostics: { filename: string; code: string }[] };
+    rulesByFile = new Map(
+      [...Map.groupBy(diagnostics, ({ filename }) => filename)].map(([file, found]) => [
+        file,
+        found.map(({ code }) => code),
+      ]),
+    );
   });
 
   for (const [what, path, , rule] of bad) {

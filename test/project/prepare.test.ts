@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { cpSync, existsSync } from "node:fs";
+import { join } from "node:path";
+import { tempFolder, put, root } from "../scratch.ts";
 
 describe("what npm runs after an install", () => {
   let folder: string;
   beforeEach(() => {
-    folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-prepare-")));
-    cpSync(resolve(import.meta.dirname, "../../scripts/prepare.sh"), join(folder, "checkout/scripts/prepare.sh"));
-    mkdirSync(join(folder, "bin"));
-    writeFileSync(join(folder, "bin/npm"), `#!/bin/sh\necho "$*" > ${folder}/called\n`);
-    chmodSync(join(folder, "bin/npm"), 0o755);
+    folder = tempFolder();
+    cpSync(join(root, "scripts/prepare.sh"), join(folder, "checkout/scripts/prepare.sh"));
+
+    put(folder, "bin/npm", `#!/bin/sh\necho "$*" > ${folder}/called\n`, 0o755);
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const builds = (calledIn: string, variables: NodeJS.ProcessEnv = {}): boolean => {
     const env = {

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync } from "node:fs";
+import { root, textAt } from "../scratch.ts";
 
-const root = join(import.meta.dirname, "../..");
 const makes =
   /(?<!async )\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*"r")[^)]/;
 /** Calls that create no files, or none for a run. */
@@ -17,7 +16,7 @@ const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = 
 ];
 
 const found = globSync("{cli,runner}/**/*.ts", { cwd: root }).flatMap((file) => {
-  const text = readFileSync(join(root, file), "utf8");
+  const text = textAt(root, file);
   if (!/from "node:fs(\/promises)?"/.test(text)) return [];
   // A call whose options begin on its first line continues on the next.
   return text.split("\n").flatMap((first, index, all) => {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { hostname, tmpdir, userInfo } from "node:os";
-import { join, resolve } from "node:path";
+import { cpSync, mkdirSync } from "node:fs";
+import { hostname, userInfo } from "node:os";
+import { join } from "node:path";
 import { softwareBill } from "../../scripts/build/sbom.ts";
+import { root, tempFolder, textAt } from "../scratch.ts";
 
-const root = resolve(import.meta.dirname, "../..");
 const installed = "node_modules/.package-lock.json";
-const { packages } = JSON.parse(readFileSync(join(root, installed), "utf8")) as {
+const { packages } = JSON.parse(textAt(root, installed)) as {
   packages: Record<string, { version: string; integrity: string }>;
 };
 
@@ -53,14 +53,10 @@ describe("the software bill of materials", () => {
   });
 
   it("is reproducible, and reveals nothing about the machine", () => {
-    const folder = mkdtempSync(join(tmpdir(), "elsewhere-"));
-    try {
-      mkdirSync(join(folder, "node_modules"));
-      for (const file of ["package.json", installed]) cpSync(join(root, file), join(folder, file));
-      assert.equal(softwareBill(folder, parts), text);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = tempFolder();
+    mkdirSync(join(folder, "node_modules"));
+    for (const file of ["package.json", installed]) cpSync(join(root, file), join(folder, file));
+    assert.equal(softwareBill(folder, parts), text);
     for (const own of [root, hostname(), `/${userInfo().username}/`, "registry", "timestamp"])
       assert.ok(!text.includes(own), own);
     assert.deepEqual([...new Set(text.match(/https?:\/\/[^/"]+/g))], ["http://cyclonedx.org"]);

@@ -1,22 +1,18 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import {
-  chmodSync,
   copyFileSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   readdirSync,
   rmSync,
   symlinkSync,
   utimesSync,
-  writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
+import { root, tempFolder, put, textAt } from "../scratch.ts";
 
-const root = resolve(import.meta.dirname, "../..");
 const labCommands = ["etcd", "nft", "ip", "unshare", "nsenter"];
 const newerSuites = ["bookworm", "trixie", "sid"];
 const testCommands = [
@@ -33,27 +29,14 @@ const testCommands = [
   "kubectl",
 ];
 
-/** A checkout with only the set-up script, on a machine with only the commands that a test gives it. */
-interface Machine {
-  setUp(purpose?: string): { status: number | null; said: string };
-  /** Puts a shell script on the machine's PATH. */
-  has(command: string, script?: string): void;
-  /** Calls of the fake commands so far, one line each. */
-  calls(): string[];
-  /** As after a pull that brought a new lock file. */
-  makePackagesOlder(): void;
-  checkout: string;
-}
-
 describe("the set-up script", () => {
-  let machine: Machine;
+  let machine: ReturnType<typeof makeMachine>;
   beforeEach(() => {
     machine = makeMachine();
   });
-  afterEach(() => rmSync(machine.checkout, { recursive: true }));
 
   it("says and does nothing when nothing is missing", () => {
-    [...labCommands, ...testCommands].forEach((command) => machine.has(command));
+    machine.hasAll(...labCommands, ...testCommands);
     assert.deepEqual(machine.setUp(), { status: 0, said: "" });
     assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
     assert.deepEqual(machine.calls(), []);
@@ -86,7 +69,7 @@ describe("the set-up script", () => {
 
   it("installs only what is missing with apt, as root", () => {
     machine.has("id", "echo 0");
-    labCommands.filter((command) => command !== "etcd").forEach((command) => machine.has(command));
+    machine.hasAll(...labCommands.filter((command) => command !== "etcd"));
     machine.has("apt-get", installs("etcd"));
     const { status, said } = machine.setUp();
     assert.equal(status, 0, said);
@@ -97,7 +80,7 @@ describe("the set-up script", () => {
 
   it("updates the package lists if they are too old", () => {
     machine.has("id", "echo 0");
-    labCommands.filter((command) => command !== "etcd").forEach((command) => machine.has(command));
+    machine.hasAll(...labCommands.filter((command) => command !== "etcd"));
     machine.has(
       "apt-get",
       `case "$*" in update*) touch updated ;; *) [ -f updated ] || exit 100; ${installs("etcd")} ;; esac`,
@@ -126,7 +109,7 @@ describe("the set-up script", () => {
     esac`;
     beforeEach(() => {
       machine.has("id", "echo 1000");
-      [...labCommands, ...testCommands].forEach((command) => machine.has(command));
+      machine.hasAll(...labCommands, ...testCommands);
       rmSync(join(machine.checkout, "test/programs/sid"), { recursive: true });
     });
 
@@ -143,7 +126,7 @@ describe("the set-up script", () => {
         "kubectl.deb",
         "nats-server.deb",
       ]);
-      const told = readFileSync(join(machine.checkout, "updated"), "utf8");
+      const told = textAt(machine.checkout, "updated");
       assert.match(told, /^deb (\[signed-by=\S+\] )?http:\/\/mirror\.test\/debian\/ sid main$/m);
       for (const own of ["Dir::State::lists", "Dir::Cache", "Dir::Etc::sourcelist"])
         assert.match(told, new RegExp(`^${own} "/tmp/`, "m"));
@@ -177,7 +160,7 @@ describe("the set-up script", () => {
   });
 
   it("installs npm packages when the lock file is newer than they are", () => {
-    labCommands.forEach((command) => machine.has(command));
+    machine.hasAll(...labCommands);
     machine.has("npm", "touch node_modules/.package-lock.json");
     machine.makePackagesOlder();
     assert.equal(machine.setUp().status, 0);
@@ -189,7 +172,7 @@ describe("the set-up script", () => {
   });
 
   it("leaves development-only packages to npm test", () => {
-    [...labCommands, ...testCommands].forEach((command) => machine.has(command));
+    machine.hasAll(...labCommands, ...testCommands);
     machine.has(
       "npm",
       'case "$*" in *--workspaces=false*) ;; *) touch node_modules/.bin/mocha ;; esac; touch node_modules/.package-lock.json',
@@ -210,7 +193,7 @@ describe("the set-up script", () => {
     const fetchesNode = `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`;
     const tooOld = "firedrill needs a newer Node than 20.20.2; use 22.19 or newer";
     beforeEach(() => {
-      labCommands.forEach((command) => machine.has(command));
+      machine.hasAll(...labCommands);
       machine.has("node", `echo '${tooOld}; in a checkout: npm run -s firedrill -- …' >&2; exit 2`);
     });
 
@@ -229,7 +212,7 @@ describe("the set-up script", () => {
     });
 
     it("fetches one before npm run firedrill, too, which installs nothing else", () => {
-      const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+      const { scripts } = JSON.parse(textAt(root, "package.json")) as {
         scripts: Record<string, string>;
       };
       assert.equal(scripts["prefiredrill"], "sh scripts/setup.sh node");
@@ -258,7 +241,7 @@ describe("the set-up script", () => {
   });
 
   it("installs npm packages when an install was cut short", () => {
-    labCommands.forEach((command) => machine.has(command));
+    machine.hasAll(...labCommands);
     machine.has("npm", 'echo "no network" >&2; exit 1');
     rmSync(join(machine.checkout, "node_modules/.package-lock.json"));
     const { status, said } = machine.setUp();
@@ -272,17 +255,18 @@ function installs(command: string): string {
   return `printf '#!/bin/sh\\n' >bin/${command}; chmod +x bin/${command}`;
 }
 
-function makeMachine(): Machine {
-  const checkout = mkdtempSync(join(tmpdir(), "firedrill-setup-"));
+/** A checkout with only the set-up script, on a machine with only the commands that a test gives it. */
+function makeMachine() {
+  const checkout = tempFolder();
   const bin = join(checkout, "bin");
   const callsFile = join(checkout, "calls");
   for (const folder of ["bin", "scripts", "node_modules/.bin"]) mkdirSync(join(checkout, folder), { recursive: true });
   for (const script of ["setup.sh", "newer-programs.sh"])
     copyFileSync(join(root, "scripts", script), join(checkout, "scripts", script));
   for (const suite of newerSuites) mkdirSync(join(checkout, "test/programs", suite, "usr/bin"), { recursive: true });
-  writeFileSync(join(checkout, "package-lock.json"), "{}");
-  writeFileSync(join(checkout, "node_modules/.package-lock.json"), "{}");
-  writeFileSync(join(checkout, "node_modules/.bin/mocha"), "");
+  put(checkout, "package-lock.json", "{}");
+  put(checkout, "node_modules/.package-lock.json", "{}");
+  put(checkout, "node_modules/.bin/mocha", "");
   for (const tool of [
     "cat",
     "chmod",
@@ -301,10 +285,10 @@ function makeMachine(): Machine {
     const path = ["/usr/bin", "/bin"].map((folder) => join(folder, tool)).find((candidate) => existsSync(candidate));
     symlinkSync(path!, join(bin, tool));
   }
+  /** Puts a shell script on the machine's PATH. */
   const has = (command: string, script = ""): void => {
     const record = ["id", "node", "systemctl"].includes(command) ? "" : `echo "${command} $*" >>'${callsFile}'\n`;
-    writeFileSync(join(bin, command), `#!/bin/sh\n${record}${script}\n`);
-    chmodSync(join(bin, command), 0o755);
+    put(bin, command, `#!/bin/sh\n${record}${script}\n`, 0o755);
   };
   // As root with systemd the script calls systemctl, which must not be the real one.
   has("systemctl");
@@ -312,7 +296,8 @@ function makeMachine(): Machine {
   return {
     checkout,
     has,
-    setUp(purpose) {
+    hasAll: (...commands: string[]) => commands.forEach((command) => has(command)),
+    setUp(purpose?: string) {
       const args = ["scripts/setup.sh", ...(purpose === undefined ? [] : [purpose])];
       const { status, stdout, stderr } = spawnSync("/bin/sh", args, {
         cwd: checkout,
@@ -321,7 +306,9 @@ function makeMachine(): Machine {
       });
       return { status, said: stdout + stderr };
     },
+    /** Calls of the fake commands so far, one line each. */
     calls: () => (existsSync(callsFile) ? readFileSync(callsFile, "utf8").trimEnd().split("\n") : []),
+    /** As after a pull that brought a new lock file. */
     makePackagesOlder: () => utimesSync(join(checkout, "node_modules/.package-lock.json"), 1, 1),
   };
 }

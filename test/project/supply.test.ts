@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { root, textAt } from "../scratch.ts";
 
-const root = resolve(import.meta.dirname, "../..");
-const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+const { version } = JSON.parse(textAt(root, "package.json")) as { version: string };
 const files = globSync("deploy/**/*", { cwd: root, withFileTypes: true })
   .filter((entry) => entry.isFile())
   .map((entry) => join(entry.parentPath, entry.name));
@@ -54,7 +54,7 @@ describe("what templates and manifests fetch", () => {
   });
 
   it("runs no install script", () => {
-    const { allowScripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+    const { allowScripts } = JSON.parse(textAt(root, "package.json")) as {
       allowScripts: Record<string, boolean>;
     };
     assert.deepEqual(

@@ -331,3 +331,18 @@ const fixed = new Set([
   "facet",
   "during",
 ]);
+
+/** Control characters but the line feed, and those that are invisible or reorder text. */
+// oxlint-disable-next-line no-control-regex -- control characters are what this is about
+export const invisible = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/;
+
+/** The tags of a page, without the values of their attributes. */
+export function shapeOf(page: string): string {
+  return [...page.matchAll(/<[^>]*>/g)].map(([tag]) => tag.replaceAll(/"[^"]*"/g, '""')).join("\n");
+}
+
+/** The numbers of columns that the Markdown tables in a text have. */
+export function columnCounts(markdown: string): number[] {
+  const rows = markdown.split("\n").filter((line) => line.startsWith("| "));
+  return [...new Set(rows.map((row) => row.split("|").length - 2))].sort((a, b) => a - b);
+}

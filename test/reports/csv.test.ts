@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import csv from "../../reports/csv.ts";
-import type { Entry } from "../../runner/journal/entries.ts";
 import type { JudgedObservation } from "../../runner/judging/judged-run.ts";
-import { judge } from "../judged.ts";
+import { judge, savedEntries } from "../judged.ts";
 import { answers, JournalBuilder } from "../runner/journal-builder.ts";
 import { hostileTexts } from "./any-run.ts";
 import { heldRun } from "./sample-runs.ts";
@@ -37,13 +35,7 @@ const one: JudgedObservation = {
 
 describe("the CSV report", () => {
   it("has a line per observation, in time order", () => {
-    const entries = readFileSync(
-      new URL("../released/stored/etcd-zone-plus-one/journal.ndjson", import.meta.url),
-      "utf8",
-    )
-      .split("\n")
-      .filter(Boolean)
-      .map((line) => JSON.parse(line) as Entry);
+    const entries = savedEntries("released/stored/etcd-zone-plus-one/journal.ndjson");
     const recorded = entries.flatMap((entry) => (entry.type === "observations" ? entry.raw : []));
     const rows = read(csv.render(judge(entries, { observations: true })));
     assert.equal(rows.length, recorded.length);

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
-import { loadFormats } from "../../reports/format.ts";
-import type { Style } from "../../reports/format.ts";
+import { loadFormats, type Style } from "../../reports/format.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { hostileTexts, runFullOf } from "./any-run.ts";
+import { columnCounts, hostileTexts, runFullOf, shapeOf } from "./any-run.ts";
 import { abortedRun, brokenRun, heldRun, requestsRun, sampleRuns, unfinishedRun } from "./sample-runs.ts";
 
 const formats = await loadFormats();
@@ -30,9 +29,7 @@ describe("reports of the sample runs", () => {
         [],
       );
     });
-  }
 
-  for (const [name, run] of Object.entries(sampleRuns)) {
     it(`have the verdict and a row for each SLO, fault and recovery, as text and Markdown: ${name}`, () => {
       for (const format of ["text", "markdown"]) {
         const lines = render(format, run).replaceAll("\\", "").split("\n");
@@ -122,12 +119,7 @@ describe("the Markdown report", () => {
         string,
       ];
       assert.doesNotMatch(markdown, /<(?!\/?(?:details|summary|code)>)[a-z/!]/i);
-      const rows = markdown.split("\n").filter((line) => line.startsWith("| "));
-      const columns = new Set(rows.map((row) => row.split("|").length));
-      assert.deepEqual(
-        [...columns].sort((left, right) => left - right),
-        [7, 8, 9],
-      );
+      assert.deepEqual(columnCounts(markdown), [5, 6, 7]);
       assert.doesNotMatch(markdown, /^- and a list|^# a heading|(?<!\\)!\[|@everyone/m);
       assert.match(command, /^(`{3,})sh\n.*\n\1\n$/);
     }
@@ -142,31 +134,21 @@ describe("the Markdown report", () => {
   it("fits in a pull request comment, however long the run", () => {
     const many = <T>(items: readonly T[]): T[] =>
       Array.from({ length: 400 }, (_, index) => items[index % items.length]!);
-    const long = "x<|".repeat(500);
-    const huge: JudgedRun = {
-      ...runFullOf(long),
-      slos: many(runFullOf(long).slos),
-      faults: many(runFullOf(long).faults),
-      waterfall: many(runFullOf(long).waterfall),
-      notes: many(runFullOf(long).notes),
-    };
-    const plain: JudgedRun = {
-      ...heldRun,
-      slos: many(heldRun.slos),
-      faults: many(abortedRun.faults),
-      waterfall: many(heldRun.waterfall),
-      notes: many(heldRun.notes),
-    };
-    const mentions = runFullOf("@".repeat(500));
+    const enlarged = (run: JudgedRun, faults = run.faults): JudgedRun => ({
+      ...run,
+      slos: many(run.slos),
+      faults: many(faults),
+      waterfall: many(run.waterfall),
+      notes: many(run.notes),
+    });
+    const mentions = (run: JudgedRun): JudgedRun => runFullOf("@".repeat(500), run);
+    const huge = enlarged(runFullOf("x<|".repeat(500)));
+    const plain = enlarged(heldRun, abortedRun.faults);
     const worst: JudgedRun = {
-      ...mentions,
-      slos: many(mentions.slos),
-      faults: many(runFullOf("@".repeat(500), abortedRun).faults),
-      waterfall: many(mentions.waterfall),
-      notes: many(mentions.notes),
-      loads: many(runFullOf("@".repeat(500), requestsRun).loads!),
-      changes: many(runFullOf("@".repeat(500), abortedRun).changes!),
-      probes: many(runFullOf("@".repeat(500), requestsRun).probes),
+      ...enlarged(mentions(heldRun), mentions(abortedRun).faults),
+      loads: many(mentions(requestsRun).loads!),
+      changes: many(mentions(abortedRun).changes!),
+      probes: many(mentions(requestsRun).probes),
     };
     assert.match(
       render("markdown", worst),
@@ -233,12 +215,7 @@ describe("the text on the terminal", () => {
 describe("the HTML report", () => {
   it("lets no text become an element or leave its attribute", () => {
     // The script is our own, and contains < and >.
-    const tags = (page: string): string[] =>
-      [...page.replaceAll(/(<script[^>]*>)[^]*?(<\/script>)/g, "$1$2").matchAll(/<[^>]*>/g)].map((match) => match[0]);
-    const shape = (page: string): string =>
-      tags(page)
-        .map((tag) => tag.replaceAll(/"[^"]*"/g, '""'))
-        .join("\n");
+    const shape = (page: string): string => shapeOf(page.replaceAll(/(<script[^>]*>)[^]*?(<\/script>)/g, "$1$2"));
     for (const run of [heldRun, requestsRun]) {
       const expected = shape(render("html", runFullOf("plain", run)));
       for (const hostile of hostileTexts.filter((text) => text !== ""))

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { gateJunit } from "../../reports/gate/junit.ts";
@@ -9,26 +7,19 @@ import { endedLine, gateText } from "../../reports/gate/text.ts";
 import junit from "../../reports/junit.ts";
 import type { GateResult } from "../../runner/campaigns/gate/result.ts";
 import { endedRun, gateDrill, gateResult, judgedRun } from "../runner/campaigns/gate/sample-gate.ts";
-import { hostileTexts, runFullOf } from "./any-run.ts";
+import { tempFolder, put } from "../scratch.ts";
+import { columnCounts, hostileTexts, invisible, runFullOf } from "./any-run.ts";
 import { brokenRun, heldRun, requestsRun, sampleRuns } from "./sample-runs.ts";
 
 function assertValid(documents: readonly string[]): void {
-  const folder = mkdtempSync(join(tmpdir(), "firedrill-junit-"));
-  try {
-    const files = documents.map((document, index) => {
-      const file = join(folder, `${index}.xml`);
-      writeFileSync(file, document);
-      return file;
-    });
-    const { status, stderr } = spawnSync(
-      "xmllint",
-      ["--nonet", "--noout", "--schema", join(import.meta.dirname, "junit.xsd"), ...files],
-      { encoding: "utf8" },
-    );
-    assert.equal(status, 0, stderr);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = tempFolder();
+  const files = documents.map((document, index) => put(folder, `${index}.xml`, document));
+  const { status, stderr } = spawnSync(
+    "xmllint",
+    ["--nonet", "--noout", "--schema", join(import.meta.dirname, "junit.xsd"), ...files],
+    { encoding: "utf8" },
+  );
+  assert.equal(status, 0, stderr);
 }
 
 const leader = gateDrill("leader", {
@@ -187,11 +178,7 @@ describe("a gate on the terminal", () => {
 
   it("shows no invisible or bidirectional character", () => {
     for (const hostile of hostileTexts)
-      assert.doesNotMatch(
-        gateText(fullOf(hostile)) + stepSummary(fullOf(hostile)),
-        // oxlint-disable-next-line no-control-regex -- control characters are what this is about
-        /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/,
-      );
+      assert.doesNotMatch(gateText(fullOf(hostile)) + stepSummary(fullOf(hostile)), invisible);
   });
 });
 
@@ -247,14 +234,7 @@ describe("a gate on GitHub", () => {
     assert.match(text, /\| ✗ slower \| zone \| writes are back \\\(recovery\\\) \|/);
     for (const hostile of hostileTexts) {
       const summary = stepSummary(fullOf(hostile));
-      const columns = summary
-        .split("\n")
-        .filter((line) => line.startsWith("| "))
-        .map((line) => line.split("|").length);
-      assert.deepEqual(
-        [...new Set(columns)].sort((left, right) => left - right),
-        [6, 8],
-      );
+      assert.deepEqual(columnCounts(summary), [4, 6]);
       assert.doesNotMatch(summary, /<(?!\/?code>)[a-z/!]/i);
     }
   });

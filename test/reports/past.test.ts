@@ -4,10 +4,9 @@ import { historyText } from "../../reports/past/history-text.ts";
 import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
-import { compareRuns } from "../../runner/campaigns/past/compare.ts";
-import { listingOf, trendOf, type Listing, type RunSummary } from "../../runner/campaigns/past/summary.ts";
+import { compareRuns, listingOf, trendOf, type Listing, type RunSummary } from "../../runner/campaigns/index.ts";
 import { repeats, summed } from "../runner/campaigns/past/many-runs.ts";
-import { hostileTexts } from "./any-run.ts";
+import { columnCounts, hostileTexts, invisible, shapeOf } from "./any-run.ts";
 
 function listing(runs: readonly RunSummary[], odd: Listing["odd"] = []): Listing {
   return listingOf(
@@ -148,18 +147,12 @@ describe("reports on many runs", () => {
   });
 
   it("let no text become an element, move the cursor or leave its cell", () => {
-    const shape = (page: string): string =>
-      [...page.matchAll(/<[^>]*>/g)].map(([tag]) => tag.replaceAll(/"[^"]*"/g, '""')).join("\n");
-    const plain = pages([full("plain")]).map(shape);
+    const plain = pages([full("plain")]).map(shapeOf);
     for (const hostile of hostileTexts.filter((text) => text !== "" && text.isWellFormed())) {
-      assert.deepEqual(pages([full(hostile)]).map(shape), plain);
-      for (const text of texts([full(hostile)]))
-        // oxlint-disable-next-line no-control-regex -- control characters are what this is about
-        assert.doesNotMatch(text, /[\u0000-\u0009\u000b-\u001f\u202a-\u202e\u2066-\u2069]/);
-      const rows = comparisonMarkdown(compareRuns([{ name: hostile, runs: [full(hostile)] }])[0]!)
-        .split("\n")
-        .filter((line) => line.startsWith("| "));
-      assert.equal(new Set(rows.map((line) => line.split("|").length)).size, 1);
+      assert.deepEqual(pages([full(hostile)]).map(shapeOf), plain);
+      for (const text of texts([full(hostile)])) assert.doesNotMatch(text, invisible);
+      const markdown = comparisonMarkdown(compareRuns([{ name: hostile, runs: [full(hostile)] }])[0]!);
+      assert.equal(columnCounts(markdown).length, 1);
     }
   });
 });

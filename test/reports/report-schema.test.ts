@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import fc from "fast-check";
 import json from "../../reports/json.ts";
-import type { Entry } from "../../runner/journal/entries.ts";
-import { judge } from "../judged.ts";
+import { judge, savedEntries } from "../judged.ts";
 import { violations } from "../scenarios/json-schema-validator.ts";
 import { shippedSchema } from "../shipped-schema.ts";
 import { anyRun } from "./any-run.ts";
@@ -33,13 +32,9 @@ describe("the JSON Schema of report.json", () => {
       assert.deepEqual(violations(strictly, JSON.parse(json.render(run))), []));
   }
 
-  const folder = new URL("../journals/", import.meta.url);
-  for (const file of readdirSync(folder).filter((name) => name.endsWith(".ndjson"))) {
+  for (const file of readdirSync(new URL("../journals/", import.meta.url)).filter((name) => name.endsWith(".ndjson"))) {
     it(`describes every key of the report of a saved journal: ${file}`, () => {
-      const entries = readFileSync(new URL(file, folder), "utf8")
-        .split("\n")
-        .filter(Boolean)
-        .map((line) => JSON.parse(line) as Entry);
+      const entries = savedEntries(`journals/${file}`);
       assert.deepEqual(violations(strictly, JSON.parse(json.render(judge(entries)))), []);
     });
   }

@@ -1,7 +1,5 @@
-import { readFileSync } from "node:fs";
-import type { Entry } from "../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { judge } from "../judged.ts";
+import { judge, savedEntries } from "../judged.ts";
 import { brokenRun } from "./sample/broken.ts";
 import { abortedRun, noBaselineRun, unfinishedRun } from "./sample/early-ends.ts";
 import { heldRun } from "./sample/held.ts";
@@ -10,13 +8,7 @@ import { requestsRun } from "./sample/requests.ts";
 export { abortedRun, brokenRun, heldRun, noBaselineRun, requestsRun, unfinishedRun };
 
 /** A node of Kubernetes with its pods, lost in the lab. */
-const nodeLossRun = judge(
-  readFileSync(new URL("../journals/node-loss.ndjson", import.meta.url), "utf8")
-    .split("\n")
-    .filter(Boolean)
-    .map((line) => JSON.parse(line) as Entry),
-  { observations: true },
-);
+const nodeLossRun = judge(savedEntries("journals/node-loss.ndjson"), { observations: true });
 
 export const sampleRuns: Readonly<Record<string, JudgedRun>> = {
   held: heldRun,

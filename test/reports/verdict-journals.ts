@@ -1,6 +1,5 @@
 import type { Target } from "../../runner/core/shapes.ts";
-import type { Entry, Outcome, RawObservation } from "../../runner/journal/entries.ts";
-import type { Ending } from "../../runner/journal/run-facts.ts";
+import type { Ending, Entry, Outcome, RawObservation } from "../../runner/journal/index.ts";
 import { answers, drill, instance, JournalBuilder } from "../runner/journal-builder.ts";
 
 const fine = answers(-5_000, 10_000);
@@ -30,6 +29,10 @@ function cutOff(): JournalBuilder {
   return new JournalBuilder()
     .fault(0, "zone", [{ ...instance(3), survives: true }], {}, "zone-partition")
     .observe("writes", fine);
+}
+
+function undone(journal: JournalBuilder, more: object = {}): JournalBuilder {
+  return journal.add(5_000, "fault.undone", { fault: "zone", verified: true, said: "restored", ...more });
 }
 
 function ended(journal: JournalBuilder, outcome?: Outcome, reason?: string, missing?: string[]): Entry[] {
@@ -149,14 +152,7 @@ export const verdictJournals = {
   "inconclusive: something is not back": ended(memberLost(fine), "finished", "", [
     "group peer-3 has 0 of 1 machine in service",
   ]),
-  "inconclusive: others changed something": ended(
-    cutOff().add(5_000, "fault.undone", {
-      fault: "zone",
-      verified: true,
-      said: "restored",
-      notAsBefore: ["subnet-0b1c2d was deleted"],
-    }),
-  ),
+  "inconclusive: others changed something": ended(undone(cutOff(), { notAsBefore: ["subnet-0b1c2d was deleted"] })),
   "inconclusive: a gap in the journal": ended(memberLost(fine)).filter(({ seq }) => seq !== 1),
   "inconclusive: the run was killed": cutOff().entries,
   "inconclusive: no steady baseline": endedFor(new JournalBuilder(), "no-baseline", {
@@ -165,11 +161,7 @@ export const verdictJournals = {
     withinMs: 60_000,
     troubles: [refused],
   }),
-  "inconclusive: undone by somebody else": ended(
-    cutOff().add(5_000, "fault.undone", { fault: "zone", verified: true, said: "restored" }),
-    "not-undone",
-    "fault zone: AWS did not answer",
-  ),
+  "inconclusive: undone by somebody else": ended(undone(cutOff()), "not-undone", "fault zone: AWS did not answer"),
   aborted: endedFor(memberLost(downFor(7_300)), "aborted", {
     code: "stop-condition",
     trouble: refused,
@@ -188,16 +180,10 @@ export const verdictJournals = {
     why: "the API did not answer",
   }),
   "interrupted while a probe is failing": ended(
-    cutOff()
-      .observe("quorum", answers(-5_800, 10_000, "b"))
-      .add(5_000, "fault.undone", { fault: "zone", verified: true, said: "restored" }),
+    undone(cutOff().observe("quorum", answers(-5_800, 10_000, "b"))),
     "interrupted",
     "Ctrl-C",
   ),
-  interrupted: ended(
-    cutOff().add(5_000, "fault.undone", { fault: "zone", verified: true, said: "restored" }),
-    "interrupted",
-    "Ctrl-C",
-  ),
+  interrupted: ended(undone(cutOff()), "interrupted", "Ctrl-C"),
   "not undone": ended(cutOff(), "not-undone", "fault zone: AWS did not answer"),
 } satisfies Record<string, readonly Entry[]>;

@@ -11,11 +11,8 @@ import { cut, flattened, targetsByZone } from "../../reports/words/sentences.ts"
 import { recoveryName } from "../../reports/words/recoveries.ts";
 import { clock, moment, momentWithError, utc } from "../../reports/words/times.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import { compareRuns } from "../../runner/campaigns/past/compare.ts";
-import { listingOf, summaryOf, trendOf } from "../../runner/campaigns/past/summary.ts";
-import { time } from "../../runner/core/durations.ts";
-import { listed, measuredTime } from "../../runner/core/counts.ts";
-import type { Target } from "../../runner/core/shapes.ts";
+import { compareRuns, listingOf, summaryOf, trendOf } from "../../runner/campaigns/index.ts";
+import { listed, measuredTime, time, type Target } from "../../runner/core/index.ts";
 import { heldRun, noBaselineRun } from "./sample-runs.ts";
 
 describe("words for times", () => {

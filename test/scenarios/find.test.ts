@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { findDrill } from "../../scenarios/find.ts";
+import { tempFolder, put } from "../scratch.ts";
 
 describe("finding a drill", () => {
   it("finds a built-in drill by name", async () => {
@@ -18,19 +17,14 @@ describe("finding a drill", () => {
   });
 
   it("finds the user's own file, whatever its name", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "firedrill-find-"));
-    try {
-      const path = join(folder, "etcd-member-loss.yaml");
-      writeFileSync(path, "name: mine\n");
-      assert.deepEqual(await findDrill(path), {
-        file: path,
-        text: "name: mine\n",
-        bytes: Buffer.from("name: mine\n"),
-        catalogueName: undefined,
-      });
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = tempFolder();
+    const path = put(folder, "etcd-member-loss.yaml", "name: mine\n");
+    assert.deepEqual(await findDrill(path), {
+      file: path,
+      text: "name: mine\n",
+      bytes: Buffer.from("name: mine\n"),
+      catalogueName: undefined,
+    });
   });
 
   it("lists the available drills for an unknown name", async () => {

@@ -51,7 +51,7 @@ describe("a game day", () => {
       /^ScenarioError: day\.yaml:2:1 titel is not known here; did you mean title/,
     ],
     [
-      "a draw that is none",
+      "an invalid draw",
       "pick 2 of tag:zone",
       "two of zone",
       /^ScenarioError: day\.yaml:12:13 drills\[3\]\.draw is "two of zone"; give a draw such as pick 2 of tag:zone/,

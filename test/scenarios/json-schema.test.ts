@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { parse } from "yaml";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
 import { drillJsonSchema } from "../../scenarios/json-schema.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { shippedSchema } from "../shipped-schema.ts";
+import { textAt } from "../scratch.ts";
 import { violations } from "./json-schema-validator.ts";
 import { goodDrill, vocabulary } from "./vocabulary.ts";
 
@@ -67,7 +66,7 @@ describe("the JSON Schema of drills", () => {
 });
 
 describe("the JSON Schema of game days", () => {
-  const example = readFileSync(join(import.meta.dirname, "../../docs/gameday.yaml"), "utf8");
+  const example = textAt(import.meta.dirname, "../../docs/gameday.yaml");
 
   it("accepts the example of the guide, as the loader does", () => {
     assert.deepEqual(violations(ofGamedays, parse(example)), []);

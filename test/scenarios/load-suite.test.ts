@@ -79,82 +79,71 @@ describe("loading a suite", () => {
     assert.equal(isSuite("{"), false);
   });
 
-  const cases: [what: string, from: string, to: string, problems: string[]][] = [
-    ["an unknown key", "repeat: 10", "repat: 10", ["2:1 repat is not known here; did you mean repeat?"]],
-    ["a missing unit", "within: 2h", "within: 2", ["4:9 within is 2; its unit is missing; write 2ms, 2s or 2m"]],
-    ["too many repeats", "repeat: 3", "repeat: 500", ["16:13 drills[1].repeat is 500; give at most 50"]],
+  const cases: [what: string, from: string, to: string, problem: string][] = [
+    ["an unknown key", "repeat: 10", "repat: 10", "2:1 repat is not known here; did you mean repeat?"],
+    ["a missing unit", "within: 2h", "within: 2", "4:9 within is 2; its unit is missing; write 2ms, 2s or 2m"],
+    ["too many repeats", "repeat: 3", "repeat: 500", "16:13 drills[1].repeat is 500; give at most 50"],
     [
       "no percentage",
       "25%",
       "0.25",
-      ["17:13 drills[1].slower is 0.25; give a percentage from 0% to 100%, such as 99.95%"],
+      "17:13 drills[1].slower is 0.25; give a percentage from 0% to 100%, such as 99.95%",
     ],
     [
-      "a platform that is two",
+      "both env and lab",
       "{ lab: frankfurt }",
       "{ lab: a, env: b }",
-      ["7:14 environments.frankfurt is a mapping of lab, env; give either env or lab"],
+      "7:14 environments.frankfurt is a mapping of lab, env; give either env or lab",
     ],
-    [
-      "an environment that is not there",
-      "in: ireland",
-      "in: irland",
-      ['10:9 drills[0].in is "irland"; did you mean ireland?', "18:15 nothing"],
-    ],
+    ["an unknown environment", "in: ireland", "in: irland", '10:9 drills[0].in is "irland"; did you mean ireland?'],
     [
       "two drills of one name",
       "id: frankfurt-zone",
       "id: etcd-leader-loss",
-      ['12:5 drills[1] is "etcd-leader-loss", the same as drills[0]; give one of them an id of its own'],
+      '12:5 drills[1] is "etcd-leader-loss", the same as drills[0]; give one of them an id of its own',
     ],
     [
-      "a drill after one that is not there",
+      "a drill after an unknown one",
       "[etcd-member-loss]",
       "[etcd-member-los]",
-      ['18:13 drills[1].after[0] is "etcd-member-los"; did you mean etcd-member-loss?'],
+      '18:13 drills[1].after[0] is "etcd-member-los"; did you mean etcd-member-loss?',
     ],
     [
       "a drill after itself",
       "[etcd-member-loss]",
       "[frankfurt-zone]",
-      ['18:13 drills[1].after[0] is "frankfurt-zone"; a drill cannot refer to itself'],
+      '18:13 drills[1].after[0] is "frankfurt-zone"; a drill cannot refer to itself',
     ],
     [
-      "a circle",
+      "a cycle",
       "{ drill: etcd-member-loss, in: frankfurt }",
       "{ drill: etcd-member-loss, in: frankfurt, after: [frankfurt-zone] }",
-      [
-        "18:12 drills[1].after forms a cycle, frankfurt-zone after etcd-member-loss after frankfurt-zone; leave one of them out",
-      ],
+      "18:12 drills[1].after forms a cycle, frankfurt-zone after etcd-member-loss after frankfurt-zone; leave one of them out",
     ],
     [
       "drills beside each other in one environment",
       "beside: [etcd-leader-loss]",
       "beside: [etcd-member-loss]",
-      [
-        '19:14 drills[1].beside[0] is "etcd-member-loss", and both run in environment frankfurt, which is locked for one drill at a time: each would measure the other\'s faults; give one of them another environment with "in", or leave it out',
-      ],
+      '19:14 drills[1].beside[0] is "etcd-member-loss", and both run in environment frankfurt, which is locked for one drill at a time: each would measure the other\'s faults; give one of them another environment with "in", or leave it out',
     ],
     [
-      "a glob that is none",
+      "an invalid glob",
       "terraform/vpc/**",
       "/terraform/[a-z]",
-      [
-        "24:5 gate.paths./terraform/[a-z] is not a glob that firedrill understands; write it relative to the repository root, with *, **, ? and {a,b}",
-      ],
+      "24:5 gate.paths./terraform/[a-z] is not a glob that firedrill understands; write it relative to the repository root, with *, **, ? and {a,b}",
     ],
     [
       "no drills",
       good.slice(good.indexOf("drills:"), good.indexOf("gate:")),
       "drills: []\n",
-      ["8:9 drills is an empty list; give at least 1"],
+      "8:9 drills is an empty list; give at least 1",
     ],
   ];
-  for (const [what, from, to, problems] of cases) {
+  for (const [what, from, to, problem] of cases) {
     it(`refuses ${what}, with line and column`, () => {
       const text = good.replace(from, () => to);
       assert.notEqual(text, good);
-      assert.deepEqual(problemsOf(text).slice(0, 1), problems.slice(0, 1));
+      assert.equal(problemsOf(text)[0], problem);
     });
   }
 

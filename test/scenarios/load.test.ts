@@ -41,13 +41,19 @@ function assertPointsAtIt(text: string, problem: string): void {
   }
 }
 
-type Case = [what: string, text: string, problems: string[], set?: Set];
+const giveName = "give a name of lower-case letters, digits and dashes that starts with a letter";
+const givePick = "give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone";
+const giveForm =
+  "give exactly one of always, never, availability, longestOutage, recoversWithin, latency, errorBudget, consistent, lossless, duplicates, ordered";
+const giveDuration = "give a duration with its unit, such as 250ms, 5s, 8m or 1h30m";
+
+type Case = [what: string, text: string, problems: string | string[], set?: Set];
 
 function table(cases: Case[]): void {
   for (const [what, text, problems, set] of cases) {
     it(what, () => {
       const found = problemsOf(text, set);
-      assert.deepEqual(found, problems);
+      assert.deepEqual(found, [problems].flat());
       for (const problem of found) assertPointsAtIt(text, problem);
     });
   }
@@ -142,9 +148,9 @@ describe("loading a drill", () => {
     assert.deepEqual(problemsOf(text), [
       "1:1 title is missing; give a string",
       "6:38 probes.writes.every is 20; its unit is missing; write 20ms, 20s or 20m",
-      "10:5 faults[0].id is missing; give a name of lower-case letters, digits and dashes that starts with a letter",
+      `10:5 faults[0].id is missing; ${giveName}`,
       "10:7 faults[0].idd is not known here; did you mean id?",
-      '11:84 faults[1].select.pick is "3x"; give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone',
+      `11:84 faults[1].select.pick is "3x"; ${givePick}`,
       '14:38 slos[1].probe is "group"; did you mean groups?',
     ]);
   });
@@ -152,11 +158,11 @@ describe("loading a drill", () => {
 
 describe("a drill that is not YAML", () => {
   table([
-    ["is empty", "", ["1:1 the file is empty; give a drill"]],
-    ["has only a comment", "# soon\n", ["1:1 the file is empty; give a drill"]],
-    ["is a list", "- a\n- b\n", ["1:1 the drill is a list of 2; give a mapping with name, title, why and the rest"]],
+    ["is empty", "", "1:1 the file is empty; give a drill"],
+    ["has only a comment", "# soon\n", "1:1 the file is empty; give a drill"],
+    ["is a list", "- a\n- b\n", "1:1 the drill is a list of 2; give a mapping with name, title, why and the rest"],
     [
-      "is a file of git with a token",
+      "is a git config with a token",
       "[http]\n\textraheader = AUTHORIZATION: basic c2VjcmV0\n",
       [
         ...[2, 29, 31].map(
@@ -164,18 +170,16 @@ describe("a drill that is not YAML", () => {
         ),
       ],
     ],
-    ["is a text", "hello\n", ["1:1 the drill is a string; give a mapping with name, title, why and the rest"]],
+    ["is a text", "hello\n", "1:1 the drill is a string; give a mapping with name, title, why and the rest"],
     [
       "is indented with a tab",
       "name: a\nprobes:\n\tx: 1\n",
-      ["3:1 the drill is not valid YAML: there is a tab in the indentation; type spaces"],
+      "3:1 the drill is not valid YAML: there is a tab in the indentation; type spaces",
     ],
     [
       "lacks a closing bracket",
       "name: a\ntags: [a, b\n",
-      [
-        "3:1 the drill is not valid YAML: Flow sequence in block collection must be sufficiently indented and end with a ]",
-      ],
+      "3:1 the drill is not valid YAML: Flow sequence in block collection must be sufficiently indented and end with a ]",
     ],
     [
       "is copied with its Markdown",
@@ -185,62 +189,54 @@ describe("a drill that is not YAML", () => {
     [
       "is copied from a web page",
       change("title: ", "title:\u00a0"),
-      ['2:7 there is a no-break space after "title:"; type an ordinary space'],
+      '2:7 there is a no-break space after "title:"; type an ordinary space',
     ],
     [
       "has such a space in braces",
       change("every: 20ms", "every:\u00a020ms"),
-      ["7:31 probes.writes.? is a key with a no-break space or the like; type an ordinary space"],
+      "7:31 probes.writes.? is a key with a no-break space or the like; type an ordinary space",
     ],
     [
       "has such a space before its only key",
       change("baseline: { for: 3s }", "baseline:\n  for:\u00a03s"),
-      ['10:3 baseline is "for:\u00a03s", with a no-break space in it; give a mapping'],
+      '10:3 baseline is "for:\u00a03s", with a no-break space in it; give a mapping',
     ],
-    [
-      "comes from a word processor",
-      change("Lose a zone", "“Lose: a zone”"),
-      ["2:8 “ is not a YAML quote; type \" or '"],
-    ],
-    ["has no space behind a colon", change("title: ", "title:"), ['2:7 there is no space after "title:"; type one']],
-    ["has a wide colon", change("title: ", "title："), ["2:6 ： is a wide colon; type :"]],
+    ["comes from a word processor", change("Lose a zone", "“Lose: a zone”"), "2:8 “ is not a YAML quote; type \" or '"],
+    ["has no space after a colon", change("title: ", "title:"), '2:7 there is no space after "title:"; type one'],
+    ["has a wide colon", change("title: ", "title："), "2:6 ： is a wide colon; type :"],
     [
       "is two documents",
       `${goodDrill}---\nname: b\n`,
-      ["17:1 the drill is not valid YAML: there are several documents; give one"],
+      "17:1 the drill is not valid YAML: there are several documents; give one",
     ],
     [
       "has a tag",
       change("Lose a zone", "!!js/function Lose"),
-      ["2:8 the drill is not valid YAML: tags are not allowed; a string that begins with ! must be quoted"],
+      "2:8 the drill is not valid YAML: tags are not allowed; a string that begins with ! must be quoted",
     ],
-    ["has a key twice", change("why:", "title: again\nwhy:"), ["3:1 title is given twice; keep one"]],
+    ["has a key twice", change("why:", "title: again\nwhy:"), "3:1 title is given twice; keep one"],
     [
       "has a merge key",
       change("{ role: etcd }", "{ <<: { role: etcd } }"),
-      ["8:43 probes.groups.select.<< is a merge key, which drills don't have; write the keys out"],
+      "8:43 probes.groups.select.<< is a merge key, which drills don't have; write the keys out",
     ],
     [
       "repeats itself through aliases",
       change("title: Lose a zone", "title: &t Lose a zone\ntags: [a, *t]"),
-      ["3:11 tags[1] is the alias *t; write the value out, or use a parameter"],
+      "3:11 tags[1] is the alias *t; write the value out, or use a parameter",
     ],
     [
       "has a key that pollutes",
       change("{ role: etcd }", "{ tags: { __proto__: x } }"),
-      ["8:51 probes.groups.select.tags.__proto__ is not allowed as a key"],
+      "8:51 probes.groups.select.tags.__proto__ is not allowed as a key",
     ],
-    [
-      "has a key named constructor",
-      change("why:", "constructor: x\nwhy:"),
-      ["3:1 constructor is not allowed as a key"],
-    ],
+    ["has a key named constructor", change("why:", "constructor: x\nwhy:"), "3:1 constructor is not allowed as a key"],
     [
       "has a list for a key",
       change("why:", "? [a, b]\n: c\nwhy:"),
-      ["3:3 the drill is not valid YAML: With stringKeys, all keys must be strings"],
+      "3:3 the drill is not valid YAML: With stringKeys, all keys must be strings",
     ],
-    ["is too large", "#".repeat(300_000), ["1:1 the file has 300000 characters; give at most 65536"]],
+    ["is too large", "#".repeat(300_000), "1:1 the file has 300000 characters; give at most 65536"],
   ]);
 
   it("is nested some thousand levels deep", () => {
@@ -289,34 +285,26 @@ describe("a file with a thousand problems", () => {
 describe("a drill whose values are wrong", () => {
   table([
     [
-      "has a key nobody knows",
+      "has an unknown key",
       change("baseline:", "baselin: 3\nbaseline:"),
-      ["9:1 baselin is not known here; did you mean baseline?"],
+      "9:1 baselin is not known here; did you mean baseline?",
     ],
     [
       "has a key of another kind",
       change("every: 20ms", "election: 5s"),
-      ["7:31 probes.writes.election is not known here; keys: kind, every, timeout, select, hedge, via, prefix"],
+      "7:31 probes.writes.election is not known here; keys: kind, every, timeout, select, hedge, via, prefix",
     ],
     [
       "has no unit",
       change("for: 3s", 'for: "3"'),
-      ['9:18 baseline.for is "3"; its unit is missing; write 3ms, 3s or 3m'],
+      '9:18 baseline.for is "3"; its unit is missing; write 3ms, 3s or 3m',
     ],
+    ["has an unknown unit", change("for: 3s", "for: 3 moons"), `9:18 baseline.for is "3 moons"; ${giveDuration}`],
+    ["has an empty value", change("for: 3s", "for:"), `9:18 baseline.for is empty; ${giveDuration}`],
     [
-      "has a unit nobody knows",
-      change("for: 3s", "for: 3 moons"),
-      ['9:18 baseline.for is "3 moons"; give a duration with its unit, such as 250ms, 5s, 8m or 1h30m'],
-    ],
-    [
-      "has an empty value",
-      change("for: 3s", "for:"),
-      ["9:18 baseline.for is empty; give a duration with its unit, such as 250ms, 5s, 8m or 1h30m"],
-    ],
-    [
-      "asks without a pause",
+      "has an interval of zero",
       change("every: 20ms", "every: 0s"),
-      ['7:38 probes.writes.every is "0s"; give more than zero'],
+      '7:38 probes.writes.every is "0s"; give more than zero',
     ],
     [
       "waits for ages",
@@ -329,34 +317,28 @@ describe("a drill whose values are wrong", () => {
     [
       "has a percentage above 100",
       change("longestOutage: 5s", "availability: 101%"),
-      ['14:59 slos[0].availability is "101%"; give a percentage from 0% to 100%, such as 99.95%'],
+      '14:59 slos[0].availability is "101%"; give a percentage from 0% to 100%, such as 99.95%',
     ],
     [
       "has a ratio for a percentage",
       change("longestOutage: 5s", "availability: 0.99"),
-      ["14:59 slos[0].availability is 0.99; give a percentage from 0% to 100%, such as 99.95%"],
+      "14:59 slos[0].availability is 0.99; give a percentage from 0% to 100%, such as 99.95%",
     ],
     [
       "has a number for a text",
       change("name: writes are back", "name: 5"),
-      ["14:13 slos[0].name is 5; give a string: put it in quotes"],
+      "14:13 slos[0].name is 5; give a string: put it in quotes",
     ],
     [
       "has an empty text",
       change("name: writes are back", 'name: ""'),
-      ['14:13 slos[0].name is ""; give a non-empty string'],
+      '14:13 slos[0].name is ""; give a non-empty string',
     ],
-    [
-      "has a capital in a name",
-      change("id: extra", "id: Extra"),
-      ['12:11 faults[1].id is "Extra"; give a name of lower-case letters, digits and dashes that starts with a letter'],
-    ],
+    ["has a capital in a name", change("id: extra", "id: Extra"), `12:11 faults[1].id is "Extra"; ${giveName}`],
     [
       "has a capital in the name of a probe",
       change("  groups:", "  Groups:").replace("probe: groups", "probe: writes"),
-      [
-        "8:3 probes.Groups has an invalid name; give a name of lower-case letters, digits and dashes that starts with a letter",
-      ],
+      `8:3 probes.Groups has an invalid name; ${giveName}`,
     ],
     [
       "breaks nothing",
@@ -369,90 +351,58 @@ describe("a drill whose values are wrong", () => {
     [
       "breaks nothing, and counts from a fault",
       change(/faults:\n.*\n.*\n/, "faults: []\nobserve: 1h\n").replace(/parameters:\n.*\n/, ""),
-      ["12:46 slos[1].recoversWithin counts from a fault, and there is none; give longestOutage"],
+      "12:46 slos[1].recoversWithin counts from a fault, and there is none; give longestOutage",
     ],
     [
       "breaks something, and observes",
       change("recovery:", "observe: 1h\nrecovery:"),
-      ["16:1 observe goes only with faults: []; leave it out, as a drill with faults ends by itself"],
+      "16:1 observe goes only with faults: []; leave it out, as a drill with faults ends by itself",
     ],
     [
       "has one fault in place of a list",
       change(/faults:\n.*\n.*\n/, "faults: { id: a }\n").replace(/parameters:\n.*\n/, ""),
-      ["8:9 faults is a mapping of id; give a list"],
+      "8:9 faults is a mapping of id; give a list",
     ],
-    [
-      "has a fault that is a text",
-      change(/- \{ id: extra.*/, "- extra"),
-      ['12:5 faults[1] is "extra"; give a mapping'],
-    ],
-    [
-      "has a half number",
-      change("pick: 1", "pick: 1.5"),
-      [
-        "12:84 faults[1].select.pick is 1.5; give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone",
-      ],
-    ],
-    [
-      "picks none",
-      change("pick: 1", "pick: 0%"),
-      [
-        '12:84 faults[1].select.pick is "0%"; give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone',
-      ],
-    ],
-    [
-      "picks more than all",
-      change("pick: 1", "pick: 101%"),
-      [
-        '12:84 faults[1].select.pick is "101%"; give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone',
-      ],
-    ],
-    [
-      "picks by a word nobody knows",
-      change("pick: 1", "pick: some"),
-      [
-        '12:84 faults[1].select.pick is "some"; give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone',
-      ],
-    ],
+    ["has a fault that is a text", change(/- \{ id: extra.*/, "- extra"), '12:5 faults[1] is "extra"; give a mapping'],
+    ["has a fraction", change("pick: 1", "pick: 1.5"), `12:84 faults[1].select.pick is 1.5; ${givePick}`],
+    ["picks none", change("pick: 1", "pick: 0%"), `12:84 faults[1].select.pick is "0%"; ${givePick}`],
+    ["picks more than all", change("pick: 1", "pick: 101%"), `12:84 faults[1].select.pick is "101%"; ${givePick}`],
+    ["picks by an unknown word", change("pick: 1", "pick: some"), `12:84 faults[1].select.pick is "some"; ${givePick}`],
     [
       "has a zone that is a number",
       change("notZone: $zone", "notZone: 1"),
-      ["12:71 faults[1].select.notZone is 1; give a string: put it in quotes"],
+      "12:71 faults[1].select.notZone is 1; give a string: put it in quotes",
     ],
     [
-      "has a word where one of a few is wanted",
+      "has a misspelled choice",
       change("every: 20ms", "via: ech"),
-      ['7:36 probes.writes.via is "ech"; did you mean each?'],
+      '7:36 probes.writes.via is "ech"; did you mean each?',
     ],
     [
       "has always: false",
       change("longestOutage: 5s", "always: false"),
-      ["14:53 slos[0].always is false; give true, or leave it out"],
+      "14:53 slos[0].always is false; give true, or leave it out",
     ],
     [
       "has a negative limit",
       change("recovery:", "limits: { zones: -1 }\nrecovery:"),
-      ["16:18 limits.zones is -1; give at least 0"],
+      "16:18 limits.zones is -1; give at least 0",
     ],
-    ["has no probes at all", change(/probes:\n.*\n.*\n/, ""), ["1:1 probes is missing; give a mapping"]],
+    ["has no probes at all", change(/probes:\n.*\n.*\n/, ""), "1:1 probes is missing; give a mapping"],
     [
       "has an SLO without an objective",
       change(", longestOutage: 5s", ""),
-      [
-        "14:5 slos[0] is a mapping of name, probe; give exactly one of always, never, availability, longestOutage, recoversWithin, latency, errorBudget, consistent, lossless, duplicates, ordered",
-      ],
+      `14:5 slos[0] is a mapping of name, probe; ${giveForm}`,
     ],
     [
       "has an SLO with two",
       change("longestOutage: 5s", "longestOutage: 5s, always: true"),
-      [
-        "14:5 slos[0] is a mapping of name, probe, longestOutage, always; give exactly one of always, never, availability, longestOutage, recoversWithin, latency, errorBudget, consistent, lossless, duplicates, ordered",
-      ],
+      `14:5 slos[0] is a mapping of name, probe, longestOutage, always; ${giveForm}`,
     ],
     [
       "has a latency without a figure",
       change("longestOutage: 5s", "latency: {}"),
-      ["14:54 slos[0].latency is an empty mapping; give at least one of p50, p99, p99.9, max"],
+      "14:54 slos[0].latency is an empty mapping; give at least one of p50, p99, p99.9, max",
     ],
   ]);
 });
@@ -460,124 +410,114 @@ describe("a drill whose values are wrong", () => {
 describe("a drill whose parts don't fit together", () => {
   table([
     [
-      "names a fault of no kind",
+      "names an unknown kind of fault",
       change("id: zone, kind: instance-terminate", "id: zone, kind: instance-terminat"),
-      ['11:23 faults[0].kind is "instance-terminat"; did you mean instance-terminate?'],
+      '11:23 faults[0].kind is "instance-terminat"; did you mean instance-terminate?',
     ],
     [
-      "names a probe of no kind",
+      "names an unknown kind of probe",
       change("kind: asg-capacity", "kind: http"),
-      [
-        '8:19 probes.groups.kind is "http"; kinds of probe: etcd-quorum, etcd-write, etcd-members, etcd-consistency, asg-capacity',
-      ],
+      '8:19 probes.groups.kind is "http"; kinds of probe: etcd-quorum, etcd-write, etcd-members, etcd-consistency, asg-capacity',
     ],
     [
       "names a kind that every object has",
       change("kind: asg-capacity", "kind: toString"),
-      [
-        '8:19 probes.groups.kind is "toString"; kinds of probe: etcd-quorum, etcd-write, etcd-members, etcd-consistency, asg-capacity',
-      ],
+      '8:19 probes.groups.kind is "toString"; kinds of probe: etcd-quorum, etcd-write, etcd-members, etcd-consistency, asg-capacity',
     ],
     [
       "selects by what its kind doesn't take",
       change("role: etcd, zone", "leader: true, zone"),
-      [
-        "11:53 faults[0].select.leader does not apply to instance-terminate; it selects by role, zone, notZone, tags, names, pick",
-      ],
+      "11:53 faults[0].select.leader does not apply to instance-terminate; it selects by role, zone, notZone, tags, names, pick",
     ],
     [
       "selects for a kind that takes nothing",
       change("every: 20ms", "select: { role: etcd }"),
-      ["7:41 probes.writes.select.role does not apply to etcd-write; it selects nothing"],
+      "7:41 probes.writes.select.role does not apply to etcd-write; it selects nothing",
     ],
     [
-      "selects by a key nobody knows",
+      "selects by an unknown key",
       change("role: etcd, zone", "rolle: etcd, zone"),
-      ["11:53 faults[0].select.rolle is not known here; did you mean role?"],
+      "11:53 faults[0].select.rolle is not known here; did you mean role?",
     ],
     [
-      "judges by no probe",
+      "judges by an unknown probe",
       change("probe: writes", "probe: write"),
-      ['14:37 slos[0].probe is "write"; did you mean writes?'],
+      '14:37 slos[0].probe is "write"; did you mean writes?',
     ],
     [
       "aborts by a wall that has no name",
       change("recovery:", 'abort: [{ probe: "wall ", badFor: 60s }]\nrecovery:'),
-      [
-        '16:18 abort[0].probe is "wall "; give a name of lower-case letters, digits and dashes that starts with a letter, or such a name after "wall ", for a wall of the environment',
-      ],
+      `16:18 abort[0].probe is "wall "; ${giveName}, or such a name after "wall ", for a wall of the environment`,
     ],
     [
-      "aborts by no probe",
+      "aborts by an unknown probe",
       change("recovery:", "abort: [{ probe: x, badFor: 60s }]\nrecovery:"),
-      ['16:18 abort[0].probe is "x"; probes: writes, groups'],
+      '16:18 abort[0].probe is "x"; probes: writes, groups',
     ],
     [
-      "starts after no fault",
+      "starts after an unknown fault",
       change("at: 1s", "after: zones"),
-      ['12:51 faults[1].after is "zones"; did you mean zone?'],
+      '12:51 faults[1].after is "zones"; did you mean zone?',
     ],
     [
       "starts after itself",
       change("at: 1s", "after: extra"),
-      ["12:51 faults[1].after forms a cycle, extra after extra; start one of them with at"],
+      "12:51 faults[1].after forms a cycle, extra after extra; start one of them with at",
     ],
     [
       "has faults that wait for each other",
       change("at: 1s", "after: zone").replace("id: zone,", "id: zone, after: extra,"),
-      ["11:24 faults[0].after forms a cycle, zone after extra after zone; start one of them with at"],
+      "11:24 faults[0].after forms a cycle, zone after extra after zone; start one of them with at",
     ],
     [
-      "counts from no fault",
+      "counts from an unknown fault",
       change("recoversWithin: 5m", "recoversWithin: 5m, from: extr"),
-      ['15:72 slos[1].from is "extr"; did you mean extra?'],
+      '15:72 slos[1].from is "extr"; did you mean extra?',
     ],
     [
       "counts from a fault without recoversWithin",
       change("longestOutage: 5s", "longestOutage: 5s, from: extra"),
-      ['14:70 slos[0].from is "extra"; it goes only with recoversWithin'],
+      '14:70 slos[0].from is "extra"; it goes only with recoversWithin',
     ],
     [
       "has a fault id twice",
       change("id: extra", "id: zone"),
-      ['12:11 faults[1].id is "zone", the same as faults[0].id; give another'],
+      '12:11 faults[1].id is "zone", the same as faults[0].id; give another',
     ],
     [
-      "fails by no SLO",
+      "fails by an unknown SLO",
       `${goodDrill}failsWhen: [{ sabotage: no-volume, slo: writes are bac }]\n`,
-      ['17:41 failsWhen[0].slo is "writes are bac"; did you mean writes are back?'],
+      '17:41 failsWhen[0].slo is "writes are bac"; did you mean writes are back?',
     ],
     [
-      "fails by the undo of no fault",
+      "fails by the undo of an unknown fault",
       `${goodDrill}failsWhen: [{ sabotage: no-volume, undo: zon }]\n`,
-      ['17:42 failsWhen[0].undo is "zon"; did you mean zone?'],
+      '17:42 failsWhen[0].undo is "zon"; did you mean zone?',
     ],
     [
       "fails for no reason",
       `${goodDrill}failsWhen: [{ sabotage: no-volume }]\n`,
-      ["17:13 failsWhen[0] is a mapping of sabotage; give either slo or undo"],
+      "17:13 failsWhen[0] is a mapping of sabotage; give either slo or undo",
     ],
     [
       "has an SLO twice",
       change("name: groups are whole", "name: writes are back"),
-      ['15:13 slos[1].name is "writes are back", the same as slos[0].name; give another'],
+      '15:13 slos[1].name is "writes are back", the same as slos[0].name; give another',
     ],
     [
-      "looks away before its SLO is over",
+      "ends before its SLO does",
       change("timeout: 10m", "timeout: 1m"),
-      ["15:62 slos[1].recoversWithin is 5m; give at most recovery.timeout, 1m, as the run ends then"],
+      "15:62 slos[1].recoversWithin is 5m; give at most recovery.timeout, 1m, as the run ends then",
     ],
     [
       "asks for a history where none is recorded",
       change("longestOutage: 5s", "consistent: true"),
-      [
-        "14:45 slos[0].consistent is about a history, and probe writes (etcd-write) records none; give a probe of kind etcd-consistency, or another form of SLO",
-      ],
+      "14:45 slos[0].consistent is about a history, and probe writes (etcd-write) records none; give a probe of kind etcd-consistency, or another form of SLO",
     ],
     [
       "wants a baseline longer than it waits",
       change("for: 3s", "for: 3s, within: 2s"),
-      ["9:18 baseline.for is 3s; give at most baseline.within, 2s"],
+      "9:18 baseline.for is 3s; give at most baseline.within, 2s",
     ],
   ]);
 });
@@ -587,27 +527,27 @@ describe("a drill whose parameters are wrong", () => {
     [
       "uses one that is not declared",
       change("notZone: $zone", "notZone: $zon"),
-      ["12:71 faults[1].select.notZone is $zon, a parameter that this drill doesn't declare; did you mean zone?"],
+      "12:71 faults[1].select.notZone is $zon, a parameter that this drill doesn't declare; did you mean zone?",
     ],
     [
       "uses one, and declares none",
       change(/parameters:\n.*\n/, "").replace("notZone: $zone", "role: x"),
-      ["9:71 faults[0].select.zone is $zone, a parameter that this drill doesn't declare; there are no parameters"],
+      "9:71 faults[0].select.zone is $zone, a parameter that this drill doesn't declare; there are no parameters",
     ],
     [
       "declares one that is not used",
       change("parameters:", "parameters:\n  spare: { default: 1, description: nothing }"),
-      ["5:3 parameters.spare is not used; write $spare where it belongs, or remove it"],
+      "5:3 parameters.spare is not used; write $spare where it belongs, or remove it",
     ],
     [
       "declares one without a description",
       change(", description: the zone to lose", ""),
-      ["5:9 parameters.zone.description is missing; give a string"],
+      "5:9 parameters.zone.description is missing; give a string",
     ],
     [
       "declares one without a default, and it is not set",
       change("default: any, ", ""),
-      ["5:3 parameters.zone has no value; give one with --set zone=…, or a default"],
+      "5:3 parameters.zone has no value; give one with --set zone=…, or a default",
     ],
     [
       "has a default that is a list",
@@ -618,19 +558,19 @@ describe("a drill whose parameters are wrong", () => {
       ],
     ],
     [
-      "is set what it doesn't declare",
+      "is given an undeclared one",
       goodDrill,
-      ["4:1 --set zon is for a parameter that this drill doesn't declare; did you mean zone?"],
+      "4:1 --set zon is for a parameter that this drill doesn't declare; did you mean zone?",
       { zon: "x" },
     ],
     [
-      "is set what every object has",
+      "is given one that every object has",
       goodDrill,
-      ["4:1 --set constructor is for a parameter that this drill doesn't declare; parameters: zone"],
+      "4:1 --set constructor is for a parameter that this drill doesn't declare; parameters: zone",
       { constructor: "x" },
     ],
     [
-      "is set an empty zone",
+      "is given an empty zone",
       goodDrill,
       [
         '11:71 faults[0].select.zone is "" (from $zone); give a non-empty string',
@@ -639,12 +579,12 @@ describe("a drill whose parameters are wrong", () => {
       { zone: "" },
     ],
     [
-      "is set a value that doesn't fit",
+      "is given an invalid value",
       change("for: 3s", "for: $wait").replace(
         "parameters:",
         "parameters:\n  wait: { default: 3s, description: how long }",
       ),
-      ["10:18 baseline.for is 5 (from $wait); its unit is missing; write 5ms, 5s or 5m"],
+      "10:18 baseline.for is 5 (from $wait); its unit is missing; write 5ms, 5s or 5m",
       { wait: "5" },
     ],
   ]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir, userInfo } from "node:os";
+import { readFileSync, rmSync } from "node:fs";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import { approvalText } from "../../../cli/approval/approval-file.ts";
 import { ofOtherSigners } from "../../../cli/approval/approve.ts";
@@ -11,6 +11,7 @@ import type { Environment } from "../../../runner/environment/environment.ts";
 import { drillFingerprint, whyNotApproved } from "../../../runner/planning/approval.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
+import { tempFolder, put, setVariable } from "../../scratch.ts";
 import { allowSigners, makeKey, type SshKey } from "./ssh-keys.ts";
 
 const plan = `7-${"0123456789abcdef".repeat(4)}`;
@@ -25,28 +26,17 @@ describe("an approval", () => {
   let folder: string;
   let second: SshKey;
   let signers: string;
-  const usual = { HOME: process.env["HOME"], SSH_AUTH_SOCK: process.env["SSH_AUTH_SOCK"] };
+
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-approval-"));
+    folder = tempFolder();
     // These decide which keys count as the user's own.
-    process.env["HOME"] = join(folder, "home");
-    delete process.env["SSH_AUTH_SOCK"];
+    setVariable("HOME", join(folder, "home"));
+    setVariable("SSH_AUTH_SOCK", undefined);
     second = makeKey(join(folder, "elsewhere"), "second");
     signers = allowSigners(join(folder, "signers"), `second@example.com namespaces="firedrill" ${second.publicKey}`);
   });
-  afterEach(() => {
-    for (const [name, value] of Object.entries(usual)) {
-      if (value === undefined) delete process.env[name];
-      else process.env[name] = value;
-    }
-    rmSync(folder, { recursive: true });
-  });
 
-  const write = (text: string): string => {
-    const file = join(folder, "given.approval");
-    writeFileSync(file, text);
-    return file;
-  };
+  const write = (text: string): string => put(folder, "given.approval", text);
   const signed = async (key = second, said: object = {}, options = {}): Promise<string> => {
     const text = approvalText({ ...words, ...said });
     return text + (await signWithSsh(text, key.file, options));
@@ -75,7 +65,7 @@ describe("an approval", () => {
   });
 
   it("is found next to the runs, under its plan's name", async () => {
-    writeFileSync(join(folder, `${plan}.approval`), approvalText(words));
+    put(folder, `${plan}.approval`, approvalText(words));
     const found = async (requireApproval?: unknown) =>
       (await givenApproval({ plan, out: folder }, sampleEnvironment({ requireApproval }), scenario))?.by;
     assert.deepEqual(
@@ -102,7 +92,7 @@ describe("an approval", () => {
     it("is found in the approvals folder, without a plan", async () => {
       const environment = sampleEnvironment({ requireApproval: { ...days, folder } });
       const approves = ofDrill(environment);
-      writeFileSync(join(folder, `${approves.slice("drill ".length)}.approval`), approvalText({ ...words, approves }));
+      put(folder, `${approves.slice("drill ".length)}.approval`, approvalText({ ...words, approves }));
       assert.equal((await givenApproval({ out: "elsewhere" }, environment, scenario))?.by, words.by);
     });
 
@@ -121,7 +111,7 @@ describe("an approval", () => {
 
   const refused: [what: string, text: () => Promise<string>, rule: () => unknown, says: RegExp, hours?: number][] = [
     [
-      "that nobody has signed, where a signature is demanded",
+      "without a required signature",
       async () => approvalText(words),
       () => ({ signers }),
       /^the approval by second@ops-2 is not signed, but environment staging requires a signature/,
@@ -145,7 +135,7 @@ describe("an approval", () => {
       /can't be trusted: .*git doesn't allow key SHA256:/,
     ],
     [
-      "by a key whose time is over",
+      "by an expired key",
       async () => signed(),
       () => ({
         signers: allowSigners(join(folder, "old"), `second@example.com valid-before="20200101" ${second.publicKey}`),
@@ -172,7 +162,7 @@ describe("an approval", () => {
       /is only valid for 2 h/,
       2.1,
     ],
-    ["that is still to come", async () => approvalText(words), () => true, /is in the future: the clock of one/, -1],
+    ["dated in the future", async () => approvalText(words), () => true, /is in the future: the clock of one/, -1],
   ];
   for (const [what, text, rule, says, hours] of refused) {
     it(`is refused: one ${what}`, async () => assert.match(await refusals(await text(), rule(), hours), says));
@@ -292,13 +282,9 @@ describe("an approval", () => {
 
   it("is recognized as the runner's own, whatever name a variable gives", async () => {
     const text = approvalText({ ...words, by: userAtHost() });
-    process.env[userMarker] = "somebody-else";
-    try {
-      assert.match(await refusals(text, true), /^whoever runs a drill can't approve it/);
-      assert.equal(whoRuns(sampleEnvironment(), process.env).user, userInfo().username);
-    } finally {
-      delete process.env[userMarker];
-    }
+    setVariable(userMarker, "somebody-else");
+    assert.match(await refusals(text, true), /^whoever runs a drill can't approve it/);
+    assert.equal(whoRuns(sampleEnvironment(), process.env).user, userInfo().username);
   });
 
   it("is bad input when the file is something else, or no plan is named", async () => {

@@ -1,22 +1,15 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { recordLine } from "../../../runner/consistency/records.ts";
+import { tempFolder, put } from "../../scratch.ts";
 
 const main = join(import.meta.dirname, "../../../cli/main.js");
 
 describe("firedrill check", () => {
-  let folder: string;
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-check-"));
-  });
-  after(() => rmSync(folder, { recursive: true }));
-
-  const check = (text: string, ...options: string[]): { status: number | null; stdout: string; stderr: string } => {
-    const path = join(folder, "history");
-    writeFileSync(path, text);
+  const check = (text: string, ...options: string[]) => {
+    const path = put(tempFolder(), "history", text);
     return spawnSync(process.execPath, [main, "check", path, ...options], { encoding: "utf8" });
   };
   const head = recordLine({ firedrill: "etcd-history", version: 1 });
@@ -34,7 +27,7 @@ describe("firedrill check", () => {
   });
 
   it("exits with 1 otherwise, says why, and draws it", () => {
-    const svg = join(folder, "out.svg");
+    const svg = join(tempFolder(), "out.svg");
     const { status, stdout } = check(head + stale.join(""), "--svg", svg);
     assert.equal(status, 1);
     assert.match(stdout, /had returned before “get a → .* was called, yet the later one has a lower revision/);

@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { z } from "zod";
 import { inPlaceOfFaults, scenarioFor, type Work } from "../../../cli/during/scenario.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { defineFault } from "../../../runner/kinds/fault.ts";
-import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { defineFault, loadKinds } from "../../../runner/kinds/index.ts";
 
 const known = await loadKinds();
 const command = defineFault({

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { drillProcesses, type DrillRunner } from "../../../cli/gameday/drill-process.ts";
 import type { PlannedDrill } from "../../../runner/campaigns/gameday/draw.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
+import { tempFolder } from "../../scratch.ts";
 
 const never = new AbortController().signal;
 const run = "20261123T102133Z-etcd-zone-plus-one-7f3a";
@@ -32,7 +31,7 @@ describe("a game day's drill, in its own process", () => {
     onLine: (line: string) => void lines.push(line),
   };
   beforeEach(() => {
-    out = mkdtempSync(join(tmpdir(), "firedrill-day-runs-"));
+    out = tempFolder();
     [types, lines] = [[], []];
     drills = drillProcesses({
       program: [
@@ -47,7 +46,6 @@ describe("a game day's drill, in its own process", () => {
       scenarioOf: async () => sampleScenario(),
     });
   });
-  afterEach(() => rmSync(out, { recursive: true }));
 
   it("is planned first: what it would hit, and how long it may take", async () => {
     const look = await drills.look(planned("fine"), never);

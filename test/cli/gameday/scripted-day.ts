@@ -1,13 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { ApprovalState } from "../../../cli/approval/approval-state.ts";
 import { conduct } from "../../../cli/gameday/conduct.ts";
 import type { Conversation } from "../../../cli/gameday/conversation.ts";
 import type { DrillEnd, DrillEvents, DrillRunner, Look } from "../../../cli/gameday/drill-process.ts";
-import { dayVersion, openDay, readDay, type DayRun } from "../../../runner/campaigns/gameday/day.ts";
-import { planDay } from "../../../runner/campaigns/gameday/draw.ts";
-import type { JudgedDay } from "../../../runner/campaigns/gameday/judge-day.ts";
+import { dayVersion, openDay, planDay, readDay, type DayRun, type JudgedDay } from "../../../runner/campaigns/index.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { Entry, EntryBodies, EntryType } from "../../../runner/journal/entries.ts";
 import { loadGameday } from "../../../scenarios/gameday.ts";
@@ -15,6 +10,7 @@ import { judgeDay } from "../../judged.ts";
 import { simulatedClock, type SimulatedClock } from "../../runner/simulated-clock.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
+import { tempFolder } from "../../scratch.ts";
 
 /** A scripted drill: how it ends, and what happens while it runs. */
 export interface ScriptedDrill {
@@ -31,7 +27,7 @@ export type Reply = string | null | ((day: ScriptedDay) => Promise<string | null
 /** A day with scripted people and drills, on a manual clock. */
 export class ScriptedDay {
   readonly clock: SimulatedClock;
-  readonly folder = mkdtempSync(join(tmpdir(), "firedrill-day-"));
+  readonly folder = tempFolder();
   readonly said: string[] = [];
   readonly asked: string[] = [];
   /** The drills that were planned and run, in order. */
@@ -40,7 +36,6 @@ export class ScriptedDay {
   readonly drills = new Map<string, ScriptedDrill>();
   /** What each run's journal says by now. */
   readonly since = new Map<string, DayRun>();
-  replies: Reply[] = [];
   /** The answer to the question of who leads. */
   leader = "Kim";
   /** The prompts shown so far. */
@@ -50,14 +45,16 @@ export class ScriptedDay {
   unattended = false;
   note: (line: string) => void = () => {};
   readonly #when: { readonly says: RegExp; readonly task: () => void }[] = [];
+  #replies: Reply[] = [];
   #runs = 0;
 
   constructor(wallMs = Date.UTC(2026, 0, 2, 3, 4, 5)) {
     this.clock = simulatedClock(1_000, wallMs);
   }
 
-  /** @param text the game day, without its name and title */
-  async begin(text: string, seed = 7): Promise<void> {
+  /** Starts a day, given without its name and title, and conducts it with these replies. */
+  async run(text: string, ...replies: Reply[]): Promise<JudgedDay> {
+    const seed = 7;
     const gameday = loadGameday(`name: day\ntitle: A day\n${text}`, "day.yaml");
     const steps = planDay(
       gameday,
@@ -81,10 +78,12 @@ export class ScriptedDay {
       unattended: this.unattended,
     });
     await journal.close();
+    return this.resume(...replies);
   }
 
   /** Conducts the rest of the day, and judges it. */
-  async lead(): Promise<JudgedDay> {
+  async resume(...replies: Reply[]): Promise<JudgedDay> {
+    this.#replies = replies;
     const journal = await openDay({ folder: this.folder, clock: this.clock, mask: createMask(), again: true });
     try {
       await this.clock.until(
@@ -120,10 +119,6 @@ export class ScriptedDay {
     return this.said.join("\n");
   }
 
-  remove(): void {
-    rmSync(this.folder, { recursive: true });
-  }
-
   #conversation(): Conversation {
     return {
       say: (text) => {
@@ -134,7 +129,7 @@ export class ScriptedDay {
         stop.throwIfAborted();
         if (prompt.startsWith("Who leads")) return this.leader;
         this.asked.push(prompt);
-        const reply = this.replies.shift();
+        const reply = this.#replies.shift();
         if (reply === undefined) throw new Error(`nobody has an answer to: ${this.said.at(-1)} ${prompt}`);
         const line = typeof reply === "function" ? await reply(this) : reply;
         stop.throwIfAborted();

@@ -1,27 +1,21 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { changedPaths, commitOfBranch, fileOn } from "../../../cli/git.ts";
+import { tempFolder, put, gitIn } from "../../scratch.ts";
 
 describe("a tag with the name of the protected branch", () => {
   const before = process.cwd();
   let folder: string;
   let reviewed: string;
-  const git = (...args: string[]): string =>
-    execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.com", ...args], {
-      cwd: folder,
-      encoding: "utf8",
-    }).trim();
+  const git = (...args: string[]): string => gitIn(folder, ...args);
   const commit = (text: string): string => {
-    writeFileSync(join(folder, "baseline.json"), text);
+    put(folder, "baseline.json", text);
     git("add", "--all");
     git("commit", "--quiet", "--message", text);
     return git("rev-parse", "HEAD");
   };
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-refs-"));
+    folder = tempFolder();
     git("init", "--quiet", "--initial-branch", "main");
     git("remote", "add", "origin", join(folder, "nowhere"));
     reviewed = commit("reviewed");
@@ -34,7 +28,6 @@ describe("a tag with the name of the protected branch", () => {
   });
   afterEach(() => {
     process.chdir(before);
-    rmSync(folder, { recursive: true });
   });
 
   it("supplies neither the baseline nor the environment", async () => {

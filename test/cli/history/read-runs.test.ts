@@ -4,7 +4,6 @@ import {
   cpSync,
   globSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -14,12 +13,12 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { reportOf } from "../../../cli/report/judged-run.ts";
 import { readRuns } from "../../../cli/history/read-runs.ts";
 import { backAfter } from "../../../reports/words/differences.ts";
 import { readOnce } from "../../../runner/journal/read-journal.ts";
+import { tempFolder, put, textAt } from "../../scratch.ts";
 
 const stored = join(import.meta.dirname, "../..");
 
@@ -35,28 +34,23 @@ describe("runs that were judged before", () => {
   };
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "past-runs-"));
+    folder = tempFolder();
     out = join(folder, "runs");
     for (const path of globSync("journals/*.ndjson", { cwd: stored })) {
-      mkdirSync(join(out, basename(path, ".ndjson")), { recursive: true });
       cpSync(join(stored, path), journalOf(basename(path, ".ndjson")));
     }
     for (const path of globSync("released/stored/*/journal.ndjson", { cwd: stored }))
       cpSync(join(stored, dirname(path)), join(out, `released-${basename(dirname(path))}`), { recursive: true });
     // One killed, one damaged and one unreadable.
-    const [whole] = globSync("journals/*.ndjson", { cwd: stored }).map((path) =>
-      readFileSync(join(stored, path), "utf8"),
-    );
+    const [whole] = globSync("journals/*.ndjson", { cwd: stored }).map((path) => textAt(stored, path));
     for (const [run, text] of Object.entries({
       killed: whole!.slice(0, whole!.length / 2),
       damaged: whole!.replace(/\n.{9}/, "\nxx"),
       odd: "hello\n",
     })) {
-      mkdirSync(join(out, run));
-      writeFileSync(journalOf(run), text);
+      put(out, `${run}/journal.ndjson`, text);
     }
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   it("read as if judged afresh, even after some changed, appeared or were deleted", async () => {
     const first = await readRuns(out);
@@ -89,8 +83,7 @@ describe("runs that were judged before", () => {
     );
 
     rmSync(kept(), { recursive: true });
-    const elsewhere = join(folder, "elsewhere");
-    writeFileSync(elsewhere, "of others");
+    const elsewhere = put(folder, "elsewhere", "of others");
     symlinkSync(elsewhere, kept());
     assert.deepEqual(await readRuns(out), first);
     assert.equal(readFileSync(elsewhere, "utf8"), "of others");

@@ -16,8 +16,8 @@ interface Imported {
 }
 
 /** Imports a file: its drills, loaded as by `firedrill validate`, and what was left out, with and without reasons. */
-function imported(text: string): Imported {
-  const { experiments, left } = convert(text, "given.yaml");
+function imported(file: string | object): Imported {
+  const { experiments, left } = convert(typeof file === "string" ? file : JSON.stringify(file), "given.yaml");
   const drills = experiments
     .filter(({ faults }) => faults.length > 0)
     .map((one) => loadScenario(drillText(one), { file: "drill.yaml", vocabulary }));
@@ -40,14 +40,15 @@ function only({ drills, reasons }: Imported): unknown {
   return fault;
 }
 
+const assertLeftOut = (why: unknown, says: RegExp): void => assert.match(why as string, says);
+
+const python = (module: string, func: string, given: object): object => ({
+  type: "action",
+  name: func,
+  provider: { type: "python", module, func, arguments: given },
+});
 const toolkit = (module: string, func: string, given: object): Imported =>
-  imported(
-    JSON.stringify({
-      title: "x",
-      method: [{ type: "action", name: "a", provider: { type: "python", module, func, arguments: given } }],
-      rollbacks: [{}],
-    }),
-  );
+  imported({ title: "x", method: [python(module, func, given)], rollbacks: [{}] });
 
 describe("firedrill import", () => {
   describe("from the Chaos Toolkit", () => {
@@ -104,10 +105,7 @@ describe("firedrill import", () => {
         String(ec2("stop_instances", { az: "${zone}" })),
         /uses \$\{zone\}, which has no value in this file/,
       );
-      assert.match(
-        String(only(toolkit("chaosgce.actions", "stop_instances", { az: zone }))),
-        /no fault like stop_instances/,
-      );
+      assertLeftOut(only(toolkit("chaosgce.actions", "stop_instances", { az: zone })), /no fault like stop_instances/);
     });
 
     it("turns environment variables into parameters", () => {
@@ -117,19 +115,15 @@ describe("firedrill import", () => {
         app: { type: "env", key: "APP" },
         tier: { type: "env", key: "TIER", default: "web" },
       };
-      const action = (module: string, func: string, given: object): object => ({
-        type: "action",
-        name: func,
-        provider: { type: "python", module, func, arguments: given },
-      });
+
       const kill = (selector: string): object =>
-        action("chaosk8s.pod.actions", "terminate_pods", { ns: "${shop}", label_selector: selector, rand: true });
+        python("chaosk8s.pod.actions", "terminate_pods", { ns: "${shop}", label_selector: selector, rand: true });
       const { experiments, left } = convert(
         JSON.stringify({
           title: "x",
           configuration,
           method: [
-            action("chaosaws.ec2.actions", "restart_instances", { az: "${zone}" }),
+            python("chaosaws.ec2.actions", "restart_instances", { az: "${zone}" }),
             kill("tier=${tier}"),
             kill("${app}"),
           ],
@@ -150,19 +144,15 @@ describe("firedrill import", () => {
 
     it("ends a fault when an action reverts it, or else after 5 minutes, with a note", () => {
       const step = (func: string, after: number): object => ({
-        type: "action",
-        name: func,
-        provider: { type: "python", module: "chaosaws.ec2.actions", func, arguments: { instance_ids: ["i-1"] } },
+        ...python("chaosaws.ec2.actions", func, { instance_ids: ["i-1"] }),
         pauses: { after },
       });
-      const ended = imported(
-        JSON.stringify({ title: "x", method: [step("stop_instances", 60), step("start_instances", 60)] }),
-      );
+      const ended = imported({ title: "x", method: [step("stop_instances", 60), step("start_instances", 60)] });
       assert.deepEqual(
         [ended.drills.map(faultsOf), ended.remarks],
         [[[["instance-stop", { names: ["i-1"] }, 0, 60_000]]], []],
       );
-      const endless = imported(JSON.stringify({ title: "x", method: [step("stop_instances", 60)] }));
+      const endless = imported({ title: "x", method: [step("stop_instances", 60)] });
       assert.deepEqual(
         [endless.drills.map(faultsOf), endless.remarks.length],
         [[[["instance-stop", { names: ["i-1"] }, 0, 300_000]]], 1],
@@ -172,14 +162,12 @@ describe("firedrill import", () => {
 
   describe("from LitmusChaos", () => {
     const engine = (spec: object): Imported =>
-      imported(
-        JSON.stringify({
-          apiVersion: "litmuschaos.io/v1alpha1",
-          kind: "ChaosEngine",
-          metadata: { name: "x", namespace: "own" },
-          spec,
-        }),
-      );
+      imported({
+        apiVersion: "litmuschaos.io/v1alpha1",
+        kind: "ChaosEngine",
+        metadata: { name: "x", namespace: "own" },
+        spec,
+      });
     const appinfo = { appns: "shop", applabel: "app=basket", appkind: "deployment" };
     const select = { namespace: "shop", labels: { app: "basket" }, owner: "deployment/*", pick: 1 };
     const experiment = (name: string, given: Readonly<Record<string, string>> = {}): object => ({
@@ -258,9 +246,9 @@ spec:
         namespace: "data",
         names: ["db-0", "db-1"],
       });
-      assert.match(String(hits(of({ kind: "rollout", namespace: "shop", names: "web" }))), /of the kind rollout/);
-      assert.match(String(hits(of({ kind: "deployment", namespace: "shop", names: "a,b" }))), /one workload/);
-      assert.match(String(hits({})), /names no application/);
+      assertLeftOut(hits(of({ kind: "rollout", namespace: "shop", names: "web" })), /of the kind rollout/);
+      assertLeftOut(hits(of({ kind: "deployment", namespace: "shop", names: "a,b" })), /one workload/);
+      assertLeftOut(hits({}), /names no application/);
     });
 
     it("hands packet faults to Chaos Mesh, and says that it is needed", () => {
@@ -291,25 +279,23 @@ spec:
     it("says why for each experiment that it can't import", () => {
       const why = (name: string, given?: Readonly<Record<string, string>>): unknown =>
         only(engine({ appinfo, experiments: [experiment(name, given)] }));
-      assert.match(String(why("pod-http-latency")), /through Chaos Mesh/);
-      assert.match(String(why("node-cpu-hog")), /not to nodes by name/);
-      assert.match(String(why("rds-instance-stop")), /no fault like rds-instance-stop/);
-      assert.match(String(why("node-drain")), /a node that one of its pods is on/);
-      assert.match(String(why("pod-delete", { SEQUENCE: "serial", PODS_AFFECTED_PERC: "100" })), /one after another/);
-      assert.match(String(why("pod-delete", { TOTAL_CHAOS_DURATION: "{{duration}}" })), /numbers of seconds/);
+      assertLeftOut(why("pod-http-latency"), /through Chaos Mesh/);
+      assertLeftOut(why("node-cpu-hog"), /not to nodes by name/);
+      assertLeftOut(why("rds-instance-stop"), /no fault like rds-instance-stop/);
+      assertLeftOut(why("node-drain"), /a node that one of its pods is on/);
+      assertLeftOut(why("pod-delete", { SEQUENCE: "serial", PODS_AFFECTED_PERC: "100" }), /one after another/);
+      assertLeftOut(why("pod-delete", { TOTAL_CHAOS_DURATION: "{{duration}}" }), /numbers of seconds/);
     });
   });
 
   describe("from Chaos Mesh", () => {
     const chaos = (kind: string, spec: object): Imported =>
-      imported(
-        JSON.stringify({
-          apiVersion: "chaos-mesh.org/v1alpha1",
-          kind,
-          metadata: { name: "x", namespace: "shop" },
-          spec,
-        }),
-      );
+      imported({
+        apiVersion: "chaos-mesh.org/v1alpha1",
+        kind,
+        metadata: { name: "x", namespace: "shop" },
+        spec,
+      });
 
     it("follows a workflow step by step, and leaves out unreachable steps", () => {
       const { drills, left } = imported(`apiVersion: chaos-mesh.org/v1alpha1
@@ -380,8 +366,8 @@ spec:
           select: { namespace: "bank", names: ["a", "b"] },
         },
       );
-      assert.match(
-        String(only(chaos("PhysicalMachineChaos", { action: "network-delay", mode: "all" }))),
+      assertLeftOut(
+        only(chaos("PhysicalMachineChaos", { action: "network-delay", mode: "all" })),
         /its own faults for machines/,
       );
     });
@@ -394,9 +380,9 @@ spec:
         { namespaces: ["a", "b"] },
         { fieldSelectors: { "metadata.name": "web-1" } },
       ]) {
-        assert.match(String(only(kill(selector))), /would hit other targets|in one namespace/);
+        assertLeftOut(only(kill(selector)), /would hit other targets|in one namespace/);
       }
-      assert.match(String(only(kill({}, "random-max-percent"))), /a random number of pods/);
+      assertLeftOut(only(kill({}, "random-max-percent")), /a random number of pods/);
       assert.equal(kill({ labelSelectors: { app: "web" } }).drills.length, 1);
     });
   });
@@ -447,29 +433,25 @@ spec:
         parameters: { duration: "PT2M", scope: "all" },
         targets: { Subnets: "b" },
       };
-      const { drills, reasons } = imported(
-        JSON.stringify({
-          targets: { b: { filters: [{ path: "AvailabilityZone", values: ["b"] }] } },
-          actions: { all: stop, again: stop, cut },
-        }),
-      );
+      const { drills, reasons } = imported({
+        targets: { b: { filters: [{ path: "AvailabilityZone", values: ["b"] }] } },
+        actions: { all: stop, again: stop, cut },
+      });
       assert.deepEqual(
         [drills[0]!.faults.map(({ id }) => id), reasons],
         [["cut", "all"], ["all does the same at the same time"]],
       );
       const stack = `Resources: { Stop: { Type: AWS::FIS::ExperimentTemplate, Properties: { Targets: { one: { ResourceTags: { role: !Ref Role } } }, Actions: { stop: { ActionId: 'aws:ec2:reboot-instances', Targets: { Instances: one } } } } } }`;
-      assert.match(String(only(imported(stack))), /CloudFormation fills in/);
+      assertLeftOut(only(imported(stack)), /CloudFormation fills in/);
     });
 
     it("cuts subnets off, fails launches, and says why it can't do the rest", () => {
       const action = (actionId: string, parameters: object, target: object): unknown =>
         only(
-          imported(
-            JSON.stringify({
-              targets: { some: { selectionMode: "ALL", ...target } },
-              actions: { a: { actionId, parameters: { duration: "PT5M", ...parameters }, targets: { Some: "some" } } },
-            }),
-          ),
+          imported({
+            targets: { some: { selectionMode: "ALL", ...target } },
+            actions: { a: { actionId, parameters: { duration: "PT5M", ...parameters }, targets: { Some: "some" } } },
+          }),
         );
       const subnets = {
         resourceTags: { tier: "data" },
@@ -482,7 +464,7 @@ spec:
         subnets: { tier: "data" },
         select: { zone: "eu-west-1b" },
       });
-      assert.match(String(action("aws:network:disrupt-connectivity", { scope: "s3" }, subnets)), /from something else/);
+      assertLeftOut(action("aws:network:disrupt-connectivity", { scope: "s3" }, subnets), /from something else/);
       const launches = "aws:ec2:asg-insufficient-instance-capacity-error";
       assert.deepEqual(
         action(
@@ -492,22 +474,17 @@ spec:
         ),
         { kind: "asg-launch-failure", for: 300_000, select: { tags: { tier: "web" }, zone: "eu-west-1b" } },
       );
-      assert.match(
-        String(action(launches, { percentage: "50" }, { resourceTags: { tier: "web" } })),
-        /fails only some/,
-      );
-      assert.match(
-        String(
-          action(
-            "aws:ec2:stop-instances",
-            {},
-            { resourceTags: { a: "b" }, filters: [{ path: "VpcId", values: ["vpc-1"] }] },
-          ),
+      assertLeftOut(action(launches, { percentage: "50" }, { resourceTags: { tier: "web" } }), /fails only some/);
+      assertLeftOut(
+        action(
+          "aws:ec2:stop-instances",
+          {},
+          { resourceTags: { a: "b" }, filters: [{ path: "VpcId", values: ["vpc-1"] }] },
         ),
         /by VpcId/,
       );
-      assert.match(String(action("aws:rds:failover-db-cluster", {}, {})), /no fault like aws:rds/);
-      assert.match(String(action("aws:eks:pod-network-latency", {}, {})), /through Chaos Mesh/);
+      assertLeftOut(action("aws:rds:failover-db-cluster", {}, {}), /no fault like aws:rds/);
+      assertLeftOut(action("aws:eks:pod-network-latency", {}, {}), /through Chaos Mesh/);
     });
   });
 

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { howToGrant } from "../../../cli/permissions/granting.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { afterTest, listen } from "../../scratch.ts";
 
 const drill = ["instance-loss", "--env", "my env.yaml"];
 const printed = `firedrill permissions instance-loss --env 'my env.yaml' --only iam --json`;
@@ -29,24 +28,19 @@ describe("the command that grants missing AWS permissions", () => {
             .end(
               `<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>${arn}</Arn><Account>123456789012</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`,
             ),
-      ).listen(0, "127.0.0.1");
-      await once(sts, "listening");
-      try {
-        const endpoint = `http://127.0.0.1:${(sts.address() as AddressInfo).port}`;
-        const environment = environmentSchema.parse({
-          name: "staging",
-          aws: {
-            region: "eu-west-1",
-            accountId: "123456789012",
-            endpoint,
-            credentials: { accessKeyId: "AKIAEXAMPLE", secretAccessKey: "not-a-secret" },
-          },
-        });
-        assert.deepEqual(await howToGrant(["aws"], environment, drill), [`to grant everything it needs: ${command}`]);
-      } finally {
-        sts.closeAllConnections();
-        sts.close();
-      }
+      );
+      const endpoint = `http://127.0.0.1:${await listen(sts)}`;
+      afterTest(() => sts.close());
+      const environment = environmentSchema.parse({
+        name: "staging",
+        aws: {
+          region: "eu-west-1",
+          accountId: "123456789012",
+          endpoint,
+          credentials: { accessKeyId: "AKIAEXAMPLE", secretAccessKey: "not-a-secret" },
+        },
+      });
+      assert.deepEqual(await howToGrant(["aws"], environment, drill), [`to grant everything it needs: ${command}`]);
     });
   }
 });

@@ -1,29 +1,21 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { appendFileSync, chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { drillOrigin } from "../../../cli/run/record.ts";
 import { version } from "../../../cli/version.js";
 import { findDrill } from "../../../scenarios/find.ts";
+import { tempFolder, put, gitIn } from "../../scratch.ts";
 
 describe("where a drill is from", () => {
   let folder: string;
   let drill: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-origin-"));
-    drill = join(folder, "drills/mine.yaml");
-    mkdirSync(join(folder, "drills"));
-    writeFileSync(drill, "name: mine\n");
+    folder = tempFolder();
+    drill = put(folder, "drills/mine.yaml", "name: mine\n");
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
-  const git = (...args: string[]): string =>
-    execFileSync("git", ["-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.com", ...args], {
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "pipe"],
-    }).trim();
+  const git = (...args: string[]): string => gitIn(folder, ...args);
   const commit = (): string => {
     git("init", "-q");
     git("add", ".");
@@ -54,8 +46,7 @@ describe("where a drill is from", () => {
       commit: head,
       changed: true,
     });
-    const added = join(folder, "new.yaml");
-    writeFileSync(added, "name: mine\n");
+    const added = put(folder, "new.yaml", "name: mine\n");
     assert.deepEqual([(await origin(added)).commit, (await origin(added)).changed], [head, true]);
   });
 
@@ -73,10 +64,8 @@ describe("where a drill is from", () => {
   it("is found without running programs from the repository's configuration", async () => {
     commit();
     const ran = join(folder, "ran");
-    const program = join(folder, "program");
-    writeFileSync(program, `#!/bin/sh\necho "$0" >> ${ran}\ncat\n`);
-    chmodSync(program, 0o755);
-    writeFileSync(join(folder, ".gitattributes"), "*.yaml filter=own diff=own\n");
+    const program = put(folder, "program", `#!/bin/sh\necho "$0" >> ${ran}\ncat\n`, 0o755);
+    put(folder, ".gitattributes", "*.yaml filter=own diff=own\n");
     const settings = {
       core: ["fsmonitor", "pager", "sshCommand"],
       diff: ["external"],
@@ -93,7 +82,7 @@ describe("where a drill is from", () => {
     writeFileSync(drill, "name: other\n");
     assert.equal((await origin()).changed, true);
     assert.ok(!existsSync(ran), "a program of the repository was run");
-    execFileSync("git", ["-C", folder, "status"], { stdio: "ignore" });
+    git("status");
     assert.ok(existsSync(ran), "those programs are run by git status: the test would see them");
   });
 });

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expectationsFor } from "../../../cli/run/expected.ts";
 import json from "../../../reports/json.ts";
@@ -8,18 +7,15 @@ import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { Prepared } from "../../../runner/planning/prepare.ts";
 import { heldRun } from "../../reports/sample-runs.ts";
 import { samplePlatform } from "../../runner/sample-platform.ts";
+import { tempFolder, put } from "../../scratch.ts";
 
 describe("a drill's expected result", () => {
   const { scenario, environment, plan } = heldRun;
   let out: string;
-  beforeEach(() => (out = mkdtempSync(join(tmpdir(), "expected-"))));
-  afterEach(() => rmSync(out, { recursive: true }));
+  beforeEach(() => (out = tempFolder()));
 
-  const keep = (index: number, text: string): void => {
-    const folder = join(out, `2026112${index}T102130Z-${scenario.name}-000${index}`);
-    mkdirSync(folder);
-    writeFileSync(join(folder, "report.json"), text);
-  };
+  const keep = (index: number, text: string) =>
+    put(out, `2026112${index}T102130Z-${scenario.name}-000${index}/report.json`, text);
   const says = async (folder = out): Promise<string[]> => {
     const prepared = { plan: plan!, inventory: samplePlatform() } as Prepared;
     const expected = await expectationsFor({ scenario, environment, kinds: await loadKinds(), out: folder })(prepared);
@@ -31,7 +27,7 @@ describe("a drill's expected result", () => {
     keep(4, json.render(heldRun).slice(0, 5_000));
     keep(5, "[]");
     mkdirSync(join(out, `20261126T102130Z-${scenario.name}-0006`));
-    writeFileSync(join(out, `notes-${scenario.name}-x`), "no folder");
+    put(out, `notes-${scenario.name}-x`, "no folder");
     assert.deepEqual(
       await says(),
       scenario.slos.map(() => "held in all 3 runs here"),

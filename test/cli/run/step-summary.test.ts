@@ -1,17 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { writeSummary } from "../../../cli/run/record.ts";
 import { heldRun } from "../../reports/sample-runs.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
+import { tempFolder } from "../../scratch.ts";
 
 describe("the report in the summary of a CI job", () => {
-  let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-summary-"));
-  });
-  afterEach(() => rm(folder, { recursive: true }));
   const written = async (variables: NodeJS.ProcessEnv, notify: object | null = {}): Promise<string> => {
     let log = "";
     const out = { write: (text: string) => ((log += text), true) } as unknown as NodeJS.WriteStream;
@@ -20,7 +15,7 @@ describe("the report in the summary of a CI job", () => {
   };
 
   it("is appended to a GitHub step summary", async () => {
-    const GITHUB_STEP_SUMMARY = join(folder, "summary.md");
+    const GITHUB_STEP_SUMMARY = join(tempFolder(), "summary.md");
     assert.equal(await written({ GITHUB_STEP_SUMMARY }), "");
     await written({ GITHUB_STEP_SUMMARY });
     assert.equal((await readFile(GITHUB_STEP_SUMMARY, "utf8")).split("Lose a whole zone").length > 2, true);
@@ -36,7 +31,7 @@ describe("the report in the summary of a CI job", () => {
   });
 
   it("is skipped if it can't be written, is switched off, or has nowhere to go", async () => {
-    await written({ GITHUB_STEP_SUMMARY: join(folder, "not/there") });
+    await written({ GITHUB_STEP_SUMMARY: join(tempFolder(), "not/there") });
     assert.equal(await written({ GITLAB_CI: "true" }, { summary: false }), "");
     assert.equal(await written({ GITLAB_CI: "true" }, null), "");
     assert.equal(await written({}), "");

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { createWall } from "../../../cli/watch/wall.ts";
-import { parseJournal } from "../../../runner/journal/read-journal.ts";
 import { JournalBuilder, answers, drill, instance } from "../../runner/journal-builder.ts";
 import { simulatedClock } from "../../runner/simulated-clock.ts";
+import { savedEntries } from "../../judged.ts";
 
 type Now = Record<"title" | "place" | "coming" | "phase" | "headline" | "silent" | "now" | "stopSaid", string> & {
   clock: { runMs: number | null; zeroMs: number | null; ended: boolean };
@@ -117,10 +116,7 @@ describe("what the live page shows", () => {
 
   it("can be drawn for every prefix of a real journal", function () {
     this.timeout(60_000);
-    const entries = parseJournal(
-      readFileSync(new URL("../../journals/node-loss.ndjson", import.meta.url), "utf8"),
-      "x",
-    );
+    const entries = savedEntries("journals/node-loss.ndjson");
     for (let count = 1; count < entries.length; count += 40) {
       const { now, picture } = wallOf(entries.slice(0, count));
       assert.ok(now().title.length > 0 && picture().charts.includes("lanes"));

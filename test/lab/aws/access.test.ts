@@ -1,29 +1,17 @@
 import assert from "node:assert/strict";
-import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
 import { codeOf } from "../../../runner/platform/aws/api.ts";
-import { connect } from "../../../runner/platform/clients.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { sampleEnvironment } from "../../runner/sample-platform.ts";
-import { accountId, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { worldFor } from "../../world.ts";
+import { region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab AWS: access", () => {
   let lab: AwsUnderTest;
   let world: World;
   beforeEach(async () => {
     lab = await startAws();
-    const aws = {
-      region,
-      accountId,
-      endpoint: lab.endpoint,
-      credentials: { accessKeyId: "drills", secretAccessKey: "secret" },
-    };
-    world = connect(sampleEnvironment({ aws }), { version: "0", clock: realClock, mask: createMask() });
+    world = worldFor({ aws: lab.settings() });
   });
-  afterEach(async () => {
-    await world.close();
-    await lab.close();
-  });
+  afterEach(() => world.close());
 
   const authorization = `AWS4-HMAC-SHA256 Credential=tester/20261123/${region}/s3/aws4_request`;
   const s3 = async (method: string, path: string, body?: string): Promise<string> => {

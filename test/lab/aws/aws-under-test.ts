@@ -1,9 +1,7 @@
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { setTimeout as wait } from "node:timers/promises";
-import { AutoScalingClient } from "@aws-sdk/client-auto-scaling";
-import { DescribeInstancesCommand, EC2Client, RunInstancesCommand, type Instance } from "@aws-sdk/client-ec2";
-import { STSClient } from "@aws-sdk/client-sts";
+import { AutoScaling } from "@aws-sdk/client-auto-scaling";
+import { EC2, type Instance, type RunInstancesCommandInput, type Volume } from "@aws-sdk/client-ec2";
+import { STS } from "@aws-sdk/client-sts";
 import {
   createAws,
   sabotageAmounts,
@@ -12,25 +10,14 @@ import {
   type InstanceChange,
   type Sabotage,
 } from "../../../lab/aws/index.ts";
+import type { BalancerFleet, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
 import type { Timing } from "../../../lab/hypervisor.ts";
-import { inMemoryHypervisor, type InMemoryHypervisor } from "./in-memory-hypervisor.ts";
+import { eventually } from "../../eventually.ts";
+import { afterTest, listen } from "../../scratch.ts";
+import { inMemoryHypervisor } from "./in-memory-hypervisor.ts";
 
-export interface AwsUnderTest {
-  readonly aws: Aws;
-  readonly endpoint: string;
-  readonly hypervisor: InMemoryHypervisor;
-  readonly ec2: EC2Client;
-  readonly autoScaling: AutoScalingClient;
-  readonly sts: STSClient;
-  readonly changes: InstanceChange[];
-  readonly troubles: string[];
-  readonly sabotage: Set<Sabotage>;
-  /** The amounts of sabotages that take one, if not the default. */
-  readonly amounts: Map<Sabotage, number>;
-  /** The permissions that callers lack. */
-  readonly denied: Set<string>;
-  close(): Promise<void>;
-}
+export { eventually };
+export type AwsUnderTest = Awaited<ReturnType<typeof startAws>>;
 
 /** Short enough to be quick, long enough that a test sees the states in between. */
 export const quick: Timing = {
@@ -48,13 +35,15 @@ export const accountId = "123456789012";
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"] as const;
 export const imageId = "ami-0123456789abcdef0";
 
-/** Starts the lab's AWS on a free loopback port, with SDK clients for it. */
-export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUnderTest> {
+/** Starts the lab's AWS on a free loopback port, with SDK clients for it, until the test ends. */
+export async function startAws(options: Partial<AwsOptions> = {}) {
   const hypervisor = inMemoryHypervisor();
   const changes: InstanceChange[] = [];
   const troubles: string[] = [];
   const sabotage = new Set<Sabotage>();
+  /** The amounts of sabotages that take one, if not the default. */
   const amounts = new Map<Sabotage, number>();
+  /** The permissions that callers lack. */
   const denied = new Set<string>();
   const aws = createAws({
     hypervisor,
@@ -71,22 +60,26 @@ export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUn
     ...options,
   });
   const server = createServer((request, response) => aws.handle(request, response));
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const endpoint = `http://127.0.0.1:${await listen(server)}`;
   const config = {
     endpoint,
     region,
     credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
     maxAttempts: 1,
   };
-  const clients = {
-    ec2: new EC2Client(config),
-    autoScaling: new AutoScalingClient(config),
-    sts: new STSClient(config),
+  const clients = { ec2: new EC2(config), autoScaling: new AutoScaling(config), sts: new STS(config) };
+  const close = async (): Promise<void> => {
+    aws.close();
+    for (const client of Object.values(clients)) client.destroy();
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
   };
+  afterTest(close);
+  const calls = usualCalls(aws, clients.ec2, clients.autoScaling);
   return {
     aws,
     endpoint,
+    config,
     hypervisor,
     changes,
     troubles,
@@ -94,48 +87,86 @@ export async function startAws(options: Partial<AwsOptions> = {}): Promise<AwsUn
     amounts,
     denied,
     ...clients,
-    async close() {
-      aws.close();
-      for (const client of Object.values(clients)) client.destroy();
-      server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
+    ...calls,
+    close,
+    /** Launches one instance and waits until its machine runs. @returns its id */
+    async runInstance(more?: Partial<RunInstancesCommandInput>): Promise<string> {
+      const id = (await calls.launch(more)).InstanceId!;
+      await eventually("the machine to run", () => hypervisor.running.has(id));
+      return id;
     },
+    /** The `aws` section of an environment file. */
+    settings: (accessKeyId = "tester") => ({
+      region,
+      accountId,
+      endpoint,
+      credentials: { accessKeyId, secretAccessKey: "a-secret-key" },
+    }),
   };
 }
 
-/** Launches one instance and waits until its machine runs. @returns its id */
-export async function runInstance({ ec2, hypervisor }: AwsUnderTest, more: object = {}): Promise<string> {
-  const { Instances } = await ec2.send(
-    new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...more }),
-  );
-  const id = Instances![0]!.InstanceId!;
-  await eventually("the machine to run", () => hypervisor.running.has(id));
-  return id;
+function usualCalls(aws: Aws, ec2: EC2, autoScaling: AutoScaling) {
+  const instance = async (id: string): Promise<Instance> =>
+    (await ec2.describeInstances({ InstanceIds: [id] })).Reservations![0]!.Instances![0]!;
+  const volume = async (id: string): Promise<Volume> => (await ec2.describeVolumes({ VolumeIds: [id] })).Volumes![0]!;
+  return {
+    launch: async (more?: Partial<RunInstancesCommandInput>): Promise<Instance> =>
+      (await ec2.runInstances({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...more })).Instances![0]!,
+    terminate: (...InstanceIds: string[]) => ec2.terminateInstances({ InstanceIds }),
+    stop: (...InstanceIds: string[]) => ec2.stopInstances({ InstanceIds }),
+    start: (...InstanceIds: string[]) => ec2.startInstances({ InstanceIds }),
+    instance,
+    instanceIn: (id: string, state: string): Promise<Instance> =>
+      eventually(`${id} to be ${state}`, () => instance(id).then((found) => found.State!.Name === state && found)),
+    subnets: async () => (await ec2.describeSubnets({})).Subnets!,
+
+    attach: (VolumeId: string, InstanceId: string, Device = "/dev/xvdf") =>
+      ec2.attachVolume({ VolumeId, InstanceId, Device }),
+    volume,
+    /** Waits for a state of the volume, or of its attachment. */
+    volumeIn: (id: string, state: string): Promise<Volume> =>
+      eventually(`${id} to be ${state}`, () =>
+        volume(id).then((found) => (found.State === state || found.Attachments?.[0]?.State === state) && found),
+      ),
+
+    /** Makes an Auto Scaling group of one instance, in the first zone. */
+    addGroup: (name = "peer-1") => aws.createGroup({ name, zones: [zones[0]], userData: "true", tags: {} }),
+    group: async (name = "peer-1") =>
+      (await autoScaling.describeAutoScalingGroups({ AutoScalingGroupNames: [name] })).AutoScalingGroups![0]!,
+    activities: async () =>
+      (await autoScaling.describeScalingActivities({ AutoScalingGroupName: "peer-1" })).Activities!,
+    suspend: (...ScalingProcesses: string[]) =>
+      autoScaling.suspendProcesses({ AutoScalingGroupName: "peer-1", ScalingProcesses }),
+    resume: (...ScalingProcesses: string[]) =>
+      autoScaling.resumeProcesses({ AutoScalingGroupName: "peer-1", ScalingProcesses }),
+    untilInService: () => eventually("an instance in service", () => aws.status().groups[0]!.inService === 1),
+  };
 }
 
-export async function instanceOf({ ec2 }: AwsUnderTest, id: string): Promise<Instance> {
-  return (await ec2.send(new DescribeInstancesCommand({ InstanceIds: [id] }))).Reservations![0]!.Instances![0]!;
-}
-
-export function instanceIn(lab: AwsUnderTest, id: string, state: string): Promise<Instance> {
-  return eventually(`${id} to be ${state}`, async () => {
-    const instance = await instanceOf(lab, id);
-    return instance.State!.Name === state && instance;
+/** The same with a load balancer `web` in these zones. Its nodes only record their settings in `told`, by id. */
+export async function startAwsWithBalancer(
+  told: Map<string, NodeSettings>,
+  inZones: readonly string[],
+): Promise<AwsUnderTest> {
+  told.clear();
+  const balancers: BalancerFleet = {
+    start: async () => {},
+    stop: async () => {},
+    tell: (id, settings) => void told.set(id, settings),
+    healthOf: () => ({}),
+    isReached: () => true,
+  };
+  const lab = await startAws({ balancers });
+  await lab.aws.createBalancer({
+    name: "web",
+    zones: inZones,
+    port: 80,
+    targetPort: 8080,
+    healthPath: "/",
+    drainSeconds: 1,
+    webAcl: "web",
   });
-}
-
-/** Polls until there is an answer, with a generous deadline. */
-export async function eventually<T>(
-  what: string,
-  ask: () => Promise<T | undefined | false> | T | undefined | false,
-): Promise<T> {
-  const deadline = performance.now() + 15_000;
-  for (;;) {
-    const answer = await ask();
-    if (answer !== undefined && answer !== false) return answer;
-    if (performance.now() > deadline) throw new Error(`waited 15 s for: ${what}`);
-    await wait(5);
-  }
+  return lab;
 }
 
 /** A raw call, so that the body may have keys that the SDK doesn't know. */

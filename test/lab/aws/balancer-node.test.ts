@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { createBalancerNode, type BalancerNode } from "../../../lab/aws/load-balancing/node/node.ts";
 import { targetKey, type NodeSettings, type TargetSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
-import { eventually } from "./aws-under-test.ts";
+import { listen, freePort } from "../../scratch.ts";
+import { eventually } from "../../eventually.ts";
 
 const host = "127.0.0.1";
 const group = "web";
@@ -30,26 +29,16 @@ async function startWeb(name: string, zone: string): Promise<Web> {
       assert.fail,
     );
   });
-  server.listen(0, host);
-  await once(server, "listening");
+
   const web: Web = {
     name,
     server,
-    target: { address: host, port: (server.address() as AddressInfo).port, zone, drains: false },
+    target: { address: host, port: await listen(server), zone, drains: false },
     isWell: true,
     held: undefined,
     asked: [],
   };
   return web;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, host);
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, "close");
-  return port;
 }
 
 describe("the node of a load balancer", () => {

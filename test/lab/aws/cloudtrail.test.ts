@@ -1,43 +1,30 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SuspendProcessesCommand } from "@aws-sdk/client-auto-scaling";
-import { CloudTrailClient, LookupEventsCommand, type LookupEventsCommandInput } from "@aws-sdk/client-cloudtrail";
-import { CreateTagsCommand, DescribeSubnetsCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
+import { CloudTrail, type LookupEventsCommandInput } from "@aws-sdk/client-cloudtrail";
 import type { TrailRecord } from "../../../lab/aws/cloudtrail/trail.ts";
-import { accountId, eventually, region, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { tempFolder } from "../../scratch.ts";
+import { eventually } from "../../eventually.ts";
+import { accountId, region, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab AWS: CloudTrail", () => {
   let lab: AwsUnderTest;
-  let trail: CloudTrailClient;
-  let folder: string;
+  let trail: CloudTrail;
+
   let file: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-trail-"));
-    file = join(folder, "cloudtrail.ndjson");
+    file = join(tempFolder(), "cloudtrail.ndjson");
     lab = await startAws({ trailFile: file });
-    trail = new CloudTrailClient({
-      endpoint: lab.endpoint,
-      region,
-      credentials: { accessKeyId: "auditor", secretAccessKey: "secret" },
-      maxAttempts: 1,
-    });
+    trail = new CloudTrail({ ...lab.config, credentials: { accessKeyId: "auditor", secretAccessKey: "secret" } });
   });
-  afterEach(async () => {
-    trail.destroy();
-    await lab.close();
-    await rm(folder, { recursive: true });
-  });
+  afterEach(() => trail.destroy());
 
-  const lookup = async (input: LookupEventsCommandInput) => (await trail.send(new LookupEventsCommand(input))).Events!;
+  const lookup = async (input: LookupEventsCommandInput) => (await trail.lookupEvents(input)).Events!;
   const named = (name: string) => lookup({ LookupAttributes: [{ AttributeKey: "EventName", AttributeValue: name }] });
   const recordOf = async (name: string): Promise<TrailRecord> =>
     JSON.parse((await eventually(name, async () => (await named(name))[0])).CloudTrailEvent!) as TrailRecord;
   const volume = () => lab.aws.createVolume({ name: "data", zone: zones[0] });
-  const tag = (id: string, key = "a") =>
-    lab.ec2.send(new CreateTagsCommand({ Resources: [id], Tags: [{ Key: key, Value: "1" }] }));
+  const tag = (id: string, key = "a") => lab.ec2.createTags({ Resources: [id], Tags: [{ Key: key, Value: "1" }] });
 
   it("logs each call in CloudTrail's format: caller, source, action and request id", async () => {
     const id = await volume();
@@ -75,11 +62,9 @@ describe("lab AWS: CloudTrail", () => {
   });
 
   it("logs Auto Scaling calls, and failed calls with their error", async () => {
-    lab.aws.createGroup({ name: "group", zones: [zones[0]], userData: "true", tags: {} });
-    await lab.autoScaling.send(
-      new SuspendProcessesCommand({ AutoScalingGroupName: "group", ScalingProcesses: ["Launch"] }),
-    );
-    await assert.rejects(lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: ["i-0123456789abcdef0"] })));
+    lab.addGroup("group");
+    await lab.autoScaling.suspendProcesses({ AutoScalingGroupName: "group", ScalingProcesses: ["Launch"] });
+    await assert.rejects(lab.terminate("i-0123456789abcdef0"));
     const suspended = await recordOf("SuspendProcesses");
     assert.deepEqual(
       [suspended.eventSource, suspended.requestParameters, suspended.responseElements],
@@ -95,7 +80,7 @@ describe("lab AWS: CloudTrail", () => {
   });
 
   it("tells reads from writes, and stores only writes", async () => {
-    await lab.ec2.send(new DescribeSubnetsCommand({}));
+    await lab.ec2.describeSubnets({});
     await tag(await volume());
     await eventually("both", async () => (await lookup({})).length >= 2);
     const changes = await lookup({ LookupAttributes: [{ AttributeKey: "ReadOnly", AttributeValue: "false" }] });
@@ -121,10 +106,12 @@ describe("lab AWS: CloudTrail", () => {
     for (const key of ["a", "b", "c"]) await tag(id, key);
     const attributes = [{ AttributeKey: "ResourceName", AttributeValue: id }] as const;
     await eventually("all three", async () => (await lookup({ LookupAttributes: [...attributes] })).length === 3);
-    const first = await trail.send(new LookupEventsCommand({ LookupAttributes: [...attributes], MaxResults: 2 }));
-    const second = await trail.send(
-      new LookupEventsCommand({ LookupAttributes: [...attributes], MaxResults: 2, NextToken: first.NextToken! }),
-    );
+    const first = await trail.lookupEvents({ LookupAttributes: [...attributes], MaxResults: 2 });
+    const second = await trail.lookupEvents({
+      LookupAttributes: [...attributes],
+      MaxResults: 2,
+      NextToken: first.NextToken!,
+    });
     assert.deepEqual([first.Events!.length, second.Events!.length, second.NextToken], [2, 1, undefined]);
     assert.equal(new Set([...first.Events!, ...second.Events!].map(({ EventId }) => EventId)).size, 3);
     assert.equal(

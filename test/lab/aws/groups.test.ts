@@ -1,88 +1,58 @@
 import assert from "node:assert/strict";
-import {
-  CreateAutoScalingGroupCommand,
-  DescribeAutoScalingGroupsCommand,
-  DescribeScalingActivitiesCommand,
-  ResumeProcessesCommand,
-  SuspendProcessesCommand,
-  TerminateInstanceInAutoScalingGroupCommand,
-  UpdateAutoScalingGroupCommand,
-  type Activity,
-  type AutoScalingGroup,
-} from "@aws-sdk/client-auto-scaling";
-import {
-  CreateLaunchTemplateCommand,
-  DescribeInstancesCommand,
-  DescribeSubnetsCommand,
-  TerminateInstancesCommand,
-} from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { setTimeout as wait } from "node:timers/promises";
 
 describe("lab Auto Scaling: groups", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => {
     lab = await startAws();
-    await lab.ec2.send(
-      new CreateLaunchTemplateCommand({
-        LaunchTemplateName: "etcd",
-        LaunchTemplateData: {
-          ImageId: imageId,
-          InstanceType: "t3.medium",
-          UserData: Buffer.from("true").toString("base64"),
-        },
-      }),
-    );
+    await lab.ec2.createLaunchTemplate({
+      LaunchTemplateName: "etcd",
+      LaunchTemplateData: {
+        ImageId: imageId,
+        InstanceType: "t3.medium",
+        UserData: Buffer.from("true").toString("base64"),
+      },
+    });
   });
-  afterEach(() => lab.close());
 
   const create = async (name: string, extra: object = {}): Promise<void> => {
-    const subnets = await lab.ec2.send(
-      new DescribeSubnetsCommand({ Filters: [{ Name: "availability-zone", Values: [zones[2]] }] }),
-    );
-    await lab.autoScaling.send(
-      new CreateAutoScalingGroupCommand({
-        AutoScalingGroupName: name,
-        LaunchTemplate: { LaunchTemplateName: "etcd", Version: "$Latest" },
-        MinSize: 1,
-        MaxSize: 1,
-        VPCZoneIdentifier: subnets.Subnets![0]!.SubnetId!,
-        HealthCheckGracePeriod: 300,
-        Tags: [
-          { Key: "Name", Value: name, PropagateAtLaunch: true },
-          { Key: "only-group", Value: "yes", PropagateAtLaunch: false },
-        ],
-        ...extra,
-      }),
-    );
+    const { Subnets } = await lab.ec2.describeSubnets({ Filters: [{ Name: "availability-zone", Values: [zones[2]] }] });
+    await lab.autoScaling.createAutoScalingGroup({
+      AutoScalingGroupName: name,
+      LaunchTemplate: { LaunchTemplateName: "etcd", Version: "$Latest" },
+      MinSize: 1,
+      MaxSize: 1,
+      VPCZoneIdentifier: Subnets![0]!.SubnetId!,
+      HealthCheckGracePeriod: 300,
+      Tags: [
+        { Key: "Name", Value: name, PropagateAtLaunch: true },
+        { Key: "only-group", Value: "yes", PropagateAtLaunch: false },
+      ],
+      ...extra,
+    });
   };
-  const group = async (name: string): Promise<AutoScalingGroup> => {
-    const answer = await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({ AutoScalingGroupNames: [name] }));
-    return answer.AutoScalingGroups![0]!;
-  };
+
   const inService = (name: string, count = 1, not?: string): Promise<string[]> =>
     eventually(`${name} to have ${count} in service`, async () => {
-      const { Instances } = await group(name);
+      const { Instances } = await lab.group(name);
       const ids = Instances!
         .filter((each) => each.LifecycleState === "InService" && each.HealthStatus === "Healthy")
         .map((each) => each.InstanceId!);
       return ids.length === count && Instances!.length === count && !ids.includes(not ?? "") && ids;
     });
-  const activities = async (name: string): Promise<Activity[]> => {
-    const answer = await lab.autoScaling.send(new DescribeScalingActivitiesCommand({ AutoScalingGroupName: name }));
-    return answer.Activities!;
-  };
 
   it("launches the desired count, tagged, in its zone, and gives the cause", async () => {
     await create("peer-1");
     const [id] = await inService("peer-1");
-    const answer = await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [id!] }));
-    const instance = answer.Reservations![0]!.Instances![0]!;
+    const instance = await lab.instance(id!);
     assert.equal(instance.Placement?.AvailabilityZone, zones[2]);
     const tags = Object.fromEntries(instance.Tags!.map(({ Key, Value }) => [Key, Value]));
     assert.equal(tags.Name, "peer-1");
     assert.equal(tags["aws:autoscaling:groupName"], "peer-1");
     assert.equal(tags["only-group"], undefined);
-    const [launch] = await activities("peer-1");
+    const [launch] = await lab.activities();
     assert.equal(launch!.Description, `Launching a new EC2 instance: ${id}`);
     assert.match(
       launch!.Cause!,
@@ -96,10 +66,10 @@ describe("lab Auto Scaling: groups", () => {
   it("replaces a killed instance: first the old one out, then a new one with another address", async () => {
     await create("peer-1");
     const [old] = await inService("peer-1");
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [old!] }));
+    await lab.terminate(old!);
     const [fresh] = await inService("peer-1", 1, old);
     const [launch, termination] = await eventually("both activities to end", async () => {
-      const all = await activities("peer-1");
+      const all = await lab.activities();
       return all.length === 3 && all.every((activity) => activity.EndTime !== undefined) && all;
     });
     assert.match(
@@ -120,9 +90,10 @@ describe("lab Auto Scaling: groups", () => {
   it("replaces an instance that is terminated through the group", async () => {
     await create("peer-1");
     const [first] = await inService("peer-1");
-    const answer = await lab.autoScaling.send(
-      new TerminateInstanceInAutoScalingGroupCommand({ InstanceId: first!, ShouldDecrementDesiredCapacity: false }),
-    );
+    const answer = await lab.autoScaling.terminateInstanceInAutoScalingGroup({
+      InstanceId: first!,
+      ShouldDecrementDesiredCapacity: false,
+    });
     assert.match(
       answer.Activity!.Cause!,
       new RegExp(`^At \\S+Z instance ${first} was taken out of service in response to a user request\\.$`),
@@ -139,14 +110,14 @@ describe("lab Auto Scaling: groups", () => {
       AvailabilityZones: [...zones],
     });
     await inService("web", 6);
-    const perZone = Map.groupBy((await group("web")).Instances!, (instance) => instance.AvailabilityZone);
+    const perZone = Map.groupBy((await lab.group("web")).Instances!, (instance) => instance.AvailabilityZone);
     assert.deepEqual(
       [...perZone.values()].map((instances) => instances.length),
       [2, 2, 2],
     );
-    await lab.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "web", DesiredCapacity: 3 }));
+    await lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "web", DesiredCapacity: 3 });
     await inService("web", 3);
-    const left = Map.groupBy((await group("web")).Instances!, (instance) => instance.AvailabilityZone);
+    const left = Map.groupBy((await lab.group("web")).Instances!, (instance) => instance.AvailabilityZone);
     assert.deepEqual(
       [...left.values()].map((instances) => instances.length),
       [1, 1, 1],
@@ -156,30 +127,26 @@ describe("lab Auto Scaling: groups", () => {
   it("does not launch while Launch is suspended, nor replace while ReplaceUnhealthy is", async () => {
     await create("peer-1");
     const [old] = await inService("peer-1");
-    const suspend = (...ScalingProcesses: string[]) =>
-      lab.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName: "peer-1", ScalingProcesses }));
-    const resume = (...ScalingProcesses: string[]) =>
-      lab.autoScaling.send(new ResumeProcessesCommand({ AutoScalingGroupName: "peer-1", ScalingProcesses }));
-    await suspend("ReplaceUnhealthy");
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [old!] }));
+
+    await lab.suspend("ReplaceUnhealthy");
+    await lab.terminate(old!);
     await eventually(
       "the group to notice",
-      async () => (await group("peer-1")).Instances![0]?.HealthStatus === "Unhealthy",
+      async () => (await lab.group()).Instances![0]?.HealthStatus === "Unhealthy",
     );
-    assert.equal((await activities("peer-1")).length, 1);
-    await suspend("Launch");
-    const suspended = (await group("peer-1")).SuspendedProcesses!;
+    assert.equal((await lab.activities()).length, 1);
+    await lab.suspend("Launch");
+    const suspended = (await lab.group()).SuspendedProcesses!;
     assert.deepEqual(
       suspended.map((each) => each.ProcessName),
       ["ReplaceUnhealthy", "Launch"],
     );
     assert.match(suspended[0]!.SuspensionReason!, /^User suspended at /);
-    await resume("ReplaceUnhealthy");
-    await eventually("the old one to leave", async () => (await group("peer-1")).Instances!.length === 0);
-    const looks = performance.now() + 100;
-    await eventually("several looks to pass", () => performance.now() > looks);
-    assert.equal((await group("peer-1")).Instances!.length, 0);
-    await resume();
+    await lab.resume("ReplaceUnhealthy");
+    await eventually("the old one to leave", async () => (await lab.group()).Instances!.length === 0);
+    await wait(100); // several of the group's checks
+    assert.equal((await lab.group()).Instances!.length, 0);
+    await lab.resume();
     await inService("peer-1", 1, old);
   });
 
@@ -187,9 +154,9 @@ describe("lab Auto Scaling: groups", () => {
     await create("peer-1");
     const [old] = await inService("peer-1");
     lab.sabotage.add("no-replacement");
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [old!] }));
+    await lab.terminate(old!);
     const failed = await eventually("a failed launch", async () =>
-      (await activities("peer-1")).find((activity) => activity.StatusCode === "Failed"),
+      (await lab.activities()).find((activity) => activity.StatusCode === "Failed"),
     );
     assert.match(
       failed.StatusMessage!,
@@ -200,25 +167,20 @@ describe("lab Auto Scaling: groups", () => {
   });
 
   it("launches later under the sabotage slow-replacement", async () => {
-    await lab.close();
     lab = await startAws({ slowLaunchExtraMs: 600_000 });
     lab.sabotage.add("slow-replacement");
-    lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
-    await eventually(
-      "a pending instance",
-      async () => (await group("peer-1")).Instances![0]?.LifecycleState === "Pending",
-    );
-    const looks = performance.now() + 100;
-    await eventually("the usual launch time to pass", () => performance.now() > looks);
-    assert.equal((await group("peer-1")).Instances![0]!.LifecycleState, "Pending");
+    lab.addGroup();
+    await eventually("a pending instance", async () => (await lab.group()).Instances![0]?.LifecycleState === "Pending");
+    await wait(100); // the usual launch time
+    assert.equal((await lab.group()).Instances![0]!.LifecycleState, "Pending");
   });
 
   it("changes size and zone on update", async () => {
     await create("peer-1", { MaxSize: 2 });
     await inService("peer-1");
-    await lab.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", MinSize: 2 }));
+    await lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "peer-1", MinSize: 2 });
     await inService("peer-1", 2);
-    const [launch] = await activities("peer-1");
+    const [launch] = await lab.activities();
     assert.match(
       launch!.Cause!,
       /constraints to min: 2, max: 2, desired: 2 changing the desired capacity from 1 to 2\./,

@@ -1,38 +1,22 @@
 import type { Hypervisor, MachineExit, MachineSpec, NetworkRules } from "../../../lab/hypervisor.ts";
 
 /** A hypervisor that only records calls; tests can make it fail. */
-export interface InMemoryHypervisor extends Hypervisor {
-  readonly running: Map<string, MachineSpec>;
-  readonly killed: string[];
-  /** The machines whose operating system was asked to shut down. */
-  readonly shutDowns: string[];
-  /** Volume id to the instance that has it. */
-  readonly attached: Map<string, string>;
-  readonly volumes: Set<string>;
-  /** The volumes that their machine has mounted. */
-  readonly mounted: Set<string>;
-  readonly erased: string[];
-  readonly restored: string[];
-  /** Instance id to its secondary addresses. */
-  readonly routed: Map<string, readonly string[]>;
-  /** The current packet rules. */
-  readonly network: () => NetworkRules;
-  /** Operations in this set reject. */
-  readonly failing: Set<keyof Hypervisor>;
-  exit(instanceId: string): void;
-}
-
-export function inMemoryHypervisor(): InMemoryHypervisor {
+export function inMemoryHypervisor() {
   const running = new Map<string, MachineSpec>();
   const killed: string[] = [];
+  /** The machines whose operating system was asked to shut down. */
   const shutDowns: string[] = [];
+  /** Volume id to the instance that has it. */
   const attached = new Map<string, string>();
   const volumes = new Set<string>();
+  /** The volumes that their machine has mounted. */
   const mounted = new Set<string>();
   const erased: string[] = [];
   const restored: string[] = [];
+  /** Instance id to its secondary addresses. */
   const routed = new Map<string, readonly string[]>();
   let rules: NetworkRules = { borders: [], groups: [], guarded: [] };
+  /** Operations in this set reject. */
   const failing = new Set<keyof Hypervisor>();
   const listeners: ((exit: MachineExit) => void)[] = [];
   const act = async (name: keyof Hypervisor, action: () => void): Promise<void> => {
@@ -40,18 +24,7 @@ export function inMemoryHypervisor(): InMemoryHypervisor {
     if (failing.has(name)) throw new Error(`${name} was told to fail`);
     action();
   };
-  return {
-    running,
-    killed,
-    shutDowns,
-    attached,
-    volumes,
-    mounted,
-    erased,
-    restored,
-    routed,
-    network: () => rules,
-    failing,
+  const hypervisor: Hypervisor = {
     start: (machine) => act("start", () => running.set(machine.instanceId, machine)),
     shutDown: (instanceId) => act("shutDown", () => shutDowns.push(instanceId)),
     kill: (instanceId) =>
@@ -71,7 +44,21 @@ export function inMemoryHypervisor(): InMemoryHypervisor {
     routeAddresses: (instanceId, addresses) => act("routeAddresses", () => routed.set(instanceId, addresses)),
     applyNetwork: (wanted) => act("applyNetwork", () => (rules = wanted)),
     run: async (_instanceId, script) => ({ exitCode: 0, output: script }),
-    exit(instanceId) {
+  };
+  return {
+    ...hypervisor,
+    running,
+    killed,
+    shutDowns,
+    attached,
+    volumes,
+    mounted,
+    erased,
+    restored,
+    routed,
+    failing,
+    network: () => rules,
+    exit(instanceId: string): void {
       running.delete(instanceId);
       for (const listener of listeners) listener({ instanceId, reason: "exited with 1" });
     },

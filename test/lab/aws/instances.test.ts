@@ -1,36 +1,22 @@
 import assert from "node:assert/strict";
-import {
-  DescribeInstancesCommand,
-  DescribeSubnetsCommand,
-  paginateDescribeInstances,
-  RunInstancesCommand,
-  TerminateInstancesCommand,
-  type Instance,
-} from "@aws-sdk/client-ec2";
-import { runInstance, instanceIn, eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { paginateDescribeInstances } from "@aws-sdk/client-ec2";
+import { eventually } from "../../eventually.ts";
+import { imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: instances", () => {
   let lab: AwsUnderTest;
-  beforeEach(async () => void (lab = await startAws()));
-  afterEach(() => lab.close());
-
-  const run = async (extra: object = {}): Promise<Instance> => {
-    const answer = await lab.ec2.send(
-      new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, ...extra }),
-    );
-    return answer.Instances![0]!;
-  };
+  beforeEach(async () => (lab = await startAws()));
 
   it("starts an instance with its user data and tags", async () => {
     const userData = Buffer.from('#!/bin/sh\necho <hello> & "bye"\n').toString("base64");
-    const started = await run({
+    const started = await lab.launch({
       UserData: userData,
       InstanceType: "t3.medium",
       TagSpecifications: [{ ResourceType: "instance", Tags: [{ Key: "Name", Value: 'a & <b> "c"' }] }],
     });
     assert.equal(started.State?.Name, "pending");
     assert.match(started.InstanceId!, /^i-[0-9a-f]{17}$/);
-    const running = await instanceIn(lab, started.InstanceId!, "running");
+    const running = await lab.instanceIn(started.InstanceId!, "running");
     assert.equal(running.PrivateIpAddress, "10.200.1.5");
     assert.equal(running.Placement?.AvailabilityZone, "eu-west-1a");
     assert.deepEqual(running.Tags, [{ Key: "Name", Value: 'a & <b> "c"' }]);
@@ -42,13 +28,12 @@ describe("lab EC2: instances", () => {
   });
 
   it("kills a terminated instance's processes at once, and shows the intermediate states", async () => {
-    const { InstanceId } = await run();
-    await eventually("the machine to run", () => lab.hypervisor.running.has(InstanceId!));
-    const answer = await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId!] }));
+    const id = await lab.runInstance();
+    const answer = await lab.terminate(id);
     assert.equal(answer.TerminatingInstances![0]!.PreviousState?.Name, "running");
     assert.equal(answer.TerminatingInstances![0]!.CurrentState?.Name, "shutting-down");
-    assert.equal(lab.hypervisor.running.has(InstanceId!), false);
-    const gone = await instanceIn(lab, InstanceId!, "terminated");
+    assert.equal(lab.hypervisor.running.has(id), false);
+    const gone = await lab.instanceIn(id, "terminated");
     assert.equal(gone.StateReason?.Code, "Client.UserInitiatedShutdown");
     assert.match(gone.StateTransitionReason!, /^User initiated \(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d GMT\)$/);
     assert.equal(gone.PrivateIpAddress, undefined);
@@ -56,31 +41,30 @@ describe("lab EC2: instances", () => {
       lab.changes.map((change) => change.state),
       ["pending", "running", "shutting-down", "terminated"],
     );
-    const again = await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId!] }));
+    const again = await lab.terminate(id);
     assert.equal(again.TerminatingInstances![0]!.CurrentState?.Name, "terminated");
   });
 
   it("never gives a new instance the address of one that just died", async () => {
     const seen = new Set<string>();
     for (let round = 0; round < 5; round++) {
-      const { InstanceId, PrivateIpAddress } = await run();
+      const { InstanceId, PrivateIpAddress } = await lab.launch();
       seen.add(PrivateIpAddress!);
-      await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId!] }));
-      await instanceIn(lab, InstanceId!, "terminated");
+      await lab.terminate(InstanceId!);
+      await lab.instanceIn(InstanceId!, "terminated");
     }
     assert.equal(seen.size, 5);
   });
 
   it("finds instances by filters with wildcards", async () => {
-    const subnets = await lab.ec2.send(new DescribeSubnetsCommand({}));
-    const inB = subnets.Subnets!.find((subnet) => subnet.AvailabilityZone === zones[1])!;
+    const inB = (await lab.subnets()).find((subnet) => subnet.AvailabilityZone === zones[1])!;
     const name = (value: string) => [{ ResourceType: "instance" as const, Tags: [{ Key: "Name", Value: value }] }];
-    const one = await run({ TagSpecifications: name("peer-1.etcd3") });
-    const two = await run({ TagSpecifications: name("peer-2.etcd3"), SubnetId: inB.SubnetId });
-    await run({ TagSpecifications: name("other") });
+    const one = await lab.launch({ TagSpecifications: name("peer-1.etcd3") });
+    const two = await lab.launch({ TagSpecifications: name("peer-2.etcd3"), SubnetId: inB.SubnetId });
+    await lab.launch({ TagSpecifications: name("other") });
     const found = async (...filters: [string, ...string[]][]): Promise<string[]> => {
       const Filters = filters.map(([Name, ...Values]) => ({ Name, Values }));
-      const answer = await lab.ec2.send(new DescribeInstancesCommand({ Filters }));
+      const answer = await lab.ec2.describeInstances({ Filters });
       return answer.Reservations!.flatMap((reservation) =>
         reservation.Instances!.map((instance) => instance.InstanceId!),
       );
@@ -93,7 +77,7 @@ describe("lab EC2: instances", () => {
   });
 
   it("paginates long lists", async () => {
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 12, MaxCount: 12 }));
+    const { Instances } = await lab.ec2.runInstances({ ImageId: imageId, MinCount: 12, MaxCount: 12 });
     const seen: string[] = [];
     let pages = 0;
     for await (const page of paginateDescribeInstances({ client: lab.ec2, pageSize: 5 }, {})) {
@@ -109,28 +93,27 @@ describe("lab EC2: instances", () => {
   });
 
   it("stops an instance whose machine ends by itself", async () => {
-    const id = await runInstance(lab);
+    const id = await lab.runInstance();
     lab.hypervisor.exit(id);
-    assert.equal((await instanceIn(lab, id, "stopped")).StateReason?.Code, "Client.InstanceInitiatedShutdown");
+    assert.equal((await lab.instanceIn(id, "stopped")).StateReason?.Code, "Client.InstanceInitiatedShutdown");
   });
 
   it("survives a failing change listener", async () => {
-    await lab.close();
     lab = await startAws({
       onInstanceChange: () => {
         throw new Error("no DNS today");
       },
       onTrouble: (what) => lab.troubles.push(what),
     });
-    const { InstanceId } = await run();
-    await instanceIn(lab, InstanceId!, "running");
+    const { InstanceId } = await lab.launch();
+    await lab.instanceIn(InstanceId!, "running");
     assert.match(lab.troubles[0]!, /a listener failed on i-\w+ becoming pending/);
   });
 
   it("terminates an instance whose machine cannot be started", async () => {
     lab.hypervisor.failing.add("start");
-    const { InstanceId } = await run();
-    const gone = await instanceIn(lab, InstanceId!, "terminated");
+    const { InstanceId } = await lab.launch();
+    const gone = await lab.instanceIn(InstanceId!, "terminated");
     assert.equal(gone.StateReason?.Code, "Server.InternalError");
     assert.match(lab.troubles.join(), /could not be started/);
   });

@@ -1,23 +1,12 @@
 import assert from "node:assert/strict";
-import {
-  CreateNetworkAclCommand,
-  CreateNetworkAclEntryCommand,
-  DescribeInstancesCommand,
-  DescribeNetworkAclsCommand,
-  DescribeSubnetsCommand,
-  RunInstancesCommand,
-} from "@aws-sdk/client-ec2";
-import { imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2 with IPv6", () => {
   let lab: AwsUnderTest;
-  beforeEach(async () => void (lab = await startAws({ ipv6: true })));
-  afterEach(() => lab.close());
-
-  const subnets = async () => (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!;
+  beforeEach(async () => (lab = await startAws({ ipv6: true })));
 
   it("gives each subnet a range, and has one IPv6-only subnet", async () => {
-    const all = (await subnets()).map(({ CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet }) => [
+    const all = (await lab.subnets()).map(({ CidrBlock, Ipv6Native, Ipv6CidrBlockAssociationSet }) => [
       CidrBlock,
       Ipv6Native,
       Ipv6CidrBlockAssociationSet![0]!.Ipv6CidrBlock,
@@ -31,18 +20,16 @@ describe("lab EC2 with IPv6", () => {
   });
 
   it("gives each instance an address, and launches none in the IPv6-only subnet", async () => {
-    const launch = (SubnetId?: string) =>
-      lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, SubnetId }));
-    const { InstanceId } = (await launch()).Instances![0]!;
-    const instance = (await lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [InstanceId!] })))
-      .Reservations![0]!.Instances![0]!;
+    const instance = await lab.instance((await lab.launch()).InstanceId!);
     assert.equal(instance.Ipv6Address, "2001:db8:0:c801::5");
     assert.equal(instance.NetworkInterfaces![0]!.Ipv6Addresses![0]!.Ipv6Address, "2001:db8:0:c801::5");
-    await assert.rejects(launch((await subnets()).at(-1)!.SubnetId), { name: "InsufficientFreeAddressesInSubnet" });
+    await assert.rejects(lab.launch({ SubnetId: (await lab.subnets()).at(-1)!.SubnetId }), {
+      name: "InsufficientFreeAddressesInSubnet",
+    });
   });
 
   it("has separate network ACL rules, whose final deny counts towards the limit", async () => {
-    const [acl] = (await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls!;
+    const [acl] = (await lab.ec2.describeNetworkAcls({})).NetworkAcls!;
     const incoming = acl!
       .Entries!.filter(({ Egress }) => !Egress)
       .map(({ RuleNumber, RuleAction, CidrBlock, Ipv6CidrBlock }) => [
@@ -56,18 +43,16 @@ describe("lab EC2 with IPv6", () => {
       [32_767, "deny", "0.0.0.0/0"],
       [32_768, "deny", "::/0"],
     ]);
-    const { NetworkAcl } = await lab.ec2.send(new CreateNetworkAclCommand({ VpcId: acl!.VpcId }));
+    const { NetworkAcl } = await lab.ec2.createNetworkAcl({ VpcId: acl!.VpcId });
     const add = (RuleNumber: number, Ipv6CidrBlock: string) =>
-      lab.ec2.send(
-        new CreateNetworkAclEntryCommand({
-          NetworkAclId: NetworkAcl!.NetworkAclId,
-          RuleNumber,
-          Protocol: "-1",
-          RuleAction: "deny",
-          Egress: false,
-          Ipv6CidrBlock,
-        }),
-      );
+      lab.ec2.createNetworkAclEntry({
+        NetworkAclId: NetworkAcl!.NetworkAclId,
+        RuleNumber,
+        Protocol: "-1",
+        RuleAction: "deny",
+        Egress: false,
+        Ipv6CidrBlock,
+      });
     await assert.rejects(add(1, "2001:db8::/129"), { name: "InvalidParameterValue" });
     await assert.rejects(add(1, "10.0.0.0/8"), { name: "InvalidParameterValue" });
     for (let number = 1; number <= 18; number++) await add(number, "2001:db8::/32");

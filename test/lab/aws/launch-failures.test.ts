@@ -1,56 +1,38 @@
 import assert from "node:assert/strict";
-import {
-  DescribeAutoScalingGroupsCommand,
-  DescribeScalingActivitiesCommand,
-  ResumeProcessesCommand,
-  SuspendProcessesCommand,
-  UpdateAutoScalingGroupCommand,
-  type Activity,
-  type LaunchTemplateSpecification,
-} from "@aws-sdk/client-auto-scaling";
-import {
-  CreateLaunchTemplateCommand,
-  TerminateInstancesCommand,
-  type RequestLaunchTemplateData,
-} from "@aws-sdk/client-ec2";
-import { eventually, imageId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import type { Activity, LaunchTemplateSpecification } from "@aws-sdk/client-auto-scaling";
+import type { RequestLaunchTemplateData } from "@aws-sdk/client-ec2";
+import { eventually } from "../../eventually.ts";
+import { imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab Auto Scaling: failed and suspended launches", () => {
   let lab: AwsUnderTest;
   beforeEach(async () => {
     lab = await startAws();
-    lab.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
-    await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
+    lab.addGroup();
+    await lab.untilInService();
   });
-  afterEach(() => lab.close());
 
   const template = async (LaunchTemplateData: RequestLaunchTemplateData): Promise<LaunchTemplateSpecification> => {
-    const { LaunchTemplate } = await lab.ec2.send(
-      new CreateLaunchTemplateCommand({ LaunchTemplateName: "hopeless", LaunchTemplateData }),
-    );
+    const { LaunchTemplate } = await lab.ec2.createLaunchTemplate({
+      LaunchTemplateName: "hopeless",
+      LaunchTemplateData,
+    });
     return { LaunchTemplateId: LaunchTemplate!.LaunchTemplateId, Version: "1" };
   };
   const give = (LaunchTemplate: LaunchTemplateSpecification) =>
-    lab.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", LaunchTemplate }));
+    lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "peer-1", LaunchTemplate });
   const loseInstance = async (): Promise<string> => {
     const { id } = lab.aws.status().instances.find((each) => each.state === "running")!;
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id] }));
+    await lab.terminate(id);
     return id;
   };
-  const activities = async (): Promise<Activity[]> =>
-    (await lab.autoScaling.send(new DescribeScalingActivitiesCommand({ AutoScalingGroupName: "peer-1" }))).Activities!;
+
   const failed = (): Promise<Activity> =>
-    eventually("a failed activity", async () => (await activities()).find((each) => each.StatusCode === "Failed"));
-  const suspended = async (): Promise<string[]> => {
-    const { AutoScalingGroups } = await lab.autoScaling.send(
-      new DescribeAutoScalingGroupsCommand({ AutoScalingGroupNames: ["peer-1"] }),
-    );
-    return AutoScalingGroups![0]!.SuspendedProcesses!.map((each) => each.ProcessName!);
-  };
+    eventually("a failed activity", async () => (await lab.activities()).find((each) => each.StatusCode === "Failed"));
+  const suspended = async () => (await lab.group()).SuspendedProcesses!.map((each) => each.ProcessName);
 
   it("say that a spot price is too low, until the group has its own template back", async () => {
-    const original = (await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}))).AutoScalingGroups![0]!
-      .LaunchTemplate!;
+    const original = (await lab.group()).LaunchTemplate!;
     await give(
       await template({
         ImageId: imageId,
@@ -67,7 +49,7 @@ describe("lab Auto Scaling: failed and suspended launches", () => {
     assert.equal(Description, `Launching a new EC2 instance.  Status Reason: ${StatusMessage}`);
     assert.equal(lab.aws.status().groups[0]!.inService, 0);
     await give({ LaunchTemplateId: original.LaunchTemplateId, Version: original.Version });
-    await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
+    await lab.untilInService();
   });
 
   it("are refused up front for an invalid spot price", async () => {
@@ -91,23 +73,22 @@ describe("lab Auto Scaling: failed and suspended launches", () => {
   });
 
   it("wait while Launch is suspended, until that same process is resumed", async () => {
-    const process = (...ScalingProcesses: string[]) => ({ AutoScalingGroupName: "peer-1", ScalingProcesses });
-    await lab.autoScaling.send(new SuspendProcessesCommand(process("Launch", "AZRebalance")));
+    await lab.suspend("Launch", "AZRebalance");
     const lost = await loseInstance();
     await eventually("the old instance to be gone", async () =>
-      (await activities()).some(
+      (await lab.activities()).some(
         (each) =>
           each.Description!.includes(lost) &&
           each.Description!.startsWith("Terminating") &&
           each.StatusCode === "Successful",
       ),
     );
-    await lab.autoScaling.send(new ResumeProcessesCommand(process("AZRebalance")));
+    await lab.resume("AZRebalance");
     assert.deepEqual(await suspended(), ["Launch"]);
     assert.equal(lab.aws.status().groups[0]!.inService, 0);
-    await lab.autoScaling.send(new ResumeProcessesCommand(process("Launch")));
-    await eventually("an instance in service", () => lab.aws.status().groups[0]!.inService === 1);
-    const [launch] = await activities();
+    await lab.resume("Launch");
+    await lab.untilInService();
+    const [launch] = await lab.activities();
     assert.match(
       launch!.Cause!,
       /an instance was started in response to a difference between desired and actual capacity, increasing the capacity from 0 to 1\.$/,
@@ -116,23 +97,18 @@ describe("lab Auto Scaling: failed and suspended launches", () => {
 
   for (const process of ["HealthCheck", "ReplaceUnhealthy", "Terminate"]) {
     it(`keep a lost instance on the list while ${process} is suspended`, async () => {
-      await lab.autoScaling.send(
-        new SuspendProcessesCommand({ AutoScalingGroupName: "peer-1", ScalingProcesses: [process] }),
-      );
+      await lab.suspend(process);
       const lost = await loseInstance();
       await eventually(
         "the instance to be gone",
         () => lab.aws.status().instances.find((each) => each.id === lost)!.state === "terminated",
       );
-      for (let looked = 0; looked < 5; looked++) await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
-      const { AutoScalingGroups } = await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
+      for (let looked = 0; looked < 5; looked++) await lab.group();
       assert.deepEqual(
-        AutoScalingGroups![0]!.Instances!.map((each) => each.InstanceId),
+        (await lab.group()).Instances!.map((each) => each.InstanceId),
         [lost],
       );
-      await lab.autoScaling.send(
-        new ResumeProcessesCommand({ AutoScalingGroupName: "peer-1", ScalingProcesses: [process] }),
-      );
+      await lab.resume(process);
       await eventually("a replacement", () =>
         lab.aws.status().instances.some((each) => each.id !== lost && each.state === "running"),
       );
@@ -140,13 +116,12 @@ describe("lab Auto Scaling: failed and suspended launches", () => {
   }
 
   it("stay suspended under the sabotage launch-stays-suspended", async () => {
-    const launch = { AutoScalingGroupName: "peer-1", ScalingProcesses: ["Launch"] };
-    await lab.autoScaling.send(new SuspendProcessesCommand(launch));
+    await lab.suspend("Launch");
     lab.sabotage.add("launch-stays-suspended");
-    await lab.autoScaling.send(new ResumeProcessesCommand(launch));
+    await lab.resume("Launch");
     assert.deepEqual(await suspended(), ["Launch"]);
     lab.sabotage.clear();
-    await lab.autoScaling.send(new ResumeProcessesCommand(launch));
+    await lab.resume("Launch");
     assert.deepEqual(await suspended(), []);
   });
 
@@ -154,15 +129,17 @@ describe("lab Auto Scaling: failed and suspended launches", () => {
     await loseInstance();
     await eventually(
       "a replacement",
-      async () => (await activities()).length >= 3 && lab.aws.status().groups[0]!.inService === 1,
+      async () => (await lab.activities()).length >= 3 && lab.aws.status().groups[0]!.inService === 1,
     );
-    const all = (await activities()).map((each) => each.ActivityId);
+    const all = (await lab.activities()).map((each) => each.ActivityId);
     const paged: (string | undefined)[] = [];
     let NextToken: string | undefined;
     do {
-      const page = await lab.autoScaling.send(
-        new DescribeScalingActivitiesCommand({ AutoScalingGroupName: "peer-1", MaxRecords: 1, NextToken }),
-      );
+      const page = await lab.autoScaling.describeScalingActivities({
+        AutoScalingGroupName: "peer-1",
+        MaxRecords: 1,
+        NextToken,
+      });
       paged.push(...page.Activities!.map((each) => each.ActivityId));
       NextToken = page.NextToken;
     } while (NextToken !== undefined);

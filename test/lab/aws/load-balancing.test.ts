@@ -1,14 +1,19 @@
 import assert from "node:assert/strict";
-import * as elb from "@aws-sdk/client-elastic-load-balancing-v2";
-import type { BalancerFleet, NodeHealth, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
-import { targetKey } from "../../../lab/aws/load-balancing/node/settings.ts";
-import { eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { ElasticLoadBalancingV2 } from "@aws-sdk/client-elastic-load-balancing-v2";
+import {
+  targetKey,
+  type BalancerFleet,
+  type NodeHealth,
+  type NodeSettings,
+} from "../../../lab/aws/load-balancing/node/settings.ts";
+import { eventually } from "../../eventually.ts";
+import { startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 const targets = ["10.200.1.50", "10.200.2.50", "10.200.3.50"];
 
 describe("lab AWS: load balancers", () => {
   let lab: AwsUnderTest;
-  let client: elb.ElasticLoadBalancingV2Client;
+  let client: ElasticLoadBalancingV2;
   let group: string;
   let balancer: string;
   /** By node id: where it was started, its settings, and which targets it finds dead. */
@@ -44,34 +49,23 @@ describe("lab AWS: load balancers", () => {
   beforeEach(async () => {
     nodes.clear();
     lab = await startAws({ balancers: fleet });
-    client = new elb.ElasticLoadBalancingV2Client({
-      endpoint: lab.endpoint,
-      region,
-      credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
-      maxAttempts: 1,
-    });
+    client = new ElasticLoadBalancingV2(lab.config);
     group = await lab.aws.createBalancer({
       name: "web",
-      zones: ["a", "b", "c"].map((letter) => `${region}${letter}`),
+      zones,
       port: 80,
       targetPort: 8080,
       healthPath: "/healthz",
       drainSeconds: 1,
       webAcl: "web",
     });
-    balancer = (await client.send(new elb.DescribeLoadBalancersCommand({ Names: ["web"] }))).LoadBalancers![0]!
-      .LoadBalancerArn!;
+    balancer = (await client.describeLoadBalancers({ Names: ["web"] })).LoadBalancers![0]!.LoadBalancerArn!;
   });
-  afterEach(async () => {
-    client.destroy();
-    await lab.close();
-  });
+  afterEach(() => client.destroy());
 
   const registered = (ids: readonly string[]) => ({ TargetGroupArn: group, Targets: ids.map((Id) => ({ Id })) });
   const states = async (): Promise<Record<string, string>> => {
-    const { TargetHealthDescriptions = [] } = await client.send(
-      new elb.DescribeTargetHealthCommand({ TargetGroupArn: group }),
-    );
+    const { TargetHealthDescriptions = [] } = await client.describeTargetHealth({ TargetGroupArn: group });
     return Object.fromEntries(
       TargetHealthDescriptions.map(({ Target, TargetHealth }) => [Target!.Id!, TargetHealth!.State!]),
     );
@@ -80,7 +74,7 @@ describe("lab AWS: load balancers", () => {
     Object.values(await states()).join() === targets.map(() => state).join();
 
   it("reports target health by the majority of its nodes", async () => {
-    await client.send(new elb.RegisterTargetsCommand(registered(targets)));
+    await client.registerTargets(registered(targets));
     await eventually("three healthy targets", areAll("healthy"));
     assert.deepEqual([...nodes.values()].map(({ zone }) => zone).sort(), ["eu-west-1a", "eu-west-1b", "eu-west-1c"]);
     for (const node of nodes.values()) node.dead = node.zone === "eu-west-1a" ? targets.slice(1) : targets.slice(0, 1);
@@ -93,9 +87,9 @@ describe("lab AWS: load balancers", () => {
   });
 
   it("drains a target for the group's delay, then forgets it", async () => {
-    await client.send(new elb.RegisterTargetsCommand(registered(targets)));
+    await client.registerTargets(registered(targets));
     await eventually("three healthy targets", areAll("healthy"));
-    await client.send(new elb.DeregisterTargetsCommand(registered(targets.slice(0, 1))));
+    await client.deregisterTargets(registered(targets.slice(0, 1)));
     assert.equal((await states())["10.200.1.50"], "draining");
     await eventually("the nodes to know", () =>
       [...nodes.values()].every(({ settings }) => settings?.groups[group]?.targets[0]?.drains),
@@ -104,15 +98,13 @@ describe("lab AWS: load balancers", () => {
   });
 
   it("resolves to reachable nodes, with a local target if cross-zone is off, or else to all", async () => {
-    await client.send(new elb.RegisterTargetsCommand(registered(targets.slice(0, 2))));
+    await client.registerTargets(registered(targets.slice(0, 2)));
     const addresses = (): number => lab.aws.balancerAddresses("web")!.length;
     await eventually("three addresses", () => addresses() === 3);
-    await client.send(
-      new elb.ModifyTargetGroupAttributesCommand({
-        TargetGroupArn: group,
-        Attributes: [{ Key: "load_balancing.cross_zone.enabled", Value: "false" }],
-      }),
-    );
+    await client.modifyTargetGroupAttributes({
+      TargetGroupArn: group,
+      Attributes: [{ Key: "load_balancing.cross_zone.enabled", Value: "false" }],
+    });
     await eventually("those with a target", () => addresses() === 2);
     const [first] = [...nodes.values()].filter(({ zone }) => zone === "eu-west-1a");
     first!.isReached = false;
@@ -122,37 +114,31 @@ describe("lab AWS: load balancers", () => {
   });
 
   it("refuses with AWS's errors", async () => {
-    const refused = async (command: Promise<unknown>, name: string): Promise<void> =>
-      assert.rejects(command, (error: Error) => error.name === name || assert.fail(`${error.name}: ${error.message}`));
-    await refused(client.send(new elb.DeleteTargetGroupCommand({ TargetGroupArn: group })), "ResourceInUseException");
+    const refused = (call: Promise<unknown>, name: string): Promise<void> => assert.rejects(call, { name });
+    await refused(client.deleteTargetGroup({ TargetGroupArn: group }), "ResourceInUseException");
+    await refused(client.describeTargetHealth({ TargetGroupArn: `${group}0` }), "TargetGroupNotFoundException");
+    await refused(client.registerTargets(registered(["192.0.2.1"])), "InvalidTargetException");
     await refused(
-      client.send(new elb.DescribeTargetHealthCommand({ TargetGroupArn: `${group}0` })),
-      "TargetGroupNotFoundException",
-    );
-    await refused(client.send(new elb.RegisterTargetsCommand(registered(["192.0.2.1"]))), "InvalidTargetException");
-    await refused(
-      client.send(new elb.CreateTargetGroupCommand({ Name: "web", Port: 80, VpcId: "vpc-1" })),
+      client.createTargetGroup({ Name: "web", Port: 80, VpcId: "vpc-1" }),
       "DuplicateTargetGroupNameException",
     );
     await refused(
-      client.send(
-        new elb.CreateListenerCommand({
-          LoadBalancerArn: balancer,
-          Port: 80,
-          Protocol: "HTTP",
-          DefaultActions: [{ Type: "forward", TargetGroupArn: group }],
-        }),
-      ),
+      client.createListener({
+        LoadBalancerArn: balancer,
+        Port: 80,
+        Protocol: "HTTP",
+        DefaultActions: [{ Type: "forward", TargetGroupArn: group }],
+      }),
       "DuplicateListenerException",
     );
   });
 
   it("is restored by a reset, with its targets, after any change or deletion", async () => {
-    await client.send(new elb.RegisterTargetsCommand(registered(targets)));
+    await client.registerTargets(registered(targets));
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
-    await client.send(new elb.AddTagsCommand({ ResourceArns: [group], Tags: [{ Key: "k", Value: "v" }] }));
-    await client.send(new elb.DeleteLoadBalancerCommand({ LoadBalancerArn: balancer }));
+    await client.addTags({ ResourceArns: [group], Tags: [{ Key: "k", Value: "v" }] });
+    await client.deleteLoadBalancer({ LoadBalancerArn: balancer });
     await eventually("no node", () => nodes.size === 0);
     lab.aws.reset();
     assert.deepEqual(lab.aws.normalForm(), before);

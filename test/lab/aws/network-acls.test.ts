@@ -1,16 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  CreateNetworkAclCommand,
-  CreateNetworkAclEntryCommand,
-  CreateTagsCommand,
-  DeleteNetworkAclCommand,
-  DeleteNetworkAclEntryCommand,
-  DescribeNetworkAclsCommand,
-  DescribeSubnetsCommand,
-  ReplaceNetworkAclAssociationCommand,
-  type DescribeNetworkAclsCommandInput,
-  type NetworkAcl,
-} from "@aws-sdk/client-ec2";
+import type { DescribeNetworkAclsCommandInput, NetworkAcl } from "@aws-sdk/client-ec2";
 import { startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: network ACLs", () => {
@@ -19,13 +8,12 @@ describe("lab EC2: network ACLs", () => {
   let subnets: string[];
   beforeEach(async () => {
     lab = await startAws();
-    vpcId = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets![0]!.VpcId!;
-    subnets = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!.map((each) => each.SubnetId!);
+    vpcId = (await lab.subnets())[0]!.VpcId!;
+    subnets = (await lab.subnets()).map((each) => each.SubnetId!);
   });
-  afterEach(() => lab.close());
 
   const acls = async (input: DescribeNetworkAclsCommandInput = {}): Promise<NetworkAcl[]> =>
-    (await lab.ec2.send(new DescribeNetworkAclsCommand(input))).NetworkAcls!;
+    (await lab.ec2.describeNetworkAcls(input)).NetworkAcls!;
   const filtered = (Name: string, ...Values: string[]): Promise<NetworkAcl[]> => acls({ Filters: [{ Name, Values }] });
   const aclOf = async (subnetId: string): Promise<{ acl: NetworkAcl; association: string }> => {
     const [acl] = await filtered("association.subnet-id", subnetId);
@@ -33,16 +21,14 @@ describe("lab EC2: network ACLs", () => {
     return { acl: acl!, association };
   };
   const newAcl = async (): Promise<string> => {
-    const answer = await lab.ec2.send(
-      new CreateNetworkAclCommand({
-        VpcId: vpcId,
-        TagSpecifications: [{ ResourceType: "network-acl", Tags: [{ Key: "firedrill:run", Value: "r1" }] }],
-      }),
-    );
+    const answer = await lab.ec2.createNetworkAcl({
+      VpcId: vpcId,
+      TagSpecifications: [{ ResourceType: "network-acl", Tags: [{ Key: "firedrill:run", Value: "r1" }] }],
+    });
     return answer.NetworkAcl!.NetworkAclId!;
   };
   const swap = async (AssociationId: string, NetworkAclId: string): Promise<string> =>
-    (await lab.ec2.send(new ReplaceNetworkAclAssociationCommand({ AssociationId, NetworkAclId }))).NewAssociationId!;
+    (await lab.ec2.replaceNetworkAclAssociation({ AssociationId, NetworkAclId })).NewAssociationId!;
   const entry = {
     RuleNumber: 100,
     Protocol: "6",
@@ -51,6 +37,8 @@ describe("lab EC2: network ACLs", () => {
     CidrBlock: "10.200.2.0/24",
     PortRange: { From: 2379, To: 2380 },
   } as const;
+  const addEntry = (NetworkAclId: string, change: object = {}) =>
+    lab.ec2.createNetworkAclEntry({ NetworkAclId, ...entry, ...change });
   const border = (zone: string) => lab.hypervisor.network().borders.find((each) => each.zone === zone)!;
 
   it("start with one that allows everything, on all subnets", async () => {
@@ -88,7 +76,7 @@ describe("lab EC2: network ACLs", () => {
       [id],
     );
     assert.equal((await filtered("vpc-id", vpcId)).length, 2);
-    await lab.ec2.send(new CreateTagsCommand({ Resources: [id], Tags: [{ Key: "more", Value: "yes" }] }));
+    await lab.ec2.createTags({ Resources: [id], Tags: [{ Key: "more", Value: "yes" }] });
     assert.equal((await filtered("tag:more", "yes")).length, 1);
   });
 
@@ -121,7 +109,7 @@ describe("lab EC2: network ACLs", () => {
     const id = await newAcl();
     const { acl, association } = await aclOf(subnets[0]!);
     const swapped = await swap(association, id);
-    const remove = (NetworkAclId: string) => lab.ec2.send(new DeleteNetworkAclCommand({ NetworkAclId }));
+    const remove = (NetworkAclId: string) => lab.ec2.deleteNetworkAcl({ NetworkAclId });
     await assert.rejects(remove(id), {
       name: "DependencyViolation",
       message: `The networkAcl '${id}' has dependencies and cannot be deleted.`,
@@ -139,21 +127,20 @@ describe("lab EC2: network ACLs", () => {
     const NetworkAclId = await newAcl();
     const { association } = await aclOf(subnets[2]!);
     await swap(association, NetworkAclId);
-    await lab.ec2.send(
-      new CreateNetworkAclEntryCommand({ NetworkAclId, ...entry, RuleNumber: 200, RuleAction: "deny" }),
-    );
-    await lab.ec2.send(new CreateNetworkAclEntryCommand({ NetworkAclId, ...entry }));
+    await addEntry(NetworkAclId, { RuleNumber: 200, RuleAction: "deny" });
+    await addEntry(NetworkAclId);
     const rule = { protocol: 6, peers: ["10.200.2.0/24"], ports: { from: 2379, to: 2380 }, icmp: undefined };
     assert.deepEqual(border(zones[2]).ingress, [
       { ...rule, allow: true },
       { ...rule, allow: false },
     ]);
-    await assert.rejects(lab.ec2.send(new CreateNetworkAclEntryCommand({ NetworkAclId, ...entry })), {
+    await assert.rejects(addEntry(NetworkAclId), {
       name: "NetworkAclEntryAlreadyExists",
       message: "The network acl entry identified by 100 already exists.",
     });
 
-    await lab.ec2.send(new DeleteNetworkAclEntryCommand({ NetworkAclId, RuleNumber: 200, Egress: false }));
+    const remove = (RuleNumber: number) => lab.ec2.deleteNetworkAclEntry({ NetworkAclId, RuleNumber, Egress: false });
+    await remove(200);
     assert.deepEqual(border(zones[2]).ingress, [{ ...rule, allow: true }]);
     const [acl] = await acls({ NetworkAclIds: [NetworkAclId] });
     assert.deepEqual(
@@ -164,33 +151,27 @@ describe("lab EC2: network ACLs", () => {
         [false, 32767, "0.0.0.0/0"],
       ],
     );
-    await assert.rejects(
-      lab.ec2.send(new DeleteNetworkAclEntryCommand({ NetworkAclId, RuleNumber: 200, Egress: false })),
-      { name: "InvalidNetworkAclEntry.NotFound" },
-    );
-    await assert.rejects(
-      lab.ec2.send(new DeleteNetworkAclEntryCommand({ NetworkAclId, RuleNumber: 32767, Egress: false })),
-      {
-        name: "InvalidParameterValue",
-        message: "Value (32767) for parameter ruleNumber is invalid. Rulenumber must be in range 1..32766",
-      },
-    );
+    await assert.rejects(remove(200), { name: "InvalidNetworkAclEntry.NotFound" });
+    await assert.rejects(remove(32767), {
+      name: "InvalidParameterValue",
+      message: "Value (32767) for parameter ruleNumber is invalid. Rulenumber must be in range 1..32766",
+    });
   });
 
   const nonsense: [what: string, change: object, name: string][] = [
-    ["a CIDR that is none", { CidrBlock: "10.200.300.0/24" }, "InvalidParameterValue"],
+    ["an invalid CIDR", { CidrBlock: "10.200.300.0/24" }, "InvalidParameterValue"],
     ["TCP without ports", { PortRange: undefined }, "MissingParameter"],
-    ["a protocol that there isn't", { Protocol: "carrier-pigeon" }, "InvalidParameterValue"],
-    ["an action that is neither", { RuleAction: "maybe" }, "InvalidParameterValue"],
+    ["an unknown protocol", { Protocol: "carrier-pigeon" }, "InvalidParameterValue"],
+    ["an unknown action", { RuleAction: "maybe" }, "InvalidParameterValue"],
     ["ports the wrong way round", { PortRange: { From: 20, To: 10 } }, "InvalidParameterValue"],
     ["no CIDR at all", { CidrBlock: undefined }, "InvalidParameterCombination"],
-    ["an ACL of somebody else", { NetworkAclId: "acl-00000000000000000" }, "InvalidNetworkAclID.NotFound"],
+    ["an unknown ACL", { NetworkAclId: "acl-00000000000000000" }, "InvalidNetworkAclID.NotFound"],
     ["an id of another kind", { NetworkAclId: "sg-00000000000000000" }, "InvalidNetworkAclID.Malformed"],
   ];
   for (const [what, change, name] of nonsense) {
     it(`refuse ${what}`, async () => {
       const NetworkAclId = await newAcl();
-      await assert.rejects(lab.ec2.send(new CreateNetworkAclEntryCommand({ NetworkAclId, ...entry, ...change })), {
+      await assert.rejects(addEntry(NetworkAclId, change), {
         name,
       });
     });
@@ -217,7 +198,7 @@ describe("lab EC2: network ACLs", () => {
     const id = await newAcl();
     const { acl, association } = await aclOf(subnets[0]!);
     await swap(association, id);
-    await lab.ec2.send(new CreateNetworkAclEntryCommand({ NetworkAclId: acl.NetworkAclId!, ...entry, RuleNumber: 5 }));
+    await addEntry(acl.NetworkAclId!, { RuleNumber: 5 });
     assert.notEqual(JSON.stringify(lab.aws.normalForm()), before);
     lab.aws.reset();
     assert.equal(JSON.stringify(lab.aws.normalForm()), before);
@@ -225,8 +206,7 @@ describe("lab EC2: network ACLs", () => {
 
   it("allow 19 rules per direction, as the final deny counts", async () => {
     const NetworkAclId = await newAcl();
-    const add = (RuleNumber: number, Egress = false) =>
-      lab.ec2.send(new CreateNetworkAclEntryCommand({ ...entry, NetworkAclId, RuleNumber, Egress }));
+    const add = (RuleNumber: number, Egress = false) => addEntry(NetworkAclId, { RuleNumber, Egress });
     for (let number = 1; number <= 19; number++) await add(number);
     await assert.rejects(add(20), { name: "NetworkAclEntryLimitExceeded" });
     await add(20, true);

@@ -1,25 +1,15 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { DescribeAutoScalingGroupsCommand } from "@aws-sdk/client-auto-scaling";
-import {
-  CreateTagsCommand,
-  DeleteTagsCommand,
-  DescribeAvailabilityZonesCommand,
-  DescribeInstancesCommand,
-  DescribeSubnetsCommand,
-  DescribeTagsCommand,
-} from "@aws-sdk/client-ec2";
-import { GetCallerIdentityCommand } from "@aws-sdk/client-sts";
-import { accountId, eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { accountId, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 const signed =
   "AWS4-HMAC-SHA256 Credential=someone/20260101/eu-west-1/autoscaling/aws4_request, SignedHeaders=host, Signature=0";
 
 describe("lab AWS: one endpoint for all services", () => {
   let lab: AwsUnderTest;
-  beforeEach(async () => void (lab = await startAws()));
-  afterEach(() => lab.close());
+  beforeEach(async () => (lab = await startAws()));
 
   const post = async (form: Record<string, string>, headers: Record<string, string> = {}) => {
     const response = await fetch(lab.endpoint, { method: "POST", body: new URLSearchParams(form), headers });
@@ -31,7 +21,7 @@ describe("lab AWS: one endpoint for all services", () => {
   };
 
   it("identifies the caller", async () => {
-    const identity = await lab.sts.send(new GetCallerIdentityCommand({}));
+    const identity = await lab.sts.getCallerIdentity({});
     assert.equal(identity.Account, accountId);
     assert.equal(identity.Arn, `arn:aws:iam::${accountId}:user/tester`);
     assert.equal(identity.UserId, "tester");
@@ -94,8 +84,8 @@ describe("lab AWS: one endpoint for all services", () => {
   });
 
   it("logs every call with its caller and result", async () => {
-    await lab.ec2.send(new DescribeSubnetsCommand({}));
-    await assert.rejects(lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: ["i-1"] })));
+    await lab.ec2.describeSubnets({});
+    await assert.rejects(lab.ec2.describeInstances({ InstanceIds: ["i-1"] }));
     const [first, second] = lab.aws.calls();
     assert.equal(first!.action, "DescribeSubnets");
     assert.equal(first!.principal, `arn:aws:iam::${accountId}:user/tester`);
@@ -106,16 +96,15 @@ describe("lab AWS: one endpoint for all services", () => {
   });
 
   it("shows the network", async () => {
-    const { Subnets } = await lab.ec2.send(new DescribeSubnetsCommand({}));
     assert.deepEqual(
-      Subnets!.map((each) => [each.AvailabilityZone, each.CidrBlock, each.AvailableIpAddressCount]),
+      (await lab.subnets()).map((each) => [each.AvailabilityZone, each.CidrBlock, each.AvailableIpAddressCount]),
       [
         [zones[0], "10.200.1.0/24", 250],
         [zones[1], "10.200.2.0/24", 250],
         [zones[2], "10.200.3.0/24", 250],
       ],
     );
-    const { AvailabilityZones } = await lab.ec2.send(new DescribeAvailabilityZonesCommand({}));
+    const { AvailabilityZones } = await lab.ec2.describeAvailabilityZones({});
     assert.deepEqual(
       AvailabilityZones!.map((each) => each.ZoneName),
       [...zones],
@@ -124,17 +113,15 @@ describe("lab AWS: one endpoint for all services", () => {
 
   it("keeps tags", async () => {
     const id = await lab.aws.createVolume({ name: "data", zone: zones[0] });
-    await lab.ec2.send(
-      new CreateTagsCommand({
-        Resources: [id],
-        Tags: [
-          { Key: "a", Value: "1" },
-          { Key: "b", Value: "2" },
-        ],
-      }),
-    );
-    await lab.ec2.send(new DeleteTagsCommand({ Resources: [id], Tags: [{ Key: "a", Value: "other" }, { Key: "b" }] }));
-    const { Tags } = await lab.ec2.send(new DescribeTagsCommand({ Filters: [{ Name: "key", Values: ["?"] }] }));
+    await lab.ec2.createTags({
+      Resources: [id],
+      Tags: [
+        { Key: "a", Value: "1" },
+        { Key: "b", Value: "2" },
+      ],
+    });
+    await lab.ec2.deleteTags({ Resources: [id], Tags: [{ Key: "a", Value: "other" }, { Key: "b" }] });
+    const { Tags } = await lab.ec2.describeTags({ Filters: [{ Name: "key", Values: ["?"] }] });
     assert.deepEqual(
       Tags!.map(({ Key, Value }) => [Key, Value]),
       [["a", "1"]],
@@ -142,7 +129,7 @@ describe("lab AWS: one endpoint for all services", () => {
   });
 
   it("lists empty lists as empty", async () => {
-    assert.deepEqual((await lab.ec2.send(new DescribeInstancesCommand({}))).Reservations, []);
-    assert.deepEqual((await lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({}))).AutoScalingGroups, []);
+    assert.deepEqual((await lab.ec2.describeInstances({})).Reservations, []);
+    assert.deepEqual((await lab.autoScaling.describeAutoScalingGroups({})).AutoScalingGroups, []);
   });
 });

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
-import { SuspendProcessesCommand, UpdateAutoScalingGroupCommand } from "@aws-sdk/client-auto-scaling";
-import { AttachVolumeCommand, CreateTagsCommand, TerminateInstancesCommand } from "@aws-sdk/client-ec2";
-import { eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab AWS: reset, snapshot and close", () => {
   let lab: AwsUnderTest;
@@ -14,7 +13,6 @@ describe("lab AWS: reset, snapshot and close", () => {
     await attachToMember();
     lab.aws.markWhole();
   });
-  afterEach(() => lab.close());
 
   /** Does what a machine's boot script does in a real lab. */
   async function attachToMember(): Promise<void> {
@@ -22,19 +20,17 @@ describe("lab AWS: reset, snapshot and close", () => {
       lab.aws.status().instances.find((each) => each.booted && each.state === "running"),
     );
     await eventually("the volume to be free", () => lab.aws.status().volumes[0]!.state === "available");
-    await lab.ec2.send(new AttachVolumeCommand({ VolumeId: volumeId, InstanceId: instance.id, Device: "/dev/xvdf" }));
+    await lab.attach(volumeId, instance.id);
     await eventually("the volume to be attached", () => lab.hypervisor.attached.get(volumeId) === instance.id);
     await eventually("the lab to be whole", () => lab.aws.missing().length === 0);
   }
 
   it("restores what calls have changed", async () => {
     const [instance] = lab.aws.status().instances;
-    await lab.autoScaling.send(
-      new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: "peer-1", MinSize: 0, DesiredCapacity: 0 }),
-    );
-    await lab.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName: "peer-1", ScalingProcesses: [] }));
-    await lab.ec2.send(new CreateTagsCommand({ Resources: [volumeId], Tags: [{ Key: "firedrill:run", Value: "x" }] }));
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [instance!.id] }));
+    await lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "peer-1", MinSize: 0, DesiredCapacity: 0 });
+    await lab.suspend();
+    await lab.ec2.createTags({ Resources: [volumeId], Tags: [{ Key: "firedrill:run", Value: "x" }] });
+    await lab.terminate(instance!.id);
     await eventually("the instance to be terminated", () => lab.aws.status().instances[0]!.state === "terminated");
     assert.ok(
       lab.aws.missing().includes("the volume peer-1-ssd (" + volumeId + ") is not attached"),
@@ -53,34 +49,30 @@ describe("lab AWS: reset, snapshot and close", () => {
 
   it("touches nothing before the platform has been set up", async () => {
     const fresh = await startAws();
-    try {
-      await fresh.aws.createSecurityGroup({
-        name: "etcd",
-        description: "etcd",
-        from: { cidr: "10.200.0.0/16" },
-        ports: [{ from: 2379, to: 2380 }],
-      });
-      fresh.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
-      const before = JSON.stringify(fresh.aws.snapshot());
-      fresh.aws.reset();
-      assert.equal(JSON.stringify(fresh.aws.snapshot()), before);
-      assert.deepEqual(fresh.aws.missing(), []);
-    } finally {
-      await fresh.close();
-    }
+    await fresh.aws.createSecurityGroup({
+      name: "etcd",
+      description: "etcd",
+      from: { cidr: "10.200.0.0/16" },
+      ports: [{ from: 2379, to: 2380 }],
+    });
+    fresh.addGroup();
+    const before = JSON.stringify(fresh.aws.snapshot());
+    fresh.aws.reset();
+    assert.equal(JSON.stringify(fresh.aws.snapshot()), before);
+    assert.deepEqual(fresh.aws.missing(), []);
   });
 
   it("gives the same snapshot while nothing changes, and another one after a change", async () => {
     const before = JSON.stringify(lab.aws.snapshot());
     await wait(100);
     assert.equal(JSON.stringify(lab.aws.snapshot()), before);
-    await lab.ec2.send(new CreateTagsCommand({ Resources: [volumeId], Tags: [{ Key: "a", Value: "b" }] }));
+    await lab.ec2.createTags({ Resources: [volumeId], Tags: [{ Key: "a", Value: "b" }] });
     assert.notEqual(JSON.stringify(lab.aws.snapshot()), before);
   });
 
   it("does nothing more once it is closed", async () => {
     const [instance] = lab.aws.status().instances;
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [instance!.id] }));
+    await lab.terminate(instance!.id);
     lab.aws.close();
     const after = JSON.stringify(lab.aws.snapshot());
     await wait(150);

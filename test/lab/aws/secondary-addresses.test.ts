@@ -1,66 +1,48 @@
 import assert from "node:assert/strict";
-import {
-  AssignPrivateIpAddressesCommand,
-  DescribeNetworkInterfacesCommand,
-  DescribeSubnetsCommand,
-  RunInstancesCommand,
-  StartInstancesCommand,
-  StopInstancesCommand,
-  TerminateInstancesCommand,
-  UnassignPrivateIpAddressesCommand,
-} from "@aws-sdk/client-ec2";
-import { instanceOf, eventually, imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: secondary addresses of an interface", () => {
   let lab: AwsUnderTest;
-  beforeEach(async () => void (lab = await startAws()));
-  afterEach(() => lab.close());
+  beforeEach(async () => (lab = await startAws()));
 
   const runs = async (): Promise<{ id: string; eni: string; address: string }> => {
-    const input = { ImageId: imageId, InstanceType: "t3.medium", MinCount: 1, MaxCount: 1 } as const;
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand(input));
-    const { InstanceId: id, NetworkInterfaces: enis, PrivateIpAddress: address } = Instances![0]!;
-    await eventually("the machine to run", () => lab.hypervisor.running.has(id!));
-    return { id: id!, eni: enis![0]!.NetworkInterfaceId!, address: address! };
+    const id = await lab.runInstance({ InstanceType: "t3.medium" });
+    const { NetworkInterfaces, PrivateIpAddress } = await lab.instance(id);
+    return { id, eni: NetworkInterfaces![0]!.NetworkInterfaceId!, address: PrivateIpAddress! };
   };
   const assign = async (eni: string, count: number): Promise<string[]> => {
-    const answer = await lab.ec2.send(
-      new AssignPrivateIpAddressesCommand({ NetworkInterfaceId: eni, SecondaryPrivateIpAddressCount: count }),
-    );
+    const answer = await lab.ec2.assignPrivateIpAddresses({
+      NetworkInterfaceId: eni,
+      SecondaryPrivateIpAddressCount: count,
+    });
     assert.equal(answer.NetworkInterfaceId, eni);
     return answer.AssignedPrivateIpAddresses!.map((each) => each.PrivateIpAddress!);
   };
   const shown = async (eni: string): Promise<[string, boolean][]> => {
-    const { NetworkInterfaces } = await lab.ec2.send(
-      new DescribeNetworkInterfacesCommand({ NetworkInterfaceIds: [eni] }),
-    );
+    const { NetworkInterfaces } = await lab.ec2.describeNetworkInterfaces({ NetworkInterfaceIds: [eni] });
     return NetworkInterfaces![0]!.PrivateIpAddresses!.map((each) => [each.PrivateIpAddress!, each.Primary!]);
   };
 
   it("come from the subnet, and are listed, filtered and routed like the primary one", async () => {
     const { id, eni, address } = await runs();
-    const { Subnets } = await lab.ec2.send(new DescribeSubnetsCommand({}));
-    const free = Subnets!.find((each) => each.SubnetId)!.AvailableIpAddressCount!;
+    const free = async () => (await lab.subnets())[0]!.AvailableIpAddressCount!;
+    const before = await free();
     const assigned = await assign(eni, 2);
     assert.equal(new Set([...assigned, address]).size, 3);
     assert.deepEqual(await shown(eni), [[address, true], ...assigned.map((each) => [each, false])]);
-    assert.deepEqual((await instanceOf(lab, id)).NetworkInterfaces![0]!.PrivateIpAddresses!.length, 3);
+    assert.deepEqual((await lab.instance(id)).NetworkInterfaces![0]!.PrivateIpAddresses!.length, 3);
     assert.deepEqual(lab.hypervisor.routed.get(id), assigned);
     const rules = lab.hypervisor.network();
     assert.deepEqual(rules.guarded, [address, ...assigned]);
     assert.deepEqual(rules.groups[0]!.addresses, [address, ...assigned]);
-    const after = (await lab.ec2.send(new DescribeSubnetsCommand({}))).Subnets!.find(
-      (each) => each.SubnetId === Subnets![0]!.SubnetId,
-    )!;
-    assert.equal(after.AvailableIpAddressCount, free - 2);
+    assert.equal(await free(), before - 2);
   });
 
   it("go back to the subnet when they are unassigned", async () => {
     const { id, eni, address } = await runs();
     const [first, second] = await assign(eni, 2);
-    await lab.ec2.send(
-      new UnassignPrivateIpAddressesCommand({ NetworkInterfaceId: eni, PrivateIpAddresses: [first!] }),
-    );
+    await lab.ec2.unassignPrivateIpAddresses({ NetworkInterfaceId: eni, PrivateIpAddresses: [first!] });
     assert.deepEqual(await shown(eni), [
       [address, true],
       [second, false],
@@ -82,12 +64,12 @@ describe("lab EC2: secondary addresses of an interface", () => {
   it("need an existing interface, and addresses that it has", async () => {
     const { eni, address } = await runs();
     const unassign = (NetworkInterfaceId: string, ...PrivateIpAddresses: string[]) =>
-      lab.ec2.send(new UnassignPrivateIpAddressesCommand({ NetworkInterfaceId, PrivateIpAddresses }));
+      lab.ec2.unassignPrivateIpAddresses({ NetworkInterfaceId, PrivateIpAddresses });
     await assert.rejects(assign("eni-0123456789abcdef0", 1), { name: "InvalidNetworkInterfaceID.NotFound" });
     await assert.rejects(unassign("eni-xyz", "10.200.1.9"), { name: "InvalidNetworkInterfaceID.Malformed" });
     await assert.rejects(unassign(eni, "10.200.1.99"), { name: "InvalidParameterValue" });
     await assert.rejects(unassign(eni, address), { name: "InvalidParameterValue" });
-    await assert.rejects(lab.ec2.send(new AssignPrivateIpAddressesCommand({ NetworkInterfaceId: eni })), {
+    await assert.rejects(lab.ec2.assignPrivateIpAddresses({ NetworkInterfaceId: eni }), {
       name: "MissingParameter",
     });
   });
@@ -95,13 +77,13 @@ describe("lab EC2: secondary addresses of an interface", () => {
   it("outlive a stop, and vanish with the instance", async () => {
     const { id, eni } = await runs();
     const assigned = await assign(eni, 1);
-    await lab.ec2.send(new StopInstancesCommand({ InstanceIds: [id] }));
-    await eventually("the machine to be stopped", async () => (await instanceOf(lab, id)).State!.Name === "stopped");
+    await lab.stop(id);
+    await lab.instanceIn(id, "stopped");
     assert.equal(lab.hypervisor.routed.get(id), undefined);
-    await lab.ec2.send(new StartInstancesCommand({ InstanceIds: [id] }));
+    await lab.start(id);
     await eventually("its addresses to be routed again", () => lab.hypervisor.routed.get(id)?.[0] === assigned[0]);
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [id] }));
-    await eventually("the instance to be gone", async () => (await instanceOf(lab, id)).State!.Name === "terminated");
+    await lab.terminate(id);
+    await lab.instanceIn(id, "terminated");
     await eventually("nobody to be guarded", () => lab.hypervisor.network().guarded.length === 0);
   });
 });

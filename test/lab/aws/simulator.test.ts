@@ -1,11 +1,7 @@
 import assert from "node:assert/strict";
-import { GetCallerIdentityCommand } from "@aws-sdk/client-sts";
 import type { PolicyDocument } from "../../../lab/aws/index.ts";
-import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import { connect } from "../../../runner/platform/clients.ts";
-import type { World } from "../../../runner/platform/world.ts";
-import { sampleEnvironment } from "../../runner/sample-platform.ts";
+import { afterTest } from "../../scratch.ts";
+import { worldFor } from "../../world.ts";
 import { accountId, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 const iam = `arn:aws:iam::${accountId}`;
@@ -26,7 +22,7 @@ const policy: PolicyDocument = {
 
 describe("the lab's policy simulator", () => {
   let lab: AwsUnderTest;
-  const worlds: World[] = [];
+
   beforeEach(async () => {
     lab = await startAws({
       policies: new Map([
@@ -36,14 +32,10 @@ describe("the lab's policy simulator", () => {
       roles: new Map([["session", "teams/drills"]]),
     });
   });
-  afterEach(async () => {
-    await Promise.all(worlds.splice(0).map((world) => world.close()));
-    await lab.close();
-  });
+
   const as = async (accessKeyId: string) => {
-    const aws = { region, accountId, endpoint: lab.endpoint, credentials: { accessKeyId, secretAccessKey: "secret" } };
-    const world = connect(sampleEnvironment({ aws }), { version: "0", clock: realClock, mask: createMask() });
-    worlds.push(world);
+    const world = worldFor({ aws: lab.settings(accessKeyId) });
+    afterTest(() => world.close());
     return world.iam();
   };
   const calls = {
@@ -77,7 +69,7 @@ describe("the lab's policy simulator", () => {
   });
 
   it("refuses as IAM does", async () => {
-    const { Arn } = await lab.sts.send(new GetCallerIdentityCommand({}));
+    const { Arn } = await lab.sts.getCallerIdentity({});
     assert.equal(Arn, `${iam}:user/tester`);
     const anybody = await as("anybody");
     await assert.rejects(anybody.simulate(`arn:aws:sts::${accountId}:assumed-role/drills/session`, calls), {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { TerminateInstancesCommand } from "@aws-sdk/client-ec2";
 import { profiles } from "../../../lab/aws/index.ts";
 import type { Timing } from "../../../lab/hypervisor.ts";
-import { eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { startAws } from "./aws-under-test.ts";
 
 const minuteMs = 60_000;
 
@@ -17,8 +17,6 @@ function scaled(timing: Timing, divisor: number): Timing {
 
 describe("lab AWS: the timing profile aws", () => {
   const { aws, fast } = profiles;
-  let lab: AwsUnderTest | undefined;
-  afterEach(() => lab?.close());
 
   it("matches times measured on AWS", () => {
     assert.ok(aws.launchMs >= 31_000 && aws.launchMs <= 33_000, "a launch activity, to running");
@@ -30,11 +28,11 @@ describe("lab AWS: the timing profile aws", () => {
 
   it("has a replacement running before the old instance is terminated, unlike fast", async () => {
     const replacedFirst = async (timing: Timing): Promise<boolean> => {
-      const own = (lab = await startAws({ timing }));
-      own.aws.createGroup({ name: "peer-1", zones: [zones[0]], userData: "true", tags: {} });
-      await eventually("an instance", () => own.aws.status().groups[0]!.inService === 1);
+      const own = await startAws({ timing });
+      own.addGroup();
+      await own.untilInService();
       const [old] = own.aws.status().instances;
-      await own.ec2.send(new TerminateInstancesCommand({ InstanceIds: [old!.id] }));
+      await own.terminate(old!.id);
       await eventually(
         "both",
         () =>
@@ -44,8 +42,7 @@ describe("lab AWS: the timing profile aws", () => {
       const order = own.changes
         .filter(({ state }) => state === "running" || state === "terminated")
         .map(({ instanceId }) => instanceId === old!.id);
-      await own.close();
-      lab = undefined;
+
       return order.at(-1)!;
     };
     assert.equal(await replacedFirst(scaled(aws, 200)), true);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import type { BalancerFleet, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
-import { callWaf, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import type { NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
+import { eventually } from "../../eventually.ts";
+import { callWaf, startAwsWithBalancer, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 interface Acl {
   readonly Id: string;
@@ -27,27 +28,7 @@ describe("lab AWS: WAF", () => {
   let lab: AwsUnderTest;
   /** Each node's settings, by id. */
   const told = new Map<string, NodeSettings>();
-  const fleet: BalancerFleet = {
-    start: async () => {},
-    stop: async () => {},
-    tell: (id, settings) => void told.set(id, settings),
-    healthOf: () => ({}),
-    isReached: () => true,
-  };
-  beforeEach(async () => {
-    told.clear();
-    lab = await startAws({ balancers: fleet });
-    await lab.aws.createBalancer({
-      name: "web",
-      zones: ["a", "b"].map((letter) => `${region}${letter}`),
-      port: 80,
-      targetPort: 8080,
-      healthPath: "/",
-      drainSeconds: 1,
-      webAcl: "web",
-    });
-  });
-  afterEach(() => lab.close());
+  beforeEach(async () => (lab = await startAwsWithBalancer(told, zones.slice(0, 2))));
 
   const call = <T = unknown>(action: string, body: object): Promise<T> => callWaf<T>(lab.endpoint, action, body);
   const acl = async (): Promise<Acl> =>

@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
-import {
-  DescribeInstancesCommand,
-  DescribeRouteTablesCommand,
-  DescribeSecurityGroupsCommand,
-  RunInstancesCommand,
-  TerminateInstancesCommand,
-  type Instance,
-} from "@aws-sdk/client-ec2";
-import { eventually, startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
+import type { Instance } from "@aws-sdk/client-ec2";
+import { eventually } from "../../eventually.ts";
+import { startAws, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 describe("lab EC2: a walled part", () => {
   let lab: AwsUnderTest;
@@ -41,17 +35,14 @@ describe("lab EC2: a walled part", () => {
     await eventually("both to be in service", () => lab.aws.status().groups.every(({ inService }) => inService === 1));
     lab.aws.markWhole();
   });
-  afterEach(() => lab.close());
 
   const living = async (): Promise<Instance> => {
-    const { Reservations } = await lab.ec2.send(
-      new DescribeInstancesCommand({
-        Filters: [
-          { Name: "tag:Name", Values: ["vault"] },
-          { Name: "instance-state-name", Values: ["running"] },
-        ],
-      }),
-    );
+    const { Reservations } = await lab.ec2.describeInstances({
+      Filters: [
+        { Name: "tag:Name", Values: ["vault"] },
+        { Name: "instance-state-name", Values: ["running"] },
+      ],
+    });
     return Reservations!.flatMap(({ Instances }) => Instances!)[0]!;
   };
 
@@ -72,7 +63,7 @@ describe("lab EC2: a walled part", () => {
   it("comes up too open under the sabotage wall-opens-on-recovery, until a reset", async () => {
     lab.sabotage.add("wall-opens-on-recovery");
     const before = await living();
-    await lab.ec2.send(new TerminateInstancesCommand({ InstanceIds: [before.InstanceId!] }));
+    await lab.terminate(before.InstanceId!);
     await eventually(
       "a replacement",
       async () => ((await living())?.InstanceId ?? before.InstanceId) !== before.InstanceId,
@@ -90,7 +81,7 @@ describe("lab EC2: a walled part", () => {
   });
 
   it("is peered with the main VPC, with routes both ways", async () => {
-    const { RouteTables } = await lab.ec2.send(new DescribeRouteTablesCommand({}));
+    const { RouteTables } = await lab.ec2.describeRouteTables({});
     const routes = RouteTables!.map(({ Routes }) =>
       Routes!.map((one) => `${one.DestinationCidrBlock} ${one.GatewayId ?? one.VpcPeeringConnectionId}`),
     );
@@ -102,23 +93,21 @@ describe("lab EC2: a walled part", () => {
   });
 
   it("refuses an instance with a security group from the other VPC", async () => {
-    const { SubnetId, VpcId, ImageId } = await living();
-    const launch = { ImageId: ImageId!, MinCount: 1, MaxCount: 1, SubnetId: SubnetId! };
-    await assert.rejects(lab.ec2.send(new RunInstancesCommand({ ...launch, SecurityGroupIds: [masters] })), {
+    const { SubnetId, VpcId } = await living();
+
+    await assert.rejects(lab.launch({ SubnetId, SecurityGroupIds: [masters] }), {
       name: "InvalidParameter",
       message: `Security group ${masters} and subnet ${SubnetId} belong to different networks.`,
     });
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand(launch));
-    const { SecurityGroups } = await lab.ec2.send(
-      new DescribeSecurityGroupsCommand({
-        Filters: [
-          { Name: "group-name", Values: ["default"] },
-          { Name: "vpc-id", Values: [VpcId!] },
-        ],
-      }),
-    );
+    const launched = await lab.launch({ SubnetId });
+    const { SecurityGroups } = await lab.ec2.describeSecurityGroups({
+      Filters: [
+        { Name: "group-name", Values: ["default"] },
+        { Name: "vpc-id", Values: [VpcId!] },
+      ],
+    });
     assert.deepEqual(
-      Instances![0]!.SecurityGroups!.map(({ GroupId }) => GroupId),
+      launched.SecurityGroups!.map(({ GroupId }) => GroupId),
       [SecurityGroups![0]!.GroupId],
       "without one it has its own VPC's default group",
     );

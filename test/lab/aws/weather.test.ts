@@ -1,14 +1,7 @@
 import assert from "node:assert/strict";
-import {
-  CreateSecurityGroupCommand,
-  DescribeInstancesCommand,
-  DescribeSecurityGroupsCommand,
-  DescribeSubnetsCommand,
-  RunInstancesCommand,
-} from "@aws-sdk/client-ec2";
-import { DescribeAutoScalingGroupsCommand } from "@aws-sdk/client-auto-scaling";
 import { createSabotage, readSabotage } from "../../../lab/sabotage.ts";
-import { eventually, imageId, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { startAws, type AwsUnderTest } from "./aws-under-test.ts";
 
 interface Refusal {
   readonly name: string;
@@ -17,15 +10,14 @@ interface Refusal {
 
 describe("the weather of the lab's API", () => {
   let lab: AwsUnderTest;
-  beforeEach(async () => void (lab = await startAws()));
-  afterEach(() => lab.close());
+  beforeEach(async () => (lab = await startAws()));
 
   const refusals = async (calls: number, call: () => Promise<unknown>): Promise<Refusal[]> => {
     const refused: Refusal[] = [];
     for (let made = 0; made < calls; made++) await call().catch((error: unknown) => refused.push(error as Refusal));
     return refused;
   };
-  const ask = () => lab.ec2.send(new DescribeSubnetsCommand({}));
+  const ask = () => lab.subnets();
 
   it("throttles a share of the calls, with each service's own error", async () => {
     lab.sabotage.add("api-throttled");
@@ -33,7 +25,7 @@ describe("the weather of the lab's API", () => {
     assert.ok(ec2.length > 4 && ec2.length < 24, `${ec2.length} of 40`);
     assert.deepEqual([ec2[0]!.name, ec2[0]!.$metadata.httpStatusCode], ["RequestLimitExceeded", 503]);
     lab.amounts.set("api-throttled", 100);
-    const [groups] = await refusals(1, () => lab.autoScaling.send(new DescribeAutoScalingGroupsCommand({})));
+    const [groups] = await refusals(1, () => lab.autoScaling.describeAutoScalingGroups({}));
     assert.deepEqual([groups!.name, groups!.$metadata.httpStatusCode], ["Throttling", 400]);
     lab.sabotage.delete("api-throttled");
     assert.deepEqual(await refusals(20, ask), []);
@@ -58,31 +50,27 @@ describe("the weather of the lab's API", () => {
   it("briefly hides new resources from describe calls", async () => {
     lab.sabotage.add("api-stale");
     lab.amounts.set("api-stale", 60_000);
-    const { GroupId } = await lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: "new", Description: "new" }));
-    const { Instances } = await lab.ec2.send(new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1 }));
-    const all = () => lab.ec2.send(new DescribeInstancesCommand({}));
+    const { GroupId } = await lab.ec2.createSecurityGroup({ GroupName: "new", Description: "new" });
+    const { InstanceId } = await lab.launch();
+    const all = () => lab.ec2.describeInstances({});
     assert.deepEqual((await all()).Reservations, []);
-    await assert.rejects(lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId!] })), {
+    await assert.rejects(lab.ec2.describeSecurityGroups({ GroupIds: [GroupId!] }), {
       name: "InvalidGroup.NotFound",
     });
-    await assert.rejects(lab.ec2.send(new DescribeInstancesCommand({ InstanceIds: [Instances![0]!.InstanceId!] })), {
+    await assert.rejects(lab.instance(InstanceId!), {
       name: "InvalidInstanceID.NotFound",
     });
     lab.amounts.set("api-stale", 1);
     await eventually("the instance to be there", async () => (await all()).Reservations!.length === 1);
-    await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId!] }));
+    await lab.ec2.describeSecurityGroups({ GroupIds: [GroupId!] });
   });
 
   it("really executes a dry run if the call has no DryRun", async () => {
-    const dryRun = () =>
-      lab.ec2.send(new CreateSecurityGroupCommand({ GroupName: "dry", Description: "dry", DryRun: true }));
+    const dryRun = () => lab.ec2.createSecurityGroup({ GroupName: "dry", Description: "dry", DryRun: true });
     await assert.rejects(dryRun(), { name: "DryRunOperation" });
     lab.sabotage.add("dry-run-ignored");
     const { GroupId } = await dryRun();
-    assert.equal(
-      (await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId!] }))).SecurityGroups!.length,
-      1,
-    );
+    assert.equal((await lab.ec2.describeSecurityGroups({ GroupIds: [GroupId!] })).SecurityGroups!.length, 1);
   });
 });
 

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import type { BalancerFleet, NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
-import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { connect } from "../../../runner/platform/clients.ts";
+import type { NodeSettings } from "../../../lab/aws/load-balancing/node/settings.ts";
 import type { ZonalShiftClient } from "../../../runner/platform/aws/zonal-shift.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { accountId, eventually, region, startAws, type AwsUnderTest } from "./aws-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { worldFor } from "../../world.ts";
+import { startAwsWithBalancer, zones, type AwsUnderTest } from "./aws-under-test.ts";
 
 /** Through the SDK, as the product calls it. */
 describe("lab AWS: zonal shifts", () => {
@@ -15,44 +13,13 @@ describe("lab AWS: zonal shifts", () => {
   let client: ZonalShiftClient;
   let resource: string;
   const told = new Map<string, NodeSettings>();
-  const fleet: BalancerFleet = {
-    start: async () => {},
-    stop: async () => {},
-    tell: (id, settings) => void told.set(id, settings),
-    healthOf: () => ({}),
-    isReached: () => true,
-  };
-
   beforeEach(async () => {
-    told.clear();
-    lab = await startAws({ balancers: fleet });
-    await lab.aws.createBalancer({
-      name: "web",
-      zones: ["a", "b", "c"].map((letter) => `${region}${letter}`),
-      port: 80,
-      targetPort: 8080,
-      healthPath: "/",
-      drainSeconds: 1,
-      webAcl: "web",
-    });
-    const aws = {
-      region,
-      accountId,
-      endpoint: lab.endpoint,
-      credentials: { accessKeyId: "tester", secretAccessKey: "a-secret-key" },
-    };
-    world = connect(environmentSchema.parse({ name: "x", aws }), {
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
+    lab = await startAwsWithBalancer(told, zones);
+    world = worldFor({ aws: lab.settings() });
     client = await world.zonalShift();
     resource = (await (await world.loadBalancing()).balancers())[0]!.arn;
   });
-  afterEach(async () => {
-    await world.close();
-    await lab.close();
-  });
+  afterEach(() => world.close());
 
   const begin = (more: object = {}): Promise<string> =>
     client.start({ resource, awayFrom: "euw1-az2", comment: "a try", minutes: 5, ...more });

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect as connectHttp2, createSecureServer, type Http2ServerResponse } from "node:http2";
 import { Agent, get } from "node:https";
-import { createServer, type AddressInfo } from "node:net";
 import { createApiProxy, startLoadBalancer, type LoadBalancer } from "../../../lab/kubernetes/api-balancer.ts";
 import { makeSecrets } from "../../../lab/kubernetes/make-secrets.ts";
 import { createSabotage, type SabotageRegistry } from "../../../lab/sabotage.ts";
-import { until } from "./fake-client.ts";
+import { eventually } from "../../eventually.ts";
+import { listen, freePort } from "../../scratch.ts";
 
 describe("the balancer in front of the API servers", function () {
   this.timeout("30s");
@@ -33,11 +33,8 @@ describe("the balancer in front of the API servers", function () {
         watches.push(response);
       },
     );
-    const spare = createServer();
-    await Promise.all([server, spare].map((each) => once(each.listen(0, host), "listening")));
-    ({ port } = spare.address() as AddressInfo);
-    await once(spare.close(), "close");
-    const targetPort = (server.address() as AddressInfo).port;
+    const targetPort = await listen(server);
+    port = await freePort();
     balancer = await startLoadBalancer({
       host,
       port,
@@ -86,7 +83,7 @@ describe("the balancer in front of the API servers", function () {
     await once(server, "connection");
     await assert.rejects(list(), { code: "ECONNRESET" });
     isReady = true;
-    await until(() => balancer.healthy().length === 1, "a healthy master");
+    await eventually("a healthy master", () => balancer.healthy().length === 1);
     assert.equal(await list(), "HTTP/1.1");
   });
 
@@ -98,7 +95,7 @@ describe("the balancer in front of the API servers", function () {
     assert.equal(await list(), "HTTP/1.1");
     assert.deepEqual([old.text, young.text], ["", ""]);
     sabotage.clear();
-    await until(() => old.text === "news" && young.text === "news", "what was held back");
+    await eventually("what was held back", () => old.text === "news" && young.text === "news");
   });
 
   it("stalls only linkerd's endpoint watches under mesh-stale-endpoints", async () => {
@@ -110,9 +107,9 @@ describe("the balancer in front of the API servers", function () {
       await ask("/api/v1/namespaces/mesh/configmaps?watch=1", "linkerd"),
     ];
     tell("news");
-    await until(() => others.every(({ text }) => text === "news"), "the others to hear");
+    await eventually("the others to hear", () => others.every(({ text }) => text === "news"));
     assert.deepEqual([await list(), silent.text], ["HTTP/1.1", ""]);
     sabotage.clear();
-    await until(() => silent.text === "news", "what was held back");
+    await eventually("what was held back", () => silent.text === "news");
   });
 });

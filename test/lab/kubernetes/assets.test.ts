@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import { KubeConfig } from "@kubernetes/client-node";
 import {
@@ -20,6 +18,7 @@ import { clusterTimings } from "../../../lab/kubernetes/names.ts";
 import type { ClusterSecrets } from "../../../lab/kubernetes/secrets.ts";
 import { isAlive, processRef } from "../../../lab/procfs.ts";
 import { saysEnd, startsNow } from "../../../lab/roles/service.ts";
+import { tempFolder, put, textAt } from "../../scratch.ts";
 
 const facts = {
   minor: 29,
@@ -150,14 +149,12 @@ describe("a master", () => {
 
 describe("an audit log", () => {
   let folder: string;
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-audit-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
-  const textOf = (file: string): string => readFileSync(join(folder, file), "utf8");
+  beforeEach(() => (folder = tempFolder()));
 
   it("appends to an existing file", () => {
-    writeFileSync(join(folder, "m.log"), "0\n");
+    put(folder, "m.log", "0\n");
     openAuditLog({ folder, name: "m", log: assert.fail })("1");
-    assert.equal(textOf("m.log"), "0\n1\n");
+    assert.equal(textAt(folder, "m.log"), "0\n1\n");
   });
 
   it("rotates a full file, and keeps only the newest old one", () => {
@@ -165,7 +162,7 @@ describe("an audit log", () => {
     for (let n = 0; n < 7; n += 1) write(String(n));
     const [aside = "", ...more] = readdirSync(folder).filter((file) => file !== "m.log");
     assert.match(aside, /^m-\d{4}-\d\d-\d\dT[\d.-]+Z\.log$/);
-    assert.deepEqual([textOf(aside), textOf("m.log"), more], ["4\n5\n", "6\n", []]);
+    assert.deepEqual([textAt(folder, aside), textAt(folder, "m.log"), more], ["4\n5\n", "6\n", []]);
   });
 });
 
@@ -173,17 +170,11 @@ const keeper = new URL("../../../lab/kubernetes/assets/keep-running.ts", import.
 
 describe("a program that is kept running", function () {
   this.timeout("60s");
-  let folder: string;
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-keeper-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
-
   it("is restarted on exit, logs under its name, and always ends with its supervisor", async () => {
     const script = 'echo "pid $$"; [ -e seen ] || { touch seen; echo oh no >&2; exit 3; }; exec sleep 600';
     const code = `const { keepRunning } = await import(${JSON.stringify(keeper)}); await keepRunning({ name: 'kube-test', program: '/bin/sh', args: ['-c', ${JSON.stringify(script)}], log: console.log });`;
     const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
-      cwd: folder,
+      cwd: tempFolder(),
       stdio: ["ignore", "pipe", "inherit"],
     });
     let heard = "";

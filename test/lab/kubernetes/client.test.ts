@@ -1,8 +1,6 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
-import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
-import type { AddressInfo } from "node:net";
 import {
   configMaps,
   ConnectionError,
@@ -18,7 +16,9 @@ import {
   type WatchEvent,
 } from "../../../lab/kubernetes/client/index.ts";
 import type { ConfigMap, Pod } from "../../../lab/kubernetes/objects.ts";
-import { createFakeClient, until } from "./fake-client.ts";
+import { eventually } from "../../eventually.ts";
+import { listen } from "../../scratch.ts";
+import { createFakeClient } from "./fake-client.ts";
 import { certificate, key } from "./loopback-certificate.ts";
 
 const named = (name: string, labels = {}): ConfigMap => ({ metadata: { name, namespace: "shop", labels } });
@@ -26,6 +26,7 @@ const quick = { minMs: 1, maxMs: 4 };
 
 describe("the lab’s Kubernetes client", () => {
   let server: Server;
+  let options: Parameters<typeof createClient>[0];
   let client: Client;
   let answer: (request: IncomingMessage, response: ServerResponse, body: string) => void;
 
@@ -34,13 +35,9 @@ describe("the lab’s Kubernetes client", () => {
       let body = "";
       request.on("data", (chunk) => (body += String(chunk)));
       request.on("end", () => answer(request, response, body));
-    }).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    client = createClient({
-      server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
-      token: "secret",
-      ca: certificate,
     });
+    options = { server: `https://127.0.0.1:${await listen(server)}`, token: "secret", ca: certificate };
+    client = createClient(options);
   });
   after(() => {
     client.close();
@@ -89,12 +86,7 @@ describe("the lab’s Kubernetes client", () => {
       );
     }
     answer = () => {};
-    const impatient = createClient({
-      server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
-      token: "secret",
-      ca: certificate,
-      timeoutMs: 100,
-    });
+    const impatient = createClient({ ...options, timeoutMs: 100 });
     await rejects(
       () => impatient.get(pods, { namespace: "shop", name: "web" }),
       (error: Error) => error instanceof ConnectionError && /no answer within 100 ms/.test(error.message),
@@ -164,7 +156,7 @@ describe("an informer", () => {
     await client.patch(configMaps, { namespace: "shop", name: "a" }, "merge", { metadata: { labels: { v: 2 } } });
     await client.create(configMaps, named("b"));
     await client.delete(configMaps, { namespace: "shop", name: "a" });
-    await until(() => told.length === 4, "four changes");
+    await eventually("four changes", () => told.length === 4);
     informer.close();
     deepEqual(told, ["+a", "~a 1→2", "+b", "-a"]);
     equal(client.requests.filter((request) => request.startsWith("LIST")).length, 1);
@@ -185,7 +177,7 @@ describe("an informer", () => {
     await client.patch(configMaps, { namespace: "shop", name: "b" }, "merge", { metadata: { labels: { v: 2 } } });
     await client.create(configMaps, named("c"));
     client.compact();
-    await until(() => told.length === 5, "five changes");
+    await eventually("five changes", () => told.length === 5);
     informer.close();
     deepEqual(told.slice(0, 2), ["+a", "+b"]);
     deepEqual(told.slice(2).toSorted(), ["+c", "-a", "~b 1→2"]);
@@ -203,7 +195,7 @@ describe("a work queue", () => {
     };
     const add = createWorkQueue({ work, retryMs: 1, log: (line) => logged.push(line) });
     for (const key of ["a", "a", "b", "a"]) add(key);
-    await until(() => done.length === 4, "four turns");
+    await eventually("four turns", () => done.length === 4);
     deepEqual([done, logged], [["a", "b", "a", "b"], ["b: Error: not now"]]);
   });
 });

@@ -1,11 +1,4 @@
-import {
-  ApiError,
-  isNotFound,
-  keyOf,
-  type Client,
-  type Resource,
-  type WatchEvent,
-} from "../../../lab/kubernetes/client/index.ts";
+import { ApiError, keyOf, type Client, type Resource, type WatchEvent } from "../../../lab/kubernetes/client/index.ts";
 import type { KubeObject } from "../../../lab/kubernetes/objects.ts";
 
 /** An in-memory Kubernetes API for unit tests of the lab: revisions, conflicts, watches. */
@@ -133,18 +126,4 @@ function merge(target: unknown, patch: unknown): unknown {
     else result[key] = merge(result[key], value);
   }
   return result;
-}
-
-/** Waits until it holds; "not found" counts as not yet. */
-export async function until(holds: () => boolean | Promise<boolean>, what: string, withinMs = 5_000): Promise<void> {
-  const deadline = performance.now() + withinMs;
-  for (;;) {
-    try {
-      if (await holds()) return;
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
-    if (performance.now() > deadline) throw new Error(`not within ${withinMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
 }

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findImage, pullError } from "../../../lab/kubernetes/images.ts";
 import { openContainerLog, selectLines } from "../../../lab/kubernetes/kubelet/container-log.ts";
@@ -11,6 +9,7 @@ import { ConfigError, environmentOf, type DataSource } from "../../../lab/kubern
 import { renderPorts } from "../../../lab/kubernetes/kubelet/runtime/pod-network.ts";
 import { makeVolumes } from "../../../lab/kubernetes/kubelet/volumes.ts";
 import type { Pod, Probe } from "../../../lab/kubernetes/objects.ts";
+import { tempFolder, put, listen } from "../../scratch.ts";
 
 const pod: Pod = {
   metadata: { name: "web-1", namespace: "shop", uid: "u1", labels: { app: "web" } },
@@ -88,8 +87,7 @@ describe("the environment of a container", () => {
 
 describe("the log of a container", () => {
   let folder: string;
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-log-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => (folder = tempFolder()));
   const all = {
     tailLines: undefined,
     sinceSeconds: undefined,
@@ -144,8 +142,7 @@ describe("the probes of a kubelet", () => {
     const server = createServer(
       (request, response) => void response.writeHead(request.url === "/good" ? 204 : 503).end(),
     );
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    const { port } = server.address() as AddressInfo;
+    const port = await listen(server);
     const container = { name: "app", ports: [{ name: "http", containerPort: port }] };
     const ask = (probe: Probe) => whyNot(probe, "127.0.0.1", container);
     assert.equal(await ask({ httpGet: { path: "/good", port: "http" } }), undefined);
@@ -174,36 +171,25 @@ describe("the probes of a kubelet", () => {
 
 describe("volumes of a pod in the lab", () => {
   let folder: string;
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-volumes-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => (folder = tempFolder()));
 
-  const facts = { podIp: "10.0.0.1", hostIp: "10.0.0.2", node: "node-1", zone: "a" };
-  const sources = () => ({ read: async () => undefined, token: async () => "", claims: join(folder, "claims/shop") });
-  const pod = (volume: object): Pod => ({
-    apiVersion: "v1",
-    kind: "Pod",
-    metadata: { name: "p", namespace: "shop", uid: "u" },
-    spec: { containers: [], volumes: [{ name: "data", ...volume }] },
-  });
+  /** The folder of a volume, for a pod of this name. */
+  const folderOf = async (name: string, volume: object): Promise<string> => {
+    const spec = { containers: [], volumes: [{ name: "data", ...volume }] };
+    const sources = { read: none, token: async () => "", claims: join(folder, "claims/shop") };
+    return (await makeVolumes({ ...pod, spec }, join(folder, name), facts, sources)).get("data")!;
+  };
 
   it("keep claimed data on the node from one pod to the next", async () => {
-    const claim = pod({ persistentVolumeClaim: { claimName: "runs" } });
-    const first = (await makeVolumes(claim, join(folder, "one"), facts, sources())).get("data")!;
-    writeFileSync(join(first, "file"), "x");
-    const second = (await makeVolumes(claim, join(folder, "two"), facts, sources())).get("data")!;
+    const claim = (claimName: string) => ({ persistentVolumeClaim: { claimName } });
+    put(await folderOf("one", claim("runs")), "file", "x");
+    const second = await folderOf("two", claim("runs"));
     assert.ok(existsSync(join(second, "file")));
-    const other = (
-      await makeVolumes(pod({ persistentVolumeClaim: { claimName: "other" } }), join(folder, "two"), facts, sources())
-    ).get("data")!;
-    assert.notEqual(other, second);
+    assert.notEqual(await folderOf("two", claim("other")), second);
   });
 
   it("otherwise start empty", async () => {
-    const first = (await makeVolumes(pod({ emptyDir: {} }), join(folder, "one"), facts, sources())).get("data")!;
-    writeFileSync(join(first, "file"), "x");
-    const second = (await makeVolumes(pod({ emptyDir: {} }), join(folder, "two"), facts, sources())).get("data")!;
-    assert.ok(!existsSync(join(second, "file")));
+    put(await folderOf("one", { emptyDir: {} }), "file", "x");
+    assert.ok(!existsSync(join(await folderOf("two", { emptyDir: {} }), "file")));
   });
 });

@@ -128,18 +128,18 @@ const podWith = (cpu: string, request = cpu, generation = 1): Pod => ({
 /** A one-container pod that accepts a resize, or says why not. */
 function resizing(kernel: { obstacle?: string; fails?: string; neighbours?: Pod[] } = {}) {
   const first = podWith("500m");
-  const view = {
+  const shown = {
     ...firstView(undefined),
     state: { running: { startedAt: "" } },
     resources: first.spec.containers[0]!.resources as ResourceRequirements,
   };
   const container = {
     spec: first.spec.containers[0]!,
-    view,
+    view: shown,
     obstacleTo: () => kernel.obstacle,
     resize(resources: ResourceRequirements) {
       if (kernel.fails !== undefined) throw new Error(kernel.fails);
-      view.resources = resources;
+      shown.resources = resources;
     },
   } as unknown as RunningContainer;
   const resize = createPodResize({
@@ -149,23 +149,7 @@ function resizing(kernel: { obstacle?: string; fails?: string; neighbours?: Pod[
     containers: new Map([["app", container]]),
   });
   const status = (pod: Pod) =>
-    podStatus(
-      pod,
-      {
-        hostIp: "1",
-        podIp: "2",
-        startTime: "",
-        networkReady: true,
-        initialized: true,
-        containers: new Map([["app", view]]),
-        initContainers: new Map(),
-        over: false,
-        allocated: resize.allocated,
-        resize: resize.conditions(),
-      },
-      undefined,
-      "now",
-    );
+    podStatus(pod, view(shown, { allocated: resize.allocated, resize: resize.conditions() }), undefined, now);
   return { resize, status };
 }
 

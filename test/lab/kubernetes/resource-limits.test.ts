@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cgroupName, cgroupTrees, sweepCgroups } from "../../../lab/cgroups.ts";
 import { createResourceLimits, limitsOf, makeCgroup } from "../../../lab/kubernetes/kubelet/resource-limits.ts";
 import { processRef } from "../../../lab/procfs.ts";
+import { tempFolder, put, textAt } from "../../scratch.ts";
 
 /** Plain folders stand in for the kernel's: limits can be read back, but aren't enforced. */
 describe("the limits of a container", () => {
   let folder: string;
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-cgroups-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
-  const text = (...path: string[]): string => readFileSync(join(folder, ...path), "utf8");
+  beforeEach(() => (folder = tempFolder()));
+
   const version1 = () => ({ memory: join(folder, "memory"), cpu: join(folder, "cpu"), unified: undefined });
   const version2 = () => ({ memory: undefined, cpu: undefined, unified: folder });
 
@@ -29,42 +28,38 @@ describe("the limits of a container", () => {
       cgroup?.joins,
       ["memory", "cpu"].map((tree) => join(folder, tree, "lab/i-1/run/cgroup.procs")),
     );
-    assert.equal(text("memory/lab/i-1/run/memory.limit_in_bytes"), "1000");
-    assert.equal(text("cpu/lab/i-1/run/cpu.cfs_quota_us"), "25000");
+    assert.equal(textAt(folder, "memory/lab/i-1/run/memory.limit_in_bytes"), "1000");
+    assert.equal(textAt(folder, "cpu/lab/i-1/run/cpu.cfs_quota_us"), "25000");
     assert.equal(cgroup?.oomKills(), 0);
-    writeFileSync(
-      join(folder, "memory/lab/i-1/run/memory.oom_control"),
-      "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n",
-    );
+    put(folder, "memory/lab/i-1/run/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n");
     assert.equal(cgroup?.oomKills(), 2);
   });
 
   it("are written to one group in cgroup v2, with controllers enabled in its parents", () => {
     for (const path of [".", "lab", "lab/i-1"]) {
-      mkdirSync(join(folder, path), { recursive: true });
-      writeFileSync(join(folder, path, "cgroup.subtree_control"), path === "." ? "memory pids" : "");
+      put(folder, `${path}/cgroup.subtree_control`, path === "." ? "memory pids" : "");
     }
     const { cgroup, obstacles } = makeCgroup(version2(), "lab/i-1/run", { memoryBytes: 1000, cpus: 2 });
     assert.deepEqual(obstacles, []);
     assert.deepEqual(cgroup?.joins, [join(folder, "lab/i-1/run/cgroup.procs")]);
-    assert.equal(text("lab/i-1/run/memory.max"), "1000");
-    assert.equal(text("lab/i-1/run/cpu.max"), "200000 100000");
+    assert.equal(textAt(folder, "lab/i-1/run/memory.max"), "1000");
+    assert.equal(textAt(folder, "lab/i-1/run/cpu.max"), "200000 100000");
     assert.deepEqual(
-      [".", "lab", "lab/i-1"].map((path) => text(path, "cgroup.subtree_control")),
+      [".", "lab", "lab/i-1"].map((path) => textAt(folder, path, "cgroup.subtree_control")),
       ["+cpu", "+memory +cpu", "+memory +cpu"],
     );
-    writeFileSync(join(folder, "lab/i-1/run/memory.events"), "low 0\noom 1\noom_kill 1\noom_group_kill 1\n");
+    put(folder, "lab/i-1/run/memory.events", "low 0\noom 1\noom_kill 1\noom_group_kill 1\n");
     assert.equal(cgroup?.oomKills(), 1);
   });
 
   it("are changed in place while it runs", () => {
     const { cgroup } = makeCgroup(version1(), "lab/i-1/run", { memoryBytes: 1000, cpus: 0.5 });
     const memory = join(folder, "memory/lab/i-1/run");
-    writeFileSync(join(memory, "memory.memsw.limit_in_bytes"), "1000");
+    put(memory, "memory.memsw.limit_in_bytes", "1000");
     cgroup!.change({ memoryBytes: 2000, cpus: 0.1 });
-    assert.equal(text("cpu/lab/i-1/run/cpu.cfs_quota_us"), "10000");
+    assert.equal(textAt(folder, "cpu/lab/i-1/run/cpu.cfs_quota_us"), "10000");
     assert.deepEqual(
-      ["memory.limit_in_bytes", "memory.memsw.limit_in_bytes"].map((file) => readFileSync(join(memory, file), "utf8")),
+      ["memory.limit_in_bytes", "memory.memsw.limit_in_bytes"].map((file) => textAt(memory, file)),
       ["2000", "2000"],
     );
     const alone = makeCgroup(version1(), "lab/i-1/alone", { memoryBytes: 1000, cpus: undefined }).cgroup!;
@@ -75,13 +70,12 @@ describe("the limits of a container", () => {
 
   it("are changed in place in cgroup v2 too", () => {
     for (const path of [".", "lab", "lab/i-1"]) {
-      mkdirSync(join(folder, path), { recursive: true });
-      writeFileSync(join(folder, path, "cgroup.subtree_control"), "memory cpu");
+      put(folder, `${path}/cgroup.subtree_control`, "memory cpu");
     }
     const { cgroup } = makeCgroup(version2(), "lab/i-1/run", { memoryBytes: undefined, cpus: 0.5 });
     assert.deepEqual([cgroup!.holds("memoryBytes"), cgroup!.holds("cpus")], [false, true]);
     cgroup!.change({ memoryBytes: undefined, cpus: 0.1 });
-    assert.equal(text("lab/i-1/run/cpu.max"), "10000 100000");
+    assert.equal(textAt(folder, "lab/i-1/run/cpu.max"), "10000 100000");
   });
 
   it("are enforced by the kernel from then on, if groups can be created", () => {
@@ -118,7 +112,7 @@ describe("the limits of a container", () => {
 
   it("are not enforced without write access, and the reason is given once", () => {
     // Not even root can write into a tree that is a file.
-    writeFileSync(join(folder, "memory"), "");
+    put(folder, "memory", "");
     const said: string[] = [];
     const limits = createResourceLimits({
       folder: "lab/i-1",

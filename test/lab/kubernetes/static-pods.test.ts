@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { keyOf, nodes, pods, startInformer, type Informer } from "../../../lab/kubernetes/client/index.ts";
 import { followManifests, keepMirrors, ManifestError, staticPod } from "../../../lab/kubernetes/kubelet/static-pods.ts";
 import type { Pod } from "../../../lab/kubernetes/objects.ts";
 import { isMirror, isStatic, marks } from "../../../lab/kubernetes/static-pod-marks.ts";
-import { createFakeClient, until, type FakeClient } from "./fake-client.ts";
+import { tempFolder, put } from "../../scratch.ts";
+import { eventually } from "../../eventually.ts";
+import { createFakeClient, type FakeClient } from "./fake-client.ts";
 
 const manifest = (name = "etcd", spec: object = {}, metadata: object = {}) => ({
   apiVersion: "v1",
@@ -76,7 +77,7 @@ describe("the folder of manifests", () => {
   let seen: string[][];
   let said: string[];
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-manifests-"));
+    folder = tempFolder();
     stop = new AbortController();
     [seen, said] = [[], []];
     const changed = (all: readonly Pod[]) => void seen.push(all.map(({ metadata }) => metadata.name));
@@ -85,37 +86,36 @@ describe("the folder of manifests", () => {
   afterEach(async () => {
     stop.abort();
     await following;
-    rmSync(folder, { recursive: true, force: true });
   });
-  const put = (name: string, text: string) => writeFileSync(join(folder, name), text);
 
   it("is watched for added, changed and removed files, except hidden ones", async () => {
-    put(".etcd.yaml.swp", JSON.stringify(manifest("hidden")));
-    put("b.json", JSON.stringify(manifest("b")));
-    await until(() => seen.at(-1)?.join() === "b-n", "the first pod", 20_000);
+    put(folder, ".etcd.yaml.swp", JSON.stringify(manifest("hidden")));
+    put(folder, "b.json", JSON.stringify(manifest("b")));
+    await eventually("the first pod", () => seen.at(-1)?.join() === "b-n");
     put(
+      folder,
       "a.yaml",
       "apiVersion: v1\nkind: Pod\nmetadata: { name: a }\nspec: { containers: [{ name: main, image: pause }] }\n",
     );
-    await until(() => seen.at(-1)?.join() === "a-n,b-n", "the second pod", 20_000);
-    put("b.json", JSON.stringify(manifest("changed")));
-    await until(() => seen.at(-1)?.join() === "a-n,changed-n", "the change", 20_000);
+    await eventually("the second pod", () => seen.at(-1)?.join() === "a-n,b-n");
+    put(folder, "b.json", JSON.stringify(manifest("changed")));
+    await eventually("the change", () => seen.at(-1)?.join() === "a-n,changed-n");
     rmSync(folder, { recursive: true });
-    await until(() => seen.at(-1)?.length === 0, "the end of all", 20_000);
+    await eventually("the end of all", () => seen.at(-1)?.length === 0);
     assert.deepEqual(said, []);
   });
 
   it("reports an unreadable file once, and continues with the others", async () => {
-    put("bad.yaml", "a: [");
-    put("good.json", JSON.stringify(manifest("good")));
-    await until(() => seen.at(-1)?.join() === "good-n", "the good one", 20_000);
-    put("more.json", JSON.stringify(manifest("more")));
-    await until(() => seen.at(-1)?.length === 2, "another look", 20_000);
+    put(folder, "bad.yaml", "a: [");
+    put(folder, "good.json", JSON.stringify(manifest("good")));
+    await eventually("the good one", () => seen.at(-1)?.join() === "good-n");
+    put(folder, "more.json", JSON.stringify(manifest("more")));
+    await eventually("another look", () => seen.at(-1)?.length === 2);
     assert.equal(said.length, 1);
     assert.match(said[0]!, /bad\.yaml can't be run/);
-    put("worse.yaml", "kind: Nothing");
+    put(folder, "worse.yaml", "kind: Nothing");
     rmSync(join(folder, "good.json"));
-    await until(() => seen.at(-1)?.join() === "more-n", "the end of the one that went as a bad one came", 20_000);
+    await eventually("the end of the one that went as a bad one came", () => seen.at(-1)?.join() === "more-n");
   });
 });
 
@@ -155,7 +155,7 @@ describe("mirror pods", () => {
 
   it("show the static pod, owned by its Node", async () => {
     const hash = run(made(manifest()));
-    await until(() => mirrored() === hash, "the mirror");
+    await eventually("the mirror", () => mirrored() === hash);
     const [{ metadata, spec }] = stored() as [Pod];
     assert.deepEqual(metadata.ownerReferences, [
       { apiVersion: "v1", kind: "Node", name: "n", uid: nodeUid, controller: true },
@@ -167,33 +167,33 @@ describe("mirror pods", () => {
 
   it("are recreated when deleted", async () => {
     const hash = run(made(manifest()));
-    await until(() => mirrored() === hash, "the mirror");
+    await eventually("the mirror", () => mirrored() === hash);
     const [{ metadata }] = stored() as [Pod];
     await client.delete(pods, metadata);
-    await until(() => mirrored() === hash && stored()[0]!.metadata.uid !== metadata.uid, "another mirror");
+    await eventually("another mirror", () => mirrored() === hash && stored()[0]!.metadata.uid !== metadata.uid);
     // Like an API server that leaves the deletion to the kubelet.
     const { name, namespace, uid } = stored()[0]!.metadata;
     await client.patch(pods, { name, namespace }, "merge", { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } });
-    await until(() => mirrored() === hash && stored()[0]!.metadata.uid !== uid, "a third mirror");
+    await eventually("a third mirror", () => mirrored() === hash && stored()[0]!.metadata.uid !== uid);
   });
 
   it("follow a manifest that changes, and go with the static pod", async () => {
     run(made(manifest()));
     const changed = made(manifest("etcd", { hostNetwork: true }));
-    await until(() => mirrored() !== "", "the mirror");
+    await eventually("the mirror", () => mirrored() !== "");
     const hash = run(changed);
-    await until(() => mirrored() === hash && stored()[0]!.spec.hostNetwork === true, "the mirror of the new one");
+    await eventually("the mirror of the new one", () => mirrored() === hash && stored()[0]!.spec.hostNetwork === true);
     running.clear();
     look(keyOf(changed));
-    await until(() => stored().length === 0, "the end of the mirror");
+    await eventually("the end of the mirror", () => stored().length === 0);
   });
 
   it("leave an unrelated pod of the same name alone", async () => {
     await client.create(pods, { metadata: { name: "etcd-node-1", namespace: "default" }, spec: { containers: [] } });
-    await until(() => informer.store.size === 1, "the pod to be known");
+    await eventually("the pod to be known", () => informer.store.size === 1);
     run(made(manifest()));
     const other = run(made(manifest("other")));
-    await until(() => mirrored().includes(other), "the other");
+    await eventually("the other", () => mirrored().includes(other));
     assert.deepEqual(stored().map(isMirror), [false, true]);
   });
 });

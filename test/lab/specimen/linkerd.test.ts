@@ -5,7 +5,8 @@ import { connect } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
 import { configKeys, delayAnnotations } from "../../../lab/specimen/linkerd/config.ts";
 import { ParseError } from "../../../lab/specimen/linkerd/linkerd.ts";
-import { deadAddress, MeshUnderTest, until, type Answered } from "./mesh-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { deadAddress, MeshUnderTest, type Answered, type Pod } from "./mesh-under-test.ts";
 
 describe("the lab’s linkerd", function () {
   this.timeout("20s");
@@ -15,9 +16,11 @@ describe("the lab’s linkerd", function () {
   });
   afterEach(() => mesh.end());
 
-  const many = (count: number, url = "http://accounts/"): Promise<Answered[]> =>
-    Promise.all(Array.from({ length: count }, () => mesh.ask(url)));
+  const ask = (): Promise<Answered> => mesh.ask("http://accounts/");
+  const many = (count: number): Promise<Answered[]> => Promise.all(Array.from({ length: count }, ask));
   const saying = (text: string) => mesh.pod((_request, response) => response.end(text));
+  const isIdle = ({ server }: Pod) =>
+    new Promise<boolean>((resolve) => server.getConnections((_error, count) => resolve(count === 0)));
   const failing = (status = 503) => mesh.pod((_request, response) => response.writeHead(status).end());
 
   describe("requests", () => {
@@ -124,15 +127,15 @@ describe("the lab’s linkerd", function () {
     it("that break off close the client’s connection, and count as failures", async () => {
       mesh.serve("accounts", (await half(200)).address);
       await mesh.start();
-      await assert.rejects(mesh.ask("http://accounts/"), /aborted|hang up|ECONNRESET/);
-      await until("the count", async () => (await mesh.metric("rt:service:failures", "broken_off")) === 1);
+      await assert.rejects(ask(), /aborted|hang up|ECONNRESET/);
+      await eventually("the count", async () => (await mesh.metric("rt:service:failures", "broken_off")) === 1);
       assert.equal(await mesh.metric("rt:client:pending"), 0);
     });
 
     it("that are discarded for a retry may break off", async () => {
       mesh.serve("accounts", (await half(503)).address, (await saying("good")).address);
       await mesh.start();
-      for (let round = 0; round < 10; round++) assert.equal((await mesh.ask("http://accounts/")).text, "good");
+      for (let round = 0; round < 10; round++) assert.equal((await ask()).text, "good");
       await wait(50);
     });
 
@@ -169,7 +172,7 @@ describe("the lab’s linkerd", function () {
         await wait(10);
       }
       assert.ok(quick.requests > 2 * slow.requests && slow.requests > 0, `${quick.requests} to ${slow.requests}`);
-      await until("all answers", async () => (await mesh.metric("rt:client:pending")) === 0);
+      await eventually("all answers", async () => (await mesh.metric("rt:client:pending")) === 0);
     });
 
     it("reuses connections", async () => {
@@ -178,7 +181,7 @@ describe("the lab’s linkerd", function () {
       pod.server.on("connection", () => connections++);
       mesh.serve("accounts", pod.address);
       await mesh.start();
-      for (let round = 0; round < 10; round++) await mesh.ask("http://accounts/");
+      for (let round = 0; round < 10; round++) await ask();
       assert.equal(connections, 1);
     });
 
@@ -186,21 +189,18 @@ describe("the lab’s linkerd", function () {
       const [first, second] = [await saying("first"), await saying("second")];
       const object = mesh.serve("accounts", first.address);
       await mesh.start();
-      assert.equal((await mesh.ask("http://accounts/")).text, "first");
+      assert.equal((await ask()).text, "first");
       mesh.serve("accounts", second.address);
-      await until("the second", async () => (await mesh.ask("http://accounts/")).text === "second");
-      await until(
-        "no connection to the first",
-        () => new Promise((resolve) => first.server.getConnections((_error, count) => resolve(count === 0))),
-      );
+      await eventually("the second", async () => (await ask()).text === "second");
+      await eventually("no connection to the first", () => isIdle(first));
       mesh.api.compact();
       mesh.serve("accounts", first.address, second.address);
-      await until(
+      await eventually(
         "both again, after a new list",
         async () => new Set((await many(10)).map(({ text }) => text)).size === 2,
       );
       mesh.api.remove(object);
-      await until("none", async () => (await mesh.ask("http://accounts/")).status === 502);
+      await eventually("none", async () => (await ask()).status === 502);
     });
   });
 
@@ -221,7 +221,7 @@ describe("the lab’s linkerd", function () {
       assert.ok((await mesh.metric("rt:service:retries:total")) > 0);
 
       mesh.serve("payments", await deadAddress(), await deadAddress(), good.address);
-      await until("the service", async () => (await mesh.ask("http://payments/")).status === 200);
+      await eventually("the service", async () => (await mesh.ask("http://payments/")).status === 200);
       for (let round = 0; round < 10; round++)
         assert.equal((await mesh.ask("http://payments/", { method: "POST", body: "x" })).text, "good");
     });
@@ -255,9 +255,9 @@ describe("the lab’s linkerd", function () {
       await mesh.start({ accrual: { failures: 1_000, backOff: { minMs: 1, maxMs: 1 } } });
       assert.ok((await many(20)).every(({ status }) => status === 200));
       mesh.configure({ [configKeys.noRetries]: "true" });
-      await until("failures", async () => (await many(20)).some(({ status }) => status === 502));
+      await eventually("failures", async () => (await many(20)).some(({ status }) => status === 502));
       mesh.configure({ [configKeys.noRetries]: "false" });
-      await until("none", async () => (await many(20)).every(({ status }) => status === 200));
+      await eventually("none", async () => (await many(20)).every(({ status }) => status === 200));
     });
   });
 
@@ -291,7 +291,7 @@ describe("the lab’s linkerd", function () {
       assert.ok((await many(10)).every(({ text }) => text === "good"));
       assert.ok((await mesh.metric("rt:client:failures", "attempt_timeout")) > 0);
       mesh.serve("accounts", silent.address);
-      await until("the silent one alone", async () => (await mesh.metric("rt:client:loadbalancer:size")) === 1);
+      await eventually("the silent one alone", async () => (await mesh.metric("rt:client:loadbalancer:size")) === 1);
       assert.equal((await mesh.ask("http://accounts/", { method: "POST", body: "x" })).status, 504);
     });
 
@@ -301,12 +301,9 @@ describe("the lab’s linkerd", function () {
       await mesh.start();
       const socket = connect(mesh.linkerd.proxyPort, "127.0.0.1");
       socket.write("GET http://accounts/ HTTP/1.1\r\nhost: accounts\r\n\r\n");
-      await until("the request", () => pod.requests === 1);
+      await eventually("the request", () => pod.requests === 1);
       socket.destroy();
-      await until(
-        "its end",
-        () => new Promise((resolve) => pod.server.getConnections((_error, count) => resolve(count === 0))),
-      );
+      await eventually("its end", () => isIdle(pod));
       assert.equal(await mesh.metric("rt:service:failures", "cancelled"), 1);
       assert.equal(await mesh.metric("rt:client:pending"), 0);
     });
@@ -335,26 +332,26 @@ describe("the lab’s linkerd", function () {
       await mesh.start({ podName: "linkerd-1" });
       const delay = { ms: 400, services: ["accounts.bank"], percent: 100 };
       mesh.api.put(own(asked(delay)));
-      await until("it says so", () => says() === JSON.stringify(delay));
+      await eventually("it says so", () => says() === JSON.stringify(delay));
       assert.ok((await tookMs("http://accounts/")) >= 390);
       const [quick] = await Promise.all([tookMs("http://cards/"), tookMs("http://accounts/")]);
       assert.ok(quick < 390, `cards took ${quick} ms`);
       mesh.api.put(own({ [delayAnnotations.inForce]: JSON.stringify(delay) }));
-      await until("it says that it has stopped", () => says() === undefined);
+      await eventually("it says that it has stopped", () => says() === undefined);
       assert.ok((await tookMs("http://accounts/")) < 390);
     });
 
     it("apply if they were set before it started", async () => {
       mesh.api.put(own(asked({ ms: 200, services: [], percent: 100 })));
       await mesh.start({ podName: "linkerd-1" });
-      await until("it says so", () => says() !== undefined);
+      await eventually("it says so", () => says() !== undefined);
       assert.ok((await tookMs("http://cards/")) >= 190);
     });
 
     it("hit a share of the requests, and never outlast their deadline", async () => {
       await mesh.start({ podName: "linkerd-1", totalTimeoutMs: 500 });
       mesh.api.put(own(asked({ ms: 2_000, services: [], percent: 50 })));
-      await until("it says so", () => says() !== undefined);
+      await eventually("it says so", () => says() !== undefined);
       const statuses = (await many(40)).map(({ status }) => String(status));
       assert.deepEqual([...new Set(statuses)].toSorted(), ["200", "504"]);
     });
@@ -363,7 +360,7 @@ describe("the lab’s linkerd", function () {
       const lines: string[] = [];
       await mesh.start({ podName: "linkerd-1", log: (line) => lines.push(line) });
       mesh.api.put(own({ [delayAnnotations.delay]: '{"ms":"long"}' }));
-      await until("it is told", () =>
+      await eventually("it is told", () =>
         lines.some((line) => line.includes(`can't parse the requested delay: {"ms":"long"}`)),
       );
       assert.equal(says(), undefined);
@@ -377,19 +374,19 @@ describe("the lab’s linkerd", function () {
       const sick = await mesh.pod((_request, response) => response.writeHead(broken ? 500 : 200).end("sick"));
       mesh.serve("accounts", good.address, sick.address);
       await mesh.start({ accrual: { failures: 5, backOff: { minMs: 500, maxMs: 500 } } });
-      await until(
-        "five failures",
-        async () => (await mesh.ask("http://accounts/")).status === 200 && sick.requests === 5,
-      );
-      for (let round = 0; round < 20; round++) await mesh.ask("http://accounts/");
+      await eventually("five failures", async () => (await ask()).status === 200 && sick.requests === 5);
+      for (let round = 0; round < 20; round++) await ask();
       assert.equal(sick.requests, 5);
       assert.equal(await mesh.metric("rt:client:failure_accrual:state", "dead"), 1);
       assert.equal(await mesh.metric("rt:client:failure_accrual:removals"), 1);
-      await until("probation", async () => (await mesh.metric("rt:client:failure_accrual:state", "probation")) === 1);
+      await eventually(
+        "probation",
+        async () => (await mesh.metric("rt:client:failure_accrual:state", "probation")) === 1,
+      );
       await many(10);
       assert.equal(sick.requests, 6, "one request on probation, which failed");
       broken = false;
-      await until("its return", async () => (await many(10)).some(({ text }) => text === "sick"));
+      await eventually("its return", async () => (await many(10)).some(({ text }) => text === "sick"));
       assert.equal(await mesh.metric("rt:client:failure_accrual:revivals"), 1);
     });
 
@@ -401,7 +398,7 @@ describe("the lab’s linkerd", function () {
       await many(10);
       assert.equal(await mesh.metric("rt:client:loadbalancer:available"), 0);
       broken = false;
-      assert.equal((await mesh.ask("http://accounts/")).text, "only");
+      assert.equal((await ask()).text, "only");
       assert.equal(await mesh.metric("rt:client:loadbalancer:available"), 1);
     });
   });
@@ -432,10 +429,10 @@ describe("the lab’s linkerd", function () {
       mesh.serve("accounts", first.address);
       await mesh.start();
       mesh.api.setDown(true);
-      for (let round = 0; round < 10; round++) assert.equal((await mesh.ask("http://accounts/")).text, "first");
+      for (let round = 0; round < 10; round++) assert.equal((await ask()).text, "first");
       mesh.serve("accounts", second.address);
       mesh.api.setDown(false);
-      await until("the second", async () => (await mesh.ask("http://accounts/")).text === "second");
+      await eventually("the second", async () => (await ask()).text === "second");
       assert.deepEqual(
         mesh.api.requests.filter((each) => each === "LIST endpoints").length,
         1,
@@ -463,7 +460,7 @@ describe("the lab’s linkerd", function () {
       for (const [index, extra] of empty.entries())
         mesh.api.put({ metadata: { name: `empty-${index}`, namespace: "bank" }, ...(extra as object) });
       await mesh.start();
-      assert.equal((await mesh.ask("http://accounts/")).text, "ok");
+      assert.equal((await ask()).text, "ok");
     });
 
     for (const extra of empty) {
@@ -473,7 +470,7 @@ describe("the lab’s linkerd", function () {
         await mesh.start();
         mesh.api.put({ metadata: { name: "legacy", namespace: "bank" }, ...(extra as object) });
         await wait(100);
-        assert.equal((await mesh.ask("http://accounts/")).text, "ok", "one that runs ignores it");
+        assert.equal((await ask()).text, "ok", "one that runs ignores it");
         await mesh.linkerd.close(100);
         await assert.rejects(
           () => mesh.start(),
@@ -482,7 +479,7 @@ describe("the lab’s linkerd", function () {
         );
         mesh.api.remove({ metadata: { name: "legacy", namespace: "bank" } });
         await mesh.start();
-        assert.equal((await mesh.ask("http://accounts/")).text, "ok");
+        assert.equal((await ask()).text, "ok");
       });
     }
   });
@@ -513,8 +510,8 @@ describe("the lab’s linkerd", function () {
     const pod = await mesh.pod((_request, response) => void setTimeout(() => response.end("late"), 300));
     mesh.serve("accounts", pod.address);
     const { proxyPort, close } = await mesh.start();
-    const under = mesh.ask("http://accounts/");
-    await until("the request", () => pod.requests === 1);
+    const under = ask();
+    await eventually("the request", () => pod.requests === 1);
     const closed = close(2_000);
     await assert.rejects(mesh.ask("http://accounts/", { port: proxyPort }), /ECONNREFUSED/);
     assert.equal((await under).text, "late");

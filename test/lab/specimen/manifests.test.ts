@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeEnvironmentFile } from "../../../lab/host/environment-file.ts";
 import { configMaps, namespaces, nodes, pods } from "../../../lab/kubernetes/client/index.ts";
@@ -24,6 +23,7 @@ import { parseEnvironment } from "../../../runner/environment/environment-file.t
 import { createMask } from "../../../runner/core/mask.ts";
 import { trafficRefusals } from "../../../runner/planning/traffic.ts";
 import { createFakeClient, type FakeClient } from "../kubernetes/fake-client.ts";
+import { tempFolder, textAt } from "../../scratch.ts";
 
 const withEvents = specimenWith(true);
 const all = [...specimens, ...withEvents];
@@ -172,55 +172,51 @@ describe("a cluster with the specimen", () => {
 
 describe("the environment file of a lab with the specimen", () => {
   it("allows requests to its services", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "firedrill-specimen-"));
-    try {
-      const kubernetes = {
-        clusterUid: "u1",
-        whole: true,
-        nodes: [],
-        pods: [],
-        trouble: null,
-        apiServer: { version: "v1", assets: "/kube" },
-        kubeconfig: "/k",
-        context: "lab-lab",
-        auditLog: "/audit",
-      };
-      const status = {
-        name: "lab",
-        timing: "fast",
-        ready: true,
-        whole: true,
-        clusterId: "c1",
-        etcd: { version: null, program: null, auth: false },
-        members: [],
-        sabotage: [],
-        sshConfig: null,
-      } as const;
-      const environmentOf = (specimenIsThere: boolean, events = false) => {
-        const path = writeEnvironmentFile(
-          join(folder, "lab.yaml"),
-          { ...status, kubernetes: { ...kubernetes, specimen: specimenIsThere, events } } satisfies LabStatus,
-          { pid: 1, startTime: 1 },
-        );
-        return parseEnvironment(readFileSync(path, "utf8"), "lab.yaml", { variables: {}, mask: createMask() });
-      };
-      assert.equal((await environmentOf(false)).traffic, undefined);
-      assert.deepEqual(
-        [(await environmentOf(true)).events, (await environmentOf(true, true)).events?.nats?.servers.length],
-        [undefined, 3],
+    const folder = tempFolder();
+    const kubernetes = {
+      clusterUid: "u1",
+      whole: true,
+      nodes: [],
+      pods: [],
+      trouble: null,
+      apiServer: { version: "v1", assets: "/kube" },
+      kubeconfig: "/k",
+      context: "lab-lab",
+      auditLog: "/audit",
+    };
+    const status = {
+      name: "lab",
+      timing: "fast",
+      ready: true,
+      whole: true,
+      clusterId: "c1",
+      etcd: { version: null, program: null, auth: false },
+      members: [],
+      sabotage: [],
+      sshConfig: null,
+    } as const;
+    const environmentOf = (specimenIsThere: boolean, events = false) => {
+      const path = writeEnvironmentFile(
+        join(folder, "lab.yaml"),
+        { ...status, kubernetes: { ...kubernetes, specimen: specimenIsThere, events } } satisfies LabStatus,
+        { pid: 1, startTime: 1 },
       );
-      const environment = await environmentOf(true);
-      const refusals = (...hosts: string[]) =>
-        trafficRefusals([{ who: "probe p", hosts, perSecond: 500 }], environment, 60_000);
-      assert.deepEqual(refusals("payments:80", "payments.bank:80", "api-gateway:80", "10.200.1.40:4140"), []);
-      assert.equal(refusals("example.com:80").length, 1);
-      assert.equal(environment.kubernetes?.namespaces, undefined, "drills may touch every namespace");
-      assert.match(
-        readFileSync(join(folder, "lab.yaml"), "utf8"),
-        /^#[^\n]* overwrites this file each time: to change something, copy it, and pass the copy with --env\.\n/,
-      );
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+      return parseEnvironment(readFileSync(path, "utf8"), "lab.yaml", { variables: {}, mask: createMask() });
+    };
+    assert.equal((await environmentOf(false)).traffic, undefined);
+    assert.deepEqual(
+      [(await environmentOf(true)).events, (await environmentOf(true, true)).events?.nats?.servers.length],
+      [undefined, 3],
+    );
+    const environment = await environmentOf(true);
+    const refusals = (...hosts: string[]) =>
+      trafficRefusals([{ who: "probe p", hosts, perSecond: 500 }], environment, 60_000);
+    assert.deepEqual(refusals("payments:80", "payments.bank:80", "api-gateway:80", "10.200.1.40:4140"), []);
+    assert.equal(refusals("example.com:80").length, 1);
+    assert.equal(environment.kubernetes?.namespaces, undefined, "drills may touch every namespace");
+    assert.match(
+      textAt(folder, "lab.yaml"),
+      /^#[^\n]* overwrites this file each time: to change something, copy it, and pass the copy with --env\.\n/,
+    );
   });
 });

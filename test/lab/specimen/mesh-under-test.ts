@@ -1,12 +1,10 @@
-import { once } from "node:events";
 import { createServer, request, type IncomingHttpHeaders, type RequestListener, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { setTimeout as wait } from "node:timers/promises";
 import type { Endpoints } from "../../../lab/kubernetes/workloads.ts";
 import { configName } from "../../../lab/specimen/linkerd/config.ts";
 import { usualFailureAccrual } from "../../../lab/specimen/linkerd/failure-accrual.ts";
 import { startLinkerd, type Linkerd, type LinkerdOptions } from "../../../lab/specimen/linkerd/linkerd.ts";
 import { usualRetryBudget } from "../../../lab/specimen/linkerd/retry-budget.ts";
+import { listen, freePort } from "../../scratch.ts";
 import { startSmallApiServer, type SmallApiServer } from "./small-api-server.ts";
 
 export interface Answered {
@@ -67,9 +65,8 @@ export class MeshUnderTest {
       pod.requests += 1;
       answer(incoming, response);
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const pod: Pod = { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, requests: 0, server };
+
+    const pod: Pod = { address: `127.0.0.1:${await listen(server)}`, requests: 0, server };
     this.#pods.push(pod);
     return pod;
   }
@@ -139,20 +136,5 @@ export class MeshUnderTest {
   }
 }
 
-export async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
-  const deadline = performance.now() + 10_000;
-  while (!(await holds())) {
-    if (performance.now() > deadline) throw new Error(`waited 10 s for: ${what}`);
-    await wait(10);
-  }
-}
-
 /** An address at which nobody listens. */
-export async function deadAddress(): Promise<string> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, "close");
-  return `127.0.0.1:${port}`;
-}
+export const deadAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { meshTrouble } from "../../../lab/specimen/mesh-view.ts";
-import { MeshUnderTest, until } from "./mesh-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { MeshUnderTest } from "./mesh-under-test.ts";
 
 describe("whether the proxies know where services are", function () {
   this.timeout("20s");
@@ -31,7 +32,7 @@ describe("whether the proxies know where services are", function () {
     assert.match((await trouble())!, /does not know yet where accounts\.bank is$/);
     mesh.serve("accounts", fresh.address);
     mesh.api.stall(false);
-    await until("the proxy has heard", async () => (await trouble()) === null);
+    await eventually("the proxy has heard", async () => (await trouble()) === null);
     assert.equal((await mesh.ask("http://accounts/")).text, "fresh");
   });
 

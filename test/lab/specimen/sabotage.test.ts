@@ -30,6 +30,7 @@ describe("the sabotage of the specimen", () => {
     following = followSpecimenSabotage(sabotage, client, () => {});
   });
 
+  const off = { "no-retries": "false", "crash-on-empty-endpoints": "false", "needs-dns": "false", "one-line": "false" };
   const config = async (): Promise<unknown> =>
     (await fake.get<ConfigMap>(configMaps, { namespace: "mesh", name: "linkerd-config" })).data;
   const gateways = async (): Promise<unknown> =>
@@ -41,27 +42,12 @@ describe("the sabotage of the specimen", () => {
 
   it("is written into the ConfigMap of the proxies, and taken out again", async () => {
     await turn("mesh-no-retries", true);
-    assert.deepEqual(await config(), {
-      "no-retries": "true",
-      "crash-on-empty-endpoints": "false",
-      "needs-dns": "false",
-      "one-line": "false",
-    });
+    assert.deepEqual(await config(), { ...off, "no-retries": "true" });
     await turn("mesh-crash-on-empty-endpoints", true);
-    assert.deepEqual(await config(), {
-      "no-retries": "true",
-      "crash-on-empty-endpoints": "true",
-      "needs-dns": "false",
-      "one-line": "false",
-    });
+    assert.deepEqual(await config(), { ...off, "no-retries": "true", "crash-on-empty-endpoints": "true" });
     sabotage.clear();
     await following.applied(5_000);
-    assert.deepEqual(await config(), {
-      "no-retries": "false",
-      "crash-on-empty-endpoints": "false",
-      "needs-dns": "false",
-      "one-line": "false",
-    });
+    assert.deepEqual(await config(), off);
   });
 
   it("scales the gateway to one replica, and back to three", async () => {
@@ -131,12 +117,7 @@ describe("the sabotage of the specimen", () => {
   it("recreates a deleted ConfigMap", async () => {
     await fake.delete(configMaps, { namespace: "mesh", name: "linkerd-config" });
     await turn("mesh-no-retries", true);
-    assert.deepEqual(await config(), {
-      "no-retries": "true",
-      "crash-on-empty-endpoints": "false",
-      "needs-dns": "false",
-      "one-line": "false",
-    });
+    assert.deepEqual(await config(), { ...off, "no-retries": "true" });
   });
 
   it("is refused without a specimen, and otherwise applied before the call returns", async () => {

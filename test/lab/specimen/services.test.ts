@@ -3,7 +3,8 @@ import { services } from "../../../lab/specimen/services/index.ts";
 import { createMesh, type Mesh } from "../../../lab/specimen/services/service.ts";
 import { serve, type Served } from "../../../lab/specimen/services/serve.ts";
 import { shifted, shiftsIn } from "../../../lab/specimen/services/api-gateway.ts";
-import { MeshUnderTest, until, type Answered } from "./mesh-under-test.ts";
+import { eventually } from "../../eventually.ts";
+import { MeshUnderTest, type Answered } from "./mesh-under-test.ts";
 
 describe("the specimen’s services", function () {
   this.timeout("20s");
@@ -43,7 +44,7 @@ describe("the specimen’s services", function () {
   const bank = async (env: Record<string, string> = {}): Promise<void> => {
     for (const name of ["accounts", "cards", "pots", "feed", "payments"]) await run(name);
     await run("api-gateway", { env });
-    await until(
+    await eventually(
       "all services",
       async () =>
         (await net.ask("http://api-gateway/feed/acc_1")).status === 200 &&
@@ -120,11 +121,14 @@ describe("the specimen’s services", function () {
     await run("payments");
     await run("api-gateway");
     const key = { "idempotency-key": "k1" };
-    await until("the gateway and payments", async () => (await net.ask("http://api-gateway/payments")).status === 404);
+    await eventually(
+      "the gateway and payments",
+      async () => (await net.ask("http://api-gateway/payments")).status === 404,
+    );
     const undecided = await pay({ account: "acc_7", to: "acc_8", amountPence: 1 }, key);
     assert.equal(undecided.status, 502);
     await run("accounts");
-    await until("accounts", async () => (await net.ask("http://accounts/accounts/acc_7")).status === 200);
+    await eventually("accounts", async () => (await net.ask("http://accounts/accounts/acc_7")).status === 200);
     assert.equal((await pay({ account: "acc_7", to: "acc_8", amountPence: 1 }, key)).status, 201);
   });
 
@@ -137,7 +141,7 @@ describe("the specimen’s services", function () {
     net.serve("accounts", accounts.address);
     await run("cards");
     await run("feed");
-    await until(
+    await eventually(
       "feed",
       async () =>
         (
@@ -168,7 +172,7 @@ describe("the specimen’s services", function () {
     await run("accounts");
     await run("accounts", { as: "accounts-v2", version: "v2" });
     await run("api-gateway", { env: { SHIFT: "accounts-v2:50" } });
-    await until("both", async () =>
+    await eventually("both", async () =>
       (await Promise.all(Array.from({ length: 20 }, () => net.ask("http://api-gateway/accounts/acc_1")))).every(
         ({ status }) => status === 200,
       ),

@@ -1,12 +1,11 @@
-import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { createClient, type Client } from "../../../lab/kubernetes/client/index.ts";
 import type { ConfigMap, KubeObject, Pod } from "../../../lab/kubernetes/objects.ts";
 import type { Endpoints } from "../../../lab/kubernetes/workloads.ts";
 import { certificate, key } from "../kubernetes/loopback-certificate.ts";
+import { listen } from "../../scratch.ts";
 
 /**
  * A real server on loopback for Endpoints, ConfigMaps and Pods: lists, watches from a resourceVersion, and annotation
@@ -107,8 +106,7 @@ export async function startSmallApiServer(): Promise<SmallApiServer> {
     response.on("close", () => watches.delete(watch));
     deliver();
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  const port = await listen(server);
   const end = (): void => {
     for (const { response } of watches) response.end();
     watches.clear();
@@ -137,7 +135,7 @@ export async function startSmallApiServer(): Promise<SmallApiServer> {
     },
     client: () =>
       createClient({
-        server: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+        server: `https://127.0.0.1:${port}`,
         token: "secret",
         ca: certificate,
         userAgent: "linkerd",

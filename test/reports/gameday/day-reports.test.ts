@@ -3,7 +3,7 @@ import { dayHtml } from "../../../reports/gameday/html.ts";
 import { dayMarkdown } from "../../../reports/gameday/markdown.ts";
 import { keptFrom } from "../../../reports/words/day.ts";
 import { judgeDay } from "../../judged.ts";
-import { hostileTexts } from "../any-run.ts";
+import { columnCounts, hostileTexts, invisible, shapeOf } from "../any-run.ts";
 import { DayBuilder, sampleDay } from "./sample-day.ts";
 
 const killed = judgeDay(sampleDay());
@@ -62,11 +62,7 @@ describe("the report of a game day", () => {
       for (const hostile of hostileTexts) {
         it(`shows no invisible or bidirectional character of ${JSON.stringify(hostile)}`, () => {
           const text = render(judgeDay(sampleDay(hostile)));
-          assert.doesNotMatch(
-            text,
-            // oxlint-disable-next-line no-control-regex -- control characters are what this is about
-            /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u202e\u2066-\u2069\ufeff]/,
-          );
+          assert.doesNotMatch(text, invisible);
         });
       }
     });
@@ -85,10 +81,7 @@ describe("the report of a game day", () => {
   });
 
   it("as HTML lets no text become an element or leave its attribute", () => {
-    const shape = (text: string): string =>
-      [...dayHtml(judgeDay(sampleDay(text))).matchAll(/<[^>]*>/g)]
-        .map(([tag]) => tag.replaceAll(/"[^"]*"/g, '""'))
-        .join("\n");
+    const shape = (text: string): string => shapeOf(dayHtml(judgeDay(sampleDay(text))));
     // The announcement has a row for each line.
     const expected = shape("two words").replaceAll('<span class="">\n</span>\n', "");
     for (const hostile of hostileTexts.filter((text) => text !== ""))
@@ -101,16 +94,7 @@ describe("the report of a game day", () => {
         .replaceAll(/^(`{3,})\w+\n[\s\S]*?\n\1$/gm, "")
         .replaceAll(keptFrom, "");
       assert.doesNotMatch(markdown, /<(?!\/?(?:details|summary|code)>)[a-z/!]/i);
-      const columns = new Set(
-        markdown
-          .split("\n")
-          .filter((line) => line.startsWith("| "))
-          .map((row) => row.split("|").length),
-      );
-      assert.deepEqual(
-        [...columns].sort((a, b) => a - b),
-        [5, 8],
-      );
+      assert.deepEqual(columnCounts(markdown), [3, 6]);
       assert.doesNotMatch(markdown, /^- and a list|^# a heading|(?<!\\)!\[|@everyone/m);
     }
   });

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import { readingsOf } from "../../../reports/page/explore.ts";
-import { time } from "../../../runner/core/durations.ts";
+import { seeded, time } from "../../../runner/core/index.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
-import { seeded } from "../../../runner/core/rng.ts";
-import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
-import { OpenWindow, rawWindow } from "../../../runner/judging/traffic/window.ts";
+import { latencyEncoder, OpenWindow, rawWindow } from "../../../runner/judging/index.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, instance, JournalBuilder } from "../../runner/journal-builder.ts";
 

@@ -1,8 +1,7 @@
-import { letterOf } from "../../../runner/journal/entries.ts";
+import { letterOf, type RawObservation } from "../../../runner/journal/entries.ts";
 import { seeded } from "../../../runner/core/rng.ts";
-import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
+import { latencyEncoder, OpenWindow, rawWindow } from "../../../runner/judging/index.ts";
 import { valueOfWindow, type Outcome, type RequestWindow } from "../../../runner/platform/http/request.ts";
-import { OpenWindow, rawWindow } from "../../../runner/judging/traffic/window.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, JournalBuilder } from "../../runner/journal-builder.ts";
 
@@ -72,21 +71,21 @@ const scenario = drill({
   ],
 });
 
+function cutFor4s(): JournalBuilder {
+  return new JournalBuilder(scenario)
+    .fault(0, "cut", [], { policy: "firedrill-cut" })
+    .add(4_200, "fault.undone", { fault: "cut", verified: true, said: "the policy is gone" });
+}
+
+function observed(perSecond: number, answering: Answering): RawObservation[] {
+  return windowsOf(perSecond, 100, answering).map((window) => {
+    const { value, why = "" } = valueOfWindow(window, 0);
+    return [window.fromMs, window.endMs, letterOf[value], why, {}, rawWindow(window, at)];
+  });
+}
+
 function journal(): JournalBuilder {
-  const made = new JournalBuilder(scenario).fault(0, "cut", [], { policy: "firedrill-cut" });
-  made.add(4_200, "fault.undone", { fault: "cut", verified: true, said: "the policy is gone" });
-  const raw = windowsOf(50, 100, payments).map((window) => ({ window, answer: valueOfWindow(window, 0) }));
-  made.observe(
-    "pay",
-    raw.map(({ window, answer }) => [
-      window.fromMs,
-      window.endMs,
-      letterOf[answer.value],
-      answer.why ?? "",
-      {},
-      rawWindow(window, at),
-    ]),
-  );
+  const made = cutFor4s().observe("pay", observed(50, payments));
   for (const window of windowsOf(20, 1_000, shop)) {
     made.add(window.endMs, "load", {
       load: "shop",
@@ -128,25 +127,8 @@ export const nodes = [1, 2, 3, 4, 5, 6].map((number) => `ip-10-200-${number}-10`
 export const nodesRun = judge(fromNodes().entries);
 
 function fromNodes(): JournalBuilder {
-  const made = new JournalBuilder(scenario).fault(0, "cut", [], { policy: "firedrill-cut" });
-  made.add(4_200, "fault.undone", { fault: "cut", verified: true, said: "the policy is gone" });
-  for (const [index, node] of nodes.entries()) {
-    const raw = windowsOf(20, 100, index === 3 ? payments : () => ["ok", served()]).map((window) => ({
-      window,
-      answer: valueOfWindow(window, 0),
-    }));
-    made.observe(
-      "pay",
-      raw.map(({ window, answer }) => [
-        window.fromMs,
-        window.endMs,
-        letterOf[answer.value],
-        answer.why ?? "",
-        {},
-        rawWindow(window, at),
-      ]),
-      `pay/${node}`,
-    );
-  }
+  const made = cutFor4s();
+  for (const [index, node] of nodes.entries())
+    made.observe("pay", observed(20, index === 3 ? payments : () => ["ok", served()]), `pay/${node}`);
   return made.end(4_200, endMs);
 }

@@ -6,6 +6,7 @@ import type {
   RecoveryStep,
 } from "../../../runner/judging/judged-run.ts";
 import { endMs, idOf, lostBesides, lostToZone, peers, startMs, target } from "./setting.ts";
+import type { Value } from "../../../runner/core/index.ts";
 
 /** A wave between 0 and 1 that looks uneven. */
 const wave = (at: number): number => (Math.sin(at * 1.7) + Math.sin(at * 0.61 + 1) + 2) / 4;
@@ -24,13 +25,15 @@ function latency(fromMs: number, toMs: number, outage: readonly [number, number]
 
 const round = (value: number): number => Math.round(value * 10) / 10;
 
+const segment = (fromMs: number, toMs: number, value: Value = "good", why = "") => ({ fromMs, toMs, value, why });
+
 function stream(name: string, changes: Partial<JudgedStream>): JudgedStream {
   return {
     name,
     good: 94,
     bad: 0,
     unknown: 0,
-    segments: [{ fromMs: startMs + 200, toMs: endMs - 40, value: "good", why: "" }],
+    segments: [segment(startMs + 200, endMs - 40)],
     outages: [],
     latency: [],
     reasons: [],
@@ -58,10 +61,10 @@ export const probes: readonly JudgedProbe[] = [
         bad: 12,
         unknown: 1,
         segments: [
-          { fromMs: startMs + 200, toMs: 60, value: "good", why: "" },
-          { fromMs: 60, toMs: 160, value: "unknown", why: "4 of 9 did not answer in time" },
-          { fromMs: 160, toMs: 1_330, value: "bad", why: "no leader: 5 members answered, none follows one" },
-          { fromMs: 1_330, toMs: endMs - 40, value: "good", why: "" },
+          segment(startMs + 200, 60),
+          segment(60, 160, "unknown", "4 of 9 did not answer in time"),
+          segment(160, 1_330, "bad", "no leader: 5 members answered, none follows one"),
+          segment(1_330, endMs - 40),
         ],
         outages: [
           {
@@ -89,11 +92,11 @@ export const probes: readonly JudgedProbe[] = [
         bad: 62,
         unknown: 1,
         segments: [
-          { fromMs: startMs + 190, toMs: 4, value: "good", why: "" },
-          { fromMs: 4, toMs: 1_246, value: "bad", why: "etcdserver: request timed out" },
-          { fromMs: 1_246, toMs: 4_871, value: "good", why: "" },
-          { fromMs: 4_871, toMs: 4_934, value: "bad", why: "etcdserver: leader changed" },
-          { fromMs: 4_934, toMs: endMs - 20, value: "good", why: "" },
+          segment(startMs + 190, 4),
+          segment(4, 1_246, "bad", "etcdserver: request timed out"),
+          segment(1_246, 4_871),
+          segment(4_871, 4_934, "bad", "etcdserver: leader changed"),
+          segment(4_934, endMs - 20),
         ],
         outages: [
           {
@@ -132,10 +135,10 @@ export const probes: readonly JudgedProbe[] = [
         good: 73,
         bad: 21,
         segments: [
-          { fromMs: startMs + 200, toMs: gone, value: "good", why: "" },
-          { fromMs: gone, toMs: back - 640, value: "bad", why: "connection refused" },
-          { fromMs: back - 640, toMs: back, value: "bad", why: "behind by 1 204 entries" },
-          { fromMs: back, toMs: endMs - 40, value: "good", why: "" },
+          segment(startMs + 200, gone),
+          segment(gone, back - 640, "bad", "connection refused"),
+          segment(back - 640, back, "bad", "behind by 1 204 entries"),
+          segment(back, endMs - 40),
         ],
         outages: [
           {
@@ -162,9 +165,9 @@ export const probes: readonly JudgedProbe[] = [
         good: 34,
         bad: 13,
         segments: [
-          { fromMs: startMs + 400, toMs: 380, value: "good", why: "" },
-          { fromMs: 380, toMs: 6_420, value: "bad", why: "4 of 9 groups have no instance in service" },
-          { fromMs: 6_420, toMs: endMs - 100, value: "good", why: "" },
+          segment(startMs + 400, 380),
+          segment(380, 6_420, "bad", "4 of 9 groups have no instance in service"),
+          segment(6_420, endMs - 100),
         ],
         outages: [
           {

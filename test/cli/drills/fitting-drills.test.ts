@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { parametersHere, type ThingsHere } from "../../../cli/drills/fitting-drills.ts";
+import { parametersHere, drillsFor, type ThingsHere } from "../../../cli/drills/fitting-drills.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
 
 const group = (name: string, desired: number): ThingsHere["groups"][number] => ({
   name,
@@ -63,4 +65,24 @@ describe("a drill's default target on a platform", () => {
     assert.deepEqual(set(lacking, { ...here, namespaces: ["shop"] }), []));
   it("is left alone if the drill names something else", () =>
     assert.deepEqual(set({ namespace: "lab", daemon: "daemonset/agent" }), []));
+});
+
+const kinds = await loadKinds();
+const onlyEtcd = environmentSchema.parse({
+  name: "staging",
+  etcd: { endpoints: ["https://etcd.example.com:2379"], clusterId: "0" },
+});
+const chosen = async (names: readonly string[]): Promise<string[]> =>
+  (await drillsFor(names, onlyEtcd, kinds, { set: [] })).map(({ name }) => name);
+
+describe("the drills that permissions and doctor cover", () => {
+  it("default to the catalogue's drills that the environment can run", async () => {
+    const names = await chosen([]);
+    assert.ok(names.includes("etcd-out-of-space"));
+    assert.ok(!names.includes("pod-kill") && !names.includes("backlog"));
+  });
+
+  it("are the named ones, whether it can run them or not", async () => {
+    assert.deepEqual(await chosen(["pod-kill"]), ["pod-kill"]);
+  });
 });

@@ -1,0 +1,73 @@
+// Folders, variables and servers that last as long as a test. What a `before` hook sets up lasts until the tests end.
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type AddressInfo, type Server } from "node:net";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+
+/** The checkout. */
+export const root = join(import.meta.dirname, "..");
+
+const cleanUps: (() => unknown)[] = [];
+let beforeTest = 0;
+
+/** Runs after the test and its own `afterEach` hooks, in reverse order. */
+export function afterTest(cleanUp: () => unknown): void {
+  cleanUps.push(cleanUp);
+}
+
+async function cleanUpTo(length: number): Promise<void> {
+  while (cleanUps.length > length) await cleanUps.pop()!();
+}
+
+/** Loaded by `.mocharc.json`. */
+export const mochaHooks = {
+  beforeEach: (): void => void (beforeTest = cleanUps.length),
+  afterEach: (): Promise<void> => cleanUpTo(beforeTest),
+  afterAll: (): Promise<void> => cleanUpTo(0),
+};
+
+export function tempFolder(): string {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-tmp-")));
+  afterTest(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+  return folder;
+}
+
+/** Writes a file, with any missing folders. @returns its path */
+export function put(folder: string, name: string, content: string | Uint8Array, mode = 0o666): string {
+  const path = join(folder, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content, { mode });
+  return path;
+}
+
+export const textAt = (...path: string[]): string => readFileSync(join(...path), "utf8");
+
+/** Sets or unsets an environment variable. */
+export function setVariable(name: string, value: string | undefined): void {
+  const set = (to: string | undefined): unknown =>
+    to === undefined ? delete process.env[name] : (process.env[name] = to);
+  const usual = process.env[name];
+  afterTest(() => set(usual));
+  set(value);
+}
+
+export function gitIn(folder: string, ...args: string[]): string {
+  const author = ["-c", "user.name=t", "-c", "user.email=t@example.com"];
+  return execFileSync("git", [...author, ...args], { cwd: folder, encoding: "utf8", stdio: "pipe" }).trim();
+}
+
+/** Starts a server on a free loopback port; the caller closes it. @returns the port */
+export async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** A port that was free a moment ago. */
+export async function freePort(): Promise<number> {
+  const server = createServer();
+  const port = await listen(server);
+  await once(server.close(), "close");
+  return port;
+}
