@@ -17,6 +17,7 @@ import {
 import { chartTables, keysDialog, readingsElement, readout, scriptElement, scriptHash, tools } from "./page/explore.ts";
 import { document, patterns, section } from "./page/document.ts";
 import { html, name, type Markup } from "./page/markup.ts";
+import { observerMap } from "./page/observers.ts";
 import { alarm, hero, objectives, surprises } from "./page/verdict.ts";
 import { timelines } from "./page/timeline.ts";
 import { waterfalls } from "./page/waterfall.ts";
@@ -42,7 +43,7 @@ ${alarm(run)}
 <main>
 ${hero(run)}
 ${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objectives", objectives(run))}
-${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
+${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${
   run.waterfall.length > 0 &&
   section("recovery", "Recovery of each target", [

@@ -24,6 +24,13 @@ export function checkReferences(
   for (const [index, slo] of slos) {
     mustBe(probes, "probes", ["slos", index, "probe"], slo.probe);
     mustBe(ids, "faults", ["slos", index, "from"], slo.from);
+    const probe = isMapping(drill.probes) ? drill.probes[String(slo.probe)] : undefined;
+    if (slo.observers !== undefined && isMapping(probe) && probe.observers === undefined)
+      report(
+        ["slos", index, "observers"],
+        "key",
+        `slos[${index}].observers needs a probe with observers, and ${String(slo.probe)} has none; give it some, such as observers: each-zone`,
+      );
   }
   // Walls are defined by the environment, so they can't be checked here.
   for (const [index, { probe }] of mappings(drill.abort))

@@ -115,6 +115,12 @@ export const sloSchema = z
       .describe(
         "fault: from the first injection until everything is undone or, for a kill, its targets are back; recovery: from then on; all: both (the default)",
       ),
+    observers: z
+      .union([z.enum(["all", "any"]), share], { error: "give all, any, or a percentage such as 90%" })
+      .optional()
+      .describe(
+        "Judges each observer of the probe separately, and says for how many it has to hold; by default their answers are judged together",
+      ),
     errorBudget: errorBudget.optional().describe("How much of an error budget the outages may use up"),
     lossless: z.literal(true).optional().describe("Every acknowledged event arrived; for an events probe"),
     duplicates: z.int().min(0).optional().describe("At most this many duplicate deliveries; for an events probe"),

@@ -9,9 +9,11 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
+import { gzipSync } from "node:zlib";
 import { build, transform, type BuildOptions, type Plugin } from "esbuild";
 import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
+import { bundleObserver } from "./build/observer.ts";
 import { packages } from "./build/packages.ts";
 import { required } from "./build/required.ts";
 import { writeSchemas } from "./build/schemas.ts";
@@ -105,11 +107,12 @@ const plugins = [
   packages(root),
 ];
 const inOneFile = [required("runner/kinds/kinds.ts", Object.fromEntries(kinds), root), withoutClients, ...plugins];
-const [check, validate, together, pages] = await Promise.all([
+const [check, validate, together, pages, observer] = await Promise.all([
   build({ ...compact, plugins, entryPoints: [`cli/${quick[0]}.ts`] }),
   build({ ...compact, splitting: false, plugins: inOneFile, entryPoints: [`cli/${quick[1]}.ts`] }),
   build({ ...joining, plugins: [apart, ...plugins], entryPoints: all(byPath) }),
   build({ ...making, entryPoints: all(forPages) }),
+  bundleObserver(root),
 ]);
 
 rmSync(dist, { recursive: true, force: true });
@@ -132,6 +135,7 @@ for (const { path, text } of pages.outputFiles)
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
 const imports = { "#own/*.ts": "./*.js", "#own/*": "./*" };
 write("package.json", `${JSON.stringify({ version, type: "module", imports }, null, 2)}\n`);
+writeFileSync(join(dist, "observer.cjs.gz"), gzipSync(observer.outputFiles[0]!.contents, { level: 9 }));
 // npm makes the command executable when it links it, not when an existing link gets a new build.
 chmodSync(join(dist, "cli/main.js"), 0o755);
 
@@ -168,7 +172,7 @@ if (nameless)
   throw new Error(
     `${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`,
   );
-const parts = packagesIn([check, validate, together].map(({ metafile }) => metafile));
+const parts = packagesIn([check, validate, together, observer].map(({ metafile }) => metafile));
 write("LICENSES", licences(root, parts));
 write("sbom.cdx.json", softwareBill(root, parts));
 await writeSchemas(dirname(dist));

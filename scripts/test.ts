@@ -133,6 +133,7 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     "kubernetes-permissions",
     "kubernetes-watchdog-job",
     "node-ways",
+    "observers",
     "resource-limits",
     "restricted-namespaces",
     "schedule",

@@ -203,10 +203,11 @@ export function planText(
     refusals,
     expects = [],
     untried = [],
+    observing = [],
     asks,
     powers = [],
     ...worth
-  }: Pick<Prepared, "plan" | "refusals" | "expects" | "untried" | "warnings" | "unverified"> & {
+  }: Pick<Prepared, "plan" | "refusals" | "expects" | "untried" | "observing" | "warnings" | "unverified"> & {
     readonly asks?: string | undefined;
     readonly powers?: readonly string[];
   },
@@ -235,6 +236,7 @@ export function planText(
       ...(quorum ? [["quorum", `${describeSum(quorum)}: ${quorum.holds ? "kept" : "LOST"}`]] : []),
       ...expects.map((one, index) => [index === 0 ? "expected" : "", `${one.slo}: ${expectationText(one)}`]),
       ...(asks === undefined ? [] : [["asks", asks]]),
+      ...observing.map((line, index) => [index === 0 ? "observers" : "", line]),
       [
         "limits",
         Object.entries(limitsInForce(scenario, environment))

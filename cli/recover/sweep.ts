@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { sweepWords, undoneText } from "../../reports/words/cleanup.ts";
+import { statusWords } from "../../reports/words/status.ts";
 import { exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
@@ -21,7 +22,7 @@ import {
   type Lock,
   type Swept,
 } from "../../runner/recovery/index.ts";
-import { kubectl, lateMs } from "../../runner/undoing/index.ts";
+import { kubectl, lateMs, leftObservers } from "../../runner/undoing/index.ts";
 import { stepInside } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -184,7 +185,7 @@ function conclude(swept: Swept, environment: Environment, say: (text: string, li
 const mostRuns = 10;
 
 /**
- * Deletes the Secrets of dead runs' watchdogs, and looks for their probes' keys in etcd.
+ * Deletes dead runs' observers and the Secrets of their watchdogs, and looks for their probes' keys in etcd.
  *
  * @param isUndone until all faults are undone, a watchdog may need its Secret
  * @returns what a human has to delete
@@ -195,6 +196,12 @@ async function clearRemains(
   say: (text: string, line: object) => void,
 ): Promise<Swept["forHuman"]> {
   const stuck = isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : [];
+  const observers = await leftObservers(world);
+  for (const { what, why } of observers.unseen) warn(statusWords.notSearched({ what, why }));
+  for (const { run, namespace } of observers.left) {
+    await (await world.observers()).remove(run, { pods: true, machines: [] });
+    say(sweepWords.observersRemoved(run, namespace), { type: "observers", namespace, run });
+  }
   try {
     const left = await findLeftKeys(world);
     for (const { run, count: keys, todo } of left.slice(0, mostRuns)) warn(sweepWords.keysLeft(run, keys, todo));

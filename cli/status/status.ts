@@ -22,7 +22,7 @@ import {
   runNames,
   type LockRecord,
 } from "../../runner/recovery/index.ts";
-import { findTaggedResources, nameOf } from "../../runner/undoing/index.ts";
+import { findTaggedResources, leftObservers, nameOf } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import { follow, newProgress } from "../live/progress.ts";
@@ -158,12 +158,16 @@ async function platformTags(
         !underWay.includes(run) && (note === undefined || note.environment === environment.name),
     );
     const faults = Map.groupBy(here, ({ mark: { run, fault } }) => JSON.stringify([run, fault]));
+    const observers = await leftObservers(world);
     return {
-      broken: [...faults.values()].map((things) => ({
-        what: statusWords.tagsLeft(things[0]!.mark, things.map(nameOf)),
+      broken: [
+        ...[...faults.values()].map((things) => statusWords.tagsLeft(things[0]!.mark, things.map(nameOf))),
+        ...observers.left.filter(({ run }) => !underWay.includes(run)).map(statusWords.observersLeft),
+      ].map((what) => ({
+        what,
         todo: `firedrill recover --sweep --env ${quoted(file)}`,
       })),
-      unknown: unseen.map(statusWords.notSearched),
+      unknown: [...unseen, ...observers.unseen].map(statusWords.notSearched),
     };
   });
 }

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { paths } from "../world/mounts.ts";
 import { parse, stringify } from "yaml";
 import { LabError } from "../errors.ts";
 import { bank, brokerHosts, brokers, edge, vault } from "../kubernetes/names.ts";
@@ -56,7 +57,7 @@ export function environmentOf(status: Reached, lab: ProcessRef, before?: Written
       ? {}
       : { reach: { ssh: { config: status.sshConfig } }, ...(status.kubernetes?.specimen ? { walls: wallsPart } : {}) }),
     dns: { server: dnsAddress },
-    ...(status.kubernetes?.specimen ? { traffic: trafficPart } : {}),
+    ...(status.kubernetes ? { traffic: trafficPart, observers: { namespace: "default", node: paths.node } } : {}),
     ...(status.kubernetes?.events ? { events: eventsPart } : {}),
     enter: { pid: lab.pid, startTime: lab.startTime },
   };
@@ -71,7 +72,7 @@ const kubernetesPart = (
 };
 
 /**
- * Where drills may send traffic in a lab with the specimen: its services by their names, for linkerd, load balancers,
+ * Where drills may send traffic in a lab with Kubernetes: the specimen's services by their names, for linkerd, load balancers,
  * and every machine and pod.
  */
 const trafficPart = {

@@ -89,6 +89,17 @@ export const firedrill: Image = {
   sizeBytes: 250_000_000,
 };
 
+/** The lab's own Node, for observers. */
+const node: Image = {
+  name: "docker.io/library/node",
+  entrypoint: [],
+  command: ["node"],
+  env: { PATH: `${runtime}/bin:${usualPath}` },
+  files: {},
+  mounts: [{ source: paths.runtime, target: runtime }],
+  sizeBytes: 80_000_000,
+};
+
 export const nats: Image = {
   name: "docker.io/library/nats",
   entrypoint: [...underInit.entrypoint, "nats-server"],
@@ -193,7 +204,7 @@ export const web: Image = {
   sizeBytes: 4_000_000,
 };
 
-const images: readonly Image[] = [etcd, firedrill, linkerd, nats, pause, shell, specimen, web];
+const images: readonly Image[] = [etcd, firedrill, linkerd, nats, node, pause, shell, specimen, web];
 
 const aliases: Readonly<Record<string, Image>> = {
   pause,

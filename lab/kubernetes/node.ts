@@ -11,6 +11,8 @@ import { pause } from "../time.ts";
 import { apiUrl, clusterTimings, kubeletPort } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
 import { allTexts, apiVersions, firstText, query, type QueryApi } from "../query.ts";
+import { clientPort, zones } from "../names.ts";
+import { command } from "../world/commands.ts";
 import { messageOf } from "../errors.ts";
 
 // Only loads and compiles the program, for the machines.
@@ -66,7 +68,17 @@ const node = {
   interfaceId: firstText(card, "networkInterfaceId") ?? "",
 };
 const connection = { server: apiUrl, token: secrets.tokens.kubelet, ca: secrets.ca, userAgent: `kubelet/${node.name}` };
-const switches = followSwitches(log);
+let isNarrowed = false;
+const switches = followSwitches(log, () => {
+  if (isNarrowed === switches.isOn("one-zone-endpoint")) return;
+  isNarrowed = !isNarrowed;
+  const table = "table ip one-zone-endpoint";
+  const rule = `ip daddr != ${zones[2].cidr} tcp dport ${clientPort} reject with tcp reset`;
+  const chain = `${table} {\n chain pods { type filter hook forward priority 0; ${rule}; }\n}`;
+  command("nft", ["-f", "-"], `${table}\ndelete ${table}\n${isNarrowed ? chain : ""}\n`).catch((error: unknown) =>
+    log(`sabotage: ${messageOf(error)}`),
+  );
+});
 const kubelet = await startKubelet({
   client: createClient(connection),
   impatientClient: createClient({ ...connection, timeoutMs: timing.leaseDurationSeconds * 500 }),

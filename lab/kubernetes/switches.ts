@@ -17,7 +17,7 @@ export const switchesPath = "/lab/sabotage";
  * The world sends a line with the active switches at each change, out of band of everything under test. While it is
  * unreachable, the last known state applies.
  */
-export function followSwitches(log: (line: string) => void): Switches {
+export function followSwitches(log: (line: string) => void, changed: () => void = () => {}): Switches {
   const closing = new AbortController();
   let on = new Set<string>();
 
@@ -31,7 +31,9 @@ export function followSwitches(log: (line: string) => void): Switches {
             const lines = (pending + text).split("\n");
             pending = lines.pop() ?? "";
             const last = lines.at(-1);
-            if (last !== undefined) on = new Set(JSON.parse(last) as string[]);
+            if (last === undefined) return;
+            on = new Set(JSON.parse(last) as string[]);
+            changed();
           });
           response.on("end", resolve);
           response.on("error", reject);

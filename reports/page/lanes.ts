@@ -211,7 +211,7 @@ export function streamLane(view: View, stream: JudgedStream, name: Content, labe
   });
 }
 
-function segmentHint(segment: JudgedStream["segments"][number]): string {
+export function segmentHint(segment: JudgedStream["segments"][number]): string {
   const why = segment.why === "" ? "" : `: ${segment.why}`;
   return `${segment.value}${why}\n${moment(segment.fromMs)} to ${moment(segment.toMs)}, ${time(segment.toMs - segment.fromMs)}`;
 }

@@ -94,6 +94,8 @@ export const sweepWords = {
   leftAlone: ({ things, run, environment }: Swept["elsewhere"][number]) =>
     `left alone: ${things.join(", ")}: run ${run} of environment ${environment}; sweep it with that environment's file`,
   forHuman: ({ what, why, todo }: ForHuman) => `A HUMAN IS NEEDED: ${what}: ${why}; ${todo}`,
+  observersRemoved: (run: string, namespace: string): string =>
+    `removed the observers of run ${run} from namespace ${namespace}`,
   keysLeft: (run: string, keys: number, todo: string) =>
     `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
   moreWithKeys: (runs: number) => `${count(runs, "more run has", "more runs have")} keys in etcd`,

@@ -109,6 +109,8 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
       }[ending.at];
       return told(`${why}, so no more targets were hit`, ...left);
     }
+    case "no-observers":
+      return told(`the observers couldn't be started: ${ending.why}`);
     case "not-injected":
       return told(`fault ${ending.fault} could not be injected: ${ending.why}`);
     case "not-undone":
@@ -189,6 +191,14 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `couldn't check whether an instance refresh has failed: ${note.why ?? "these credentials lack autoscaling:DescribeInstanceRefreshes"}`;
     case "undo-error":
       return `undo of ${note.fault}: ${note.why}`;
+    case "observer-silent":
+      return `observer ${note.name} can't be reached${aside(note.why)}; it keeps what it sees until it can`;
+    case "observer-back":
+      return `observer ${note.name} can be reached again`;
+    case "observer-replaced":
+      return `observer ${note.name} was replaced; what it hadn't handed over is unknown`;
+    case "observers-left":
+      return `not all observers could be removed${aside(note.why)}; they end by themselves at the run's deadline`;
     case "close-error":
       return `a probe did not close cleanly: ${note.why}`;
     case "stop-condition":

@@ -5,6 +5,7 @@ import type { JudgedProbe, JudgedRun, RunFacts, SloFacts } from "../../runner/ju
 import { partsOfEnding, reasonOfEnd, stateOf, watchedByKind, type Watched } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { basisInWords, blameInWords, causeInWords } from "./findings.ts";
+import { amongInWords, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
 import { againstLimit, measuredOf, partOf, reasonFor } from "./slos.ts";
 import { clock } from "./times.ts";
@@ -86,6 +87,7 @@ function storyOf(run: RunFacts): string[] {
       ];
     }
     case "ended-early": {
+      if (ending?.code === "no-observers") return [sentence(`Refused: ${gist}`), "Nothing was broken."];
       const lead =
         outcome === "aborted"
           ? "Aborted"
@@ -158,14 +160,17 @@ function decidedBy(slo: SloFacts, others: number, doubt: string, run: RunFacts):
     (causedBy?.code === "stuck" && causedBy.after === "fault");
   const cause = causedBy && !isSaid ? [causeInWords(causedBy)] : [];
   const more = others > 0 ? [`${count(others, "more SLO")} ${was(others)} ${verdict} too`] : [];
-  if (verdict === "broken")
-    return [whatBroke(slo, run), ...cause, ...more, ...(doubt ? [`note that ${doubt}`] : [])].map(sentence);
-  return [
-    `can't tell whether “${name}” held`,
-    clauses(measure.code === "no-recovery" && measuredOf(slo), reasonFor(slo)),
-    ...cause,
-    ...more,
-  ].map(sentence);
+  const seen = whoSawWhat(slo.probe, run);
+  const told =
+    verdict === "broken"
+      ? [whatBroke(slo, run), amongInWords(slo), ...cause, ...more, doubt && `note that ${doubt}`]
+      : [
+          `can't tell whether “${name}” held`,
+          clauses(measure.code === "no-recovery" && measuredOf(slo), reasonFor(slo)),
+          ...cause,
+          ...more,
+        ];
+  return [...seen, ...told.flatMap((clause) => (clause ? sentence(clause) : []))];
 }
 
 function brokenBesides({ slos }: RunFacts, lead: string): string[] {
@@ -219,7 +224,11 @@ function watchedBy(
 
 function whatUsersNoticed(run: RunFacts): string[] {
   const byProbe = [...Map.groupBy(run.slos, ({ probe }) => probe)];
-  const service = byProbe.flatMap(([name, slos]) => (slos[0]!.counts === "attempts" ? [] : serviceOf(name, slos, run)));
+  const seen = new Map(byProbe.map(([name]) => [name, whoSawWhat(name, run)]));
+  const service = byProbe.flatMap(([name, slos]) =>
+    slos[0]!.counts === "attempts" || seen.get(name)!.length > 0 ? [] : serviceOf(name, slos, run),
+  );
+  const ofObservers = [...seen.values()].flat();
   const data = run.slos.flatMap((slo) => dataOf(slo, run));
   const walls = run.slos.flatMap(({ measure }) =>
     measure.code === "attempts"
@@ -227,8 +236,12 @@ function whatUsersNoticed(run: RunFacts): string[] {
       : [],
   );
   return [
+    ...new Set(ofObservers),
     ...new Set(
-      [...(service.length > 0 ? service : run.slos.flatMap((slo) => outageOf(slo, run))), ...data].map(sentence),
+      [
+        ...(service.length + ofObservers.length > 0 ? service : run.slos.flatMap((slo) => outageOf(slo, run))),
+        ...data,
+      ].map(sentence),
     ),
     ...walls,
   ];

@@ -68,7 +68,7 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
     case "blind":
       return entry.to - entry.from < worthALineMs
         ? undefined
-        : `note: firedrill itself stalled for ${time(entry.to - entry.from)} and saw nothing`;
+        : `note: ${entry.observer === undefined ? "firedrill itself" : `observer ${entry.observer}`} stalled for ${time(entry.to - entry.from)} and saw nothing`;
     case "notification":
       return entry.outcome === "delivered"
         ? undefined

@@ -3,6 +3,7 @@ import { count, listed, listedInProse, measuredTime, percent } from "../../runne
 import { time } from "../../runner/core/durations.ts";
 import type { Bar, Expectation } from "../../runner/core/index.ts";
 import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from "../../runner/judging/index.ts";
+import { amongInWords, forWhom } from "./observers.ts";
 import { basisInWords, causeInWords, violationInWords } from "./findings.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 
@@ -10,7 +11,7 @@ export function sloInWords(slo: SloFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
   return {
     ...slo,
-    objective: `${objectiveOf(slo)}${partOf(slo)}`,
+    objective: `${objectiveOf(slo)}${partOf(slo)}${forWhom(slo)}`,
     measured: measuredOf(slo),
     margin: marginOf(slo),
     reason: reasonFor(slo),
@@ -169,6 +170,7 @@ function withDetails(slo: SloFacts): string {
     worstOf &&
     `the worst of ${worstOf.faults} was ${worstOf.fault}${worstOf.took ? `, when it hit ${listed(worstOf.took)}` : ""}: `;
   return clauses(
+    amongInWords(slo),
     `${worst ?? ""}${basisOf(slo)}`,
     relapse && `it was good from ${time(relapse.fromMs)} to ${time(relapse.toMs)}, but that didn't last`,
   );
@@ -244,6 +246,8 @@ function basisOf(slo: SloFacts): string {
     }
     case "slower-target":
       return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
+    case "clock":
+      return `too close to call: an observer's clock may have been off by ${time(basis.clockMs, "up")}`;
     case "no-history":
       return `probe ${slo.probe} recorded no history, or it was cut short`;
     case "checked":

@@ -10,6 +10,8 @@ export const statusWords = {
     `run ${started.run} has left ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")} not undone`,
   diedWithLock: ({ run, environment }: LockRecord, where: string) =>
     `run ${run} has died holding the lock of environment ${environment} (${where})`,
+  observersLeft: ({ run, namespace, until }: { run: string; namespace: string; until: string }): string =>
+    `run ${run} has left observers in namespace ${namespace}, which end by themselves at ${until}`,
   tagsLeft: ({ run, fault }: { readonly run: string; readonly fault: string }, things: readonly string[]) =>
     `fault ${fault || "(unknown)"} of run ${run || "(unknown)"} has left its ownership tags on ${things.join(", ")}`,
   notSearched: ({ what, why }: { readonly what: string; readonly why: string }) =>

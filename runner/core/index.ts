@@ -107,7 +107,18 @@ export {
   type NotOurs,
 } from "./own-files.ts";
 export { ownFolder, temporaryFolder } from "./own-folder.js";
-export type { BlastRadius, Draw, FaultPlan, Plan, PlannedFault, QuorumSum, UndoRecord } from "./plan.ts";
+export {
+  mostObserversApart,
+  observersOf,
+  type BlastRadius,
+  type Draw,
+  type FaultPlan,
+  type ObserverGroup,
+  type Plan,
+  type PlannedFault,
+  type QuorumSum,
+  type UndoRecord,
+} from "./plan.ts";
 export { isProcessAlive, keepHeapSmall, seesProcesses, startTimeOf } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
 export {

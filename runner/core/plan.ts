@@ -57,7 +57,28 @@ export interface Plan {
   readonly quorum: QuorumSum | null;
   /** The zone chosen for each `any`, by parameter. */
   readonly zones: Readonly<Record<string, string>>;
+  /** Absent if no probe has observers. */
+  readonly observers?: readonly ObserverGroup[];
 }
+
+/** Observers that are started together and ask the same probes: the pods of one Job, or one process. */
+export type ObserverGroup = { readonly names: readonly string[]; readonly probes: readonly string[] } & (
+  | { readonly in: "here" }
+  | { readonly in: "pods"; readonly zone?: string }
+  | {
+      readonly in: "machine";
+      readonly zone: string;
+      readonly machine: { readonly id: string; readonly name: string; readonly address?: string | undefined };
+    }
+);
+
+/** The names of a probe's observers, in the order in which they take turns; empty if it has none. */
+export function observersOf(probe: string, { observers = [] }: Pick<Plan, "observers">): string[] {
+  return observers.flatMap(({ names, probes }) => (probes.includes(probe) ? names : []));
+}
+
+/** With more observers than this, a probe's latencies are merged before they are recorded. */
+export const mostObserversApart = 32;
 
 export interface PlannedFault extends FaultPlan {
   readonly id: string;

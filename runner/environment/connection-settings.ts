@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { rate } from "../../scenarios/values.ts";
+import { positiveDuration, rate } from "../../scenarios/values.ts";
 
 /**
  * The `etcd` section of an environment file. Endpoints and the cluster id are accepted in the forms that etcdctl takes
@@ -22,7 +22,9 @@ export const etcdSchema = z
         "The id of the cluster, as `etcdctl endpoint status -w fields` prints it; checked before anything is touched",
       ),
     prefix: z.string().min(1).default("firedrill/").describe("All keys that drills write begin with this"),
-    maxRate: rate.optional().describe("The limit for all `etcd-consistency` probes together; by default `200/s`"),
+    maxRate: rate
+      .optional()
+      .describe("The limit for all `etcd-consistency` probes and all observers together; by default `200/s`"),
     tls: z
       .strictObject({
         ca: z.string().optional().describe("A PEM file with the CA that signed the member certificates"),
@@ -214,6 +216,31 @@ export const reachSchema = z
   .refine((ways) => Object.values(ways).filter((way) => way !== undefined).length === 1, {
     error: "give one way: ssh, ssm, kubernetes or local",
   });
+
+const quantities = z.record(z.string(), z.string().min(1));
+
+export const observersSettingsSchema = z
+  .strictObject({
+    namespace: z.string().min(1).optional().describe("The namespace for their pods"),
+    registry: z
+      .string()
+      .regex(/^[^\s@]+[^\s@/]$/, { error: "give a host and, if needed, a path, such as registry.example.com/mirror" })
+      .optional()
+      .describe("Your mirror of Docker Hub, from which `library/node` is pulled by its digest"),
+    image: z.string().min(1).optional().describe("Another image, with Node 22.19 or newer in its PATH"),
+    serviceAccount: z.string().min(1).optional().describe("For its image pull secrets; its token is not mounted"),
+    nodeSelector: quantities.optional().describe("The labels of the nodes that they may run on"),
+    resources: z
+      .strictObject({ requests: quantities.optional(), limits: quantities.optional() })
+      .optional()
+      .describe("As for a container; by default 50m CPU and 128Mi are requested, and nothing is limited"),
+    startWithin: positiveDuration.optional().describe("How long their pods may take to run; by default 2m"),
+    node: z.string().min(1).optional().describe("On machines: the path of Node, if it is not in the PATH"),
+  })
+  .refine(({ registry, image }) => registry === undefined || image === undefined, {
+    error: "give either registry or image",
+  });
+export type ObserversSettings = z.output<typeof observersSettingsSchema>;
 
 /** The events that can trigger a notification, in the order they happen. */
 export const occasions = ["start", "abort", "verdict", "broken"] as const;

@@ -8,6 +8,7 @@ import {
   eventsSchema,
   machinesSchema,
   notifySchema,
+  observersSettingsSchema,
   reachSchema,
   telemetrySchema,
 } from "./connection-settings.ts";
@@ -124,6 +125,9 @@ export const environmentSchema = z
       .describe("How Kubernetes is reached"),
     machines: machinesSchema.optional().describe("Machines that neither AWS nor Kubernetes lists"),
     reach: reachSchema.optional().describe("How faults get onto machines: those above, and those that AWS lists"),
+    observers: observersSettingsSchema
+      .optional()
+      .describe("Allows probes to ask from pods and machines, such as `{ namespace: firedrill }`"),
     commands: commandsSchema
       .optional()
       .describe(

@@ -14,6 +14,7 @@ export {
   usualWayImage,
   type EventSettings,
   type NotifySettings,
+  type ObserversSettings,
   type Occasion,
   type TelemetrySettings,
 } from "./connection-settings.ts";

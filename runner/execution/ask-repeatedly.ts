@@ -205,6 +205,9 @@ export class StreamState {
   readonly #toleratedMs: number;
   readonly #lateMs: number;
   readonly #kind: string;
+  /** How long an observer's answers take to get here; zero for our own. */
+  readonly #handoverMs: number;
+  #restartedMs = -Infinity;
 
   constructor(
     probe: string,
@@ -215,10 +218,12 @@ export class StreamState {
       readonly timeoutMs: number;
       readonly isWall?: boolean;
       readonly delayMs?: number | undefined;
+      readonly handoverMs?: number;
     },
   ) {
     this.delayMs = pace.delayMs ?? 0;
     this.isWall = pace.isWall ?? false;
+    this.#handoverMs = pace.handoverMs ?? 0;
     this.#kind = pace.kind ?? "";
     this.probe = probe;
     this.name = name;
@@ -235,7 +240,7 @@ export class StreamState {
     if (value !== "unknown") this.#knownMs = Math.max(this.#knownMs, startMs);
     if (value === "good") {
       const waitedOut = endMs - this.#goodUntil > this.#lateMs;
-      if (knewNothing || waitedOut) this.goodSince = undefined;
+      if (knewNothing || waitedOut || (this.goodSince ?? Infinity) < this.#restartedMs) this.goodSince = undefined;
       this.goodSince ??= endMs;
       this.#goodUntil = Math.max(this.#goodUntil, endMs);
       this.badSince = undefined;
@@ -247,7 +252,8 @@ export class StreamState {
 
   /** As in the judge, a streak lasts from the arrival of its first answer to the arrival of its last. */
   isSteady(forMs: number, nowMs: number): boolean {
-    if (nowMs - this.#knownMs > this.#toleratedMs) return false;
+    if (nowMs - this.#knownMs > this.#toleratedMs + this.#handoverMs) return false;
+    if (this.#goodUntil < this.#restartedMs) return false;
     return this.goodSince !== undefined && (this.isWall || this.#goodUntil - this.goodSince >= forMs);
   }
 
@@ -255,8 +261,10 @@ export class StreamState {
     return this.#knownMs >= ms;
   }
 
-  restart(): void {
+  /** @param nowMs earlier answers that an observer has yet to hand over don't count either */
+  restart(nowMs = -Infinity): void {
     this.goodSince = undefined;
+    if (this.#handoverMs > 0) this.#restartedMs = nowMs;
   }
 
   trouble(): Trouble | undefined {

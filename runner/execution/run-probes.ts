@@ -1,7 +1,7 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
   messageOf,
-  type Answer,
+  observersOf,
   type Clock,
   type ClusterWatch,
   type Heartbeats,
@@ -9,45 +9,19 @@ import {
   type Target,
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
-import {
-  letterOf,
-  type Journal,
-  type JournalWords,
-  type Milestone,
-  type RawObservation,
-  type RawRequests,
-  type RunNote,
-} from "../journal/index.ts";
-import { rawWindow } from "../judging/index.ts";
-import {
-  leasesOfNodes,
-  type Kinds,
-  type OpenProbe,
-  type ProbeContext,
-  type ProbeStream,
-  type Turn,
-} from "../kinds/index.ts";
+import type { Journal, JournalWords, Milestone, RunNote } from "../journal/index.ts";
+import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts";
 import { rightsOf, withZones } from "../planning/index.ts";
-import {
-  mayWe,
-  watchCluster,
-  type Change,
-  type PlatformWatch,
-  type RequestWindow,
-  type World,
-} from "../platform/index.ts";
-import { startStream, StreamState, type RunningStream } from "./ask-repeatedly.ts";
+import { mayWe, watchCluster, type Change, type PlatformWatch, type World } from "../platform/index.ts";
 import { noteSilence, PodAsker } from "./ask-pods.ts";
+import { asker, hundredths, recordBlindness, type OpenedProbe } from "./ask-probe.ts";
+import type { StreamState } from "./ask-repeatedly.ts";
 import { followCluster } from "./follow-cluster.ts";
 import { followHeartbeats } from "./heartbeats.ts";
 import { watchPlatform } from "./platform-watch.ts";
 import { noteFact } from "./record.ts";
 import type { TakenByOthers } from "./taken-by-others.ts";
-import { arrivalsAt, startOpenLoop } from "./traffic/open-loop.ts";
 import { startLoads } from "./traffic/load.ts";
-
-const flushEveryMs = 250;
-const mostTurnsASecond = 20;
 
 export interface WatchingInput {
   readonly scenario: Scenario;
@@ -63,6 +37,10 @@ export interface WatchingInput {
   readonly others?: TakenByOthers | undefined;
   changes(): readonly Change[];
   readonly inForce: ProbeContext["inForce"];
+  /** The share of the drill's HTTP requests to send; all by default. */
+  readonly share?: () => number;
+  /** Ends the wait for observers to start. */
+  readonly stopping?: AbortSignal;
 }
 
 export interface Watching {
@@ -122,61 +100,22 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     }
     const asked = await askServices({ ...input, kubernetes, note: tell }, stoppers);
     const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note }, stoppers);
+    if (input.plan.observers?.some((group) => group.in !== "here")) {
+      const observers = await (await import("./observers/start.ts")).startObservers({ ...input, opened }, stoppers);
+      streams.push(...observers);
+    }
     let stalledMs = 0;
     const blind = recordBlindness(journal, (ms) => (stalledMs += ms));
     stoppers.push(await startLoads({ scenario: input.scenario, world, journal, words: input.words, clock, blind }));
-    let phase = 0;
-    for (const { name, kind, probe, everyMs, timeoutMs, isWall } of opened) {
-      for (const stream of probe.streams) {
-        const state = new StreamState(name, stream.name, { kind, everyMs, timeoutMs, isWall, delayMs: stream.delayMs });
-        if (stream.delayMs) tell({ code: "lagging", stream: stream.name, delayMs: stream.delayMs });
-        streams.push(state);
-        const recorder = recordTo(journal, clock, name, state, stream);
-        // Spread streams over the interval, or those with the same pace would all ask at once and wait for each other.
-        const startAtMs = clock.now() + (isWall ? 0 : everyMs * ((phase++ * 0.381_966) % 1));
-        // The drill didn't ask for walls to be checked, so their connections must not pile up on a slow platform.
-        const running: RunningStream = startStream({
-          stream,
-          everyMs,
-          timeoutMs,
-          clock,
-          startAtMs,
-          blind,
-          ...(isWall && { mostInFlight: 1 }),
-          ...recorder,
-        });
-        const unfollow = stream.follow?.((turn) => recorder.turned(turn));
-        stoppers.push(async () => {
-          unfollow?.();
-          await running.stop();
-          recorder.finish();
-        });
-      }
-      for (const { name: streamName, sender, perSecond, answerOf } of probe.requests ?? []) {
-        const state = new StreamState(name, streamName, { kind, everyMs, timeoutMs });
-        streams.push(state);
-        const recorder = recordTo(journal, clock, name, state);
-        const record = (window: RequestWindow): void => recorder.counted(window, answerOf(window));
-        // The window with the unsent requests is recorded later. The run must not end as steady before that.
-        const missed = (fromMs: number, toMs: number): void => {
-          state.restart();
-          blind(fromMs, toMs);
-        };
-        const running = startOpenLoop({
-          sender,
-          arrivals: arrivalsAt(perSecond),
-          startAtMs: clock.now(),
-          windowMs: everyMs,
-          timeoutMs,
-          clock,
-          record,
-          blind: missed,
-        });
-        stoppers.push(async () => {
-          await running.stop();
-          recorder.finish();
-        });
-      }
+    const ask = asker({ ...input, blind });
+    for (const one of opened) {
+      for (const { name, delayMs } of one.probe.streams) if (delayMs) tell({ code: "lagging", stream: name, delayMs });
+      const observers = observersOf(one.name, input.plan);
+      const turn = observers.indexOf("here");
+      if (observers.length > 0 && turn < 0) continue;
+      const running = ask(one, turn < 0 ? undefined : { observer: "here", turn, of: observers.length });
+      streams.push(...running.states);
+      stoppers.push(running.stop);
     }
     const begin = (): void => {
       if (!asked.answers) return;
@@ -231,16 +170,6 @@ async function askServices(
   });
   stoppers.push(async () => answers.close());
   return { ...(heartbeats && { heartbeats }), answers };
-}
-
-interface OpenedProbe {
-  readonly name: string;
-  readonly kind: string;
-  readonly probe: OpenProbe;
-  readonly everyMs: number;
-  readonly timeoutMs: number;
-  /** It belongs to the environment, not to the drill. */
-  readonly isWall: boolean;
 }
 
 async function openAll(
@@ -317,106 +246,5 @@ function traces(
           : {}),
       });
     },
-  };
-}
-
-function hundredths(value: number): number {
-  return Math.round(value * 100) / 100;
-}
-
-function recordTo(
-  journal: Journal,
-  clock: Clock,
-  probe: string,
-  state: StreamState,
-  { indirect, delayMs }: Pick<ProbeStream, "indirect" | "delayMs"> = {},
-) {
-  let raw: RawObservation[] = [];
-  let takeBack: (() => void) | undefined;
-  const flush = (): void => {
-    takeBack = undefined;
-    if (raw.length > 0)
-      journal.append("observations", {
-        probe,
-        stream: state.name,
-        ...(indirect ? { indirect } : {}),
-        ...(delayMs ? { delayMs } : {}),
-        raw,
-      });
-    raw = [];
-  };
-  const write = (
-    startMs: number,
-    endMs: number,
-    { value, why, detail: told, forGood }: Answer,
-    requests?: RawRequests,
-  ): void => {
-    const detail = forGood ? { ...told, forGood } : told;
-    const observation: RawObservation = [journal.runTime(startMs), journal.runTime(endMs), letterOf[value]];
-    if (why !== undefined || detail !== undefined || requests) observation.push(why ?? "");
-    if (detail !== undefined || requests) observation.push(detail ?? {});
-    if (requests) observation.push(requests);
-    raw.push(observation);
-    takeBack ??= clock.schedule(clock.now() + flushEveryMs, flush);
-  };
-  let askedMs = -Infinity;
-  let turnsUntilMs = -Infinity;
-  let turns = 0;
-  return {
-    record(startMs: number, endMs: number, answer: Answer): void {
-      state.observe(startMs, endMs, answer.value, answer.why ?? "", answer.forGood);
-      askedMs = Math.max(askedMs, startMs);
-      write(startMs, endMs, answer);
-    },
-    counted(window: RequestWindow, answer: Answer): void {
-      state.observe(
-        window.bad && answer.value === "bad" ? window.bad.firstMs : window.fromMs,
-        window.endMs,
-        answer.value,
-        answer.why ?? "",
-      );
-      write(
-        window.fromMs,
-        window.endMs,
-        answer,
-        rawWindow(window, (ms) => journal.runTime(ms)),
-      );
-    },
-    /** As two observations, at the edges of the interval in which it happened. */
-    turned({ was, notYetMs, is, seenMs, sureMs = seenMs }: Turn): void {
-      state.observe(seenMs, seenMs, is.value, is.why ?? "");
-      if (seenMs >= turnsUntilMs) [turnsUntilMs, turns] = [seenMs + 1_000, 0];
-      turns += 1;
-      // Flapping already shows in the answers: the journal must not grow with it.
-      if (turns > mostTurnsASecond) return;
-      write(notYetMs, notYetMs, was);
-      // Answers given in between were just as stale.
-      write(
-        seenMs,
-        seenMs,
-        askedMs > notYetMs
-          ? {
-              ...is,
-              detail: { ...is.detail, sinceMs: hundredths(seenMs - notYetMs), surelyMs: hundredths(seenMs - sureMs) },
-            }
-          : is,
-      );
-    },
-    finish(): void {
-      takeBack?.();
-      flush();
-    },
-  };
-}
-
-/** Every stream reports a stall of the process: what one has already recorded is left out. */
-function recordBlindness(journal: Journal, stalled: (ms: number) => void): (fromMs: number, toMs: number) => void {
-  let toldUntilMs = -Infinity;
-  return (fromMs, toMs) => {
-    if (toMs <= toldUntilMs) return;
-    const sinceMs = Math.max(fromMs, toldUntilMs);
-    journal.append("blind", { from: journal.runTime(sinceMs), to: journal.runTime(toMs) });
-    stalled(toMs - sinceMs);
-    toldUntilMs = toMs;
   };
 }

@@ -104,6 +104,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       hit: () => injector.hit(),
       changes: () => changes,
       inForce: (kind) => injector.inForce(kind),
+      stopping: stopping.signal,
     });
     end = await goThroughPhases(input, watching, { injector, back }, stopping);
   } catch (error) {
@@ -212,7 +213,7 @@ async function becomesHealthy(
   let sinceMs = clock.now();
   const restart = (): void => {
     sinceMs = clock.now();
-    own.forEach((stream) => stream.restart());
+    own.forEach((stream) => stream.restart(sinceMs));
   };
   restart();
   const isSteady = (): boolean => {

@@ -271,8 +271,12 @@ const entrySchemas = {
     stream: text,
     indirect: flag,
     delayMs: number.optional(),
+    /** Who asked, about which of the probe's streams, and how far its times may be off the run's clock. */
+    by: z.object({ observer: text, target: text, clockMs: number }).optional(),
     raw: z.array(observation),
   }),
+  /** An observer has begun to ask, for the first time or after a restart. `machine`: the id of its host. */
+  observer: z.object({ name: text, zone: text.optional(), node: text.optional(), machine: text.optional() }),
   /**
    * The pods that a probe watches and the drill may take down, by workload, as they were before the first fault. Those
    * with a `way` are asked directly; of the others, only what Kubernetes reports is known.
@@ -308,7 +312,7 @@ const entrySchemas = {
     ended: z.object({ readUntil: number, lostMs: number, inHand: number.optional() }).optional(),
   }),
   /** firedrill's own process stalled, and couldn't observe. */
-  blind: z.object({ from: number, to: number }),
+  blind: z.object({ from: number, to: number, observer: text.optional() }),
   milestone: milestoneSchema,
   abort: z.object({ reason: text, because: coded<Ending>().optional() }),
   /** `clockSetMs`: how far the wall clock was moved, if that is what happened. */

@@ -54,6 +54,7 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
     troubles,
     absent,
   }),
+  fact("no-observers", "Observers couldn't be started, so nothing was broken", { why: text }),
   fact("not-injected", "A fault couldn't be injected", { fault: text, why: text }),
   fact("not-undone", "Faults couldn't be undone", { faults: list(z.object({ fault: text, why: text })) }),
   fact("ended-by-hand", "Somebody ended a measurement", { why: text, troubles }),
@@ -86,6 +87,10 @@ export const runNotes = [
     why: text.optional(),
   }),
   fact("undo-error", "An undo ended with an error", { fault: text, why: text }),
+  fact("observer-silent", "An observer can't be reached", { name: text, why: text }),
+  fact("observer-back", "An observer can be reached again", { name: text }),
+  fact("observer-replaced", "An observer was started again; what it hadn't handed over is lost", { name: text }),
+  fact("observers-left", "Observers couldn't be removed", { why: text }),
   fact("close-error", "A probe didn't close cleanly", { why: text }),
 ] as const;
 

@@ -17,7 +17,15 @@ import {
 import type { RequestWindow } from "../platform/index.ts";
 import { addEvents, withLateDeliveries } from "./events.ts";
 import type { JudgedChange, Note, RunFacts } from "./judged-run.ts";
-import { noteIn, whySpared, workOfCommand, type EventHistory, type FaultHistory, type History } from "./run-history.ts";
+import {
+  noteIn,
+  whySpared,
+  workOfCommand,
+  type EventHistory,
+  type FaultHistory,
+  type History,
+  type ObserverHistory,
+} from "./run-history.ts";
 import { joined, type Stall } from "./observations.ts";
 import { emptyStream, probesOf, readObservation, type StreamRead } from "./stream-history.ts";
 import { readWindow } from "./traffic/window.ts";
@@ -72,6 +80,9 @@ export function readHistory(entries: Iterable<Entry>): History {
   const events = new Map<string, EventHistory>();
   const silent: History["silent"][number][] = [];
   const asked = new Map<string, EntryBodies["asked"]["workloads"]>();
+  const observers = new Map<string, ObserverHistory>();
+  const observer = (name: string): ObserverHistory =>
+    observers.get(name) ?? observers.set(name, { places: [], blind: [] }).get(name)!;
   const unknownTypes = new Set<string>();
   let plan: Plan | null = null;
   let expects: readonly Expectation[] = [];
@@ -210,6 +221,7 @@ export function readHistory(entries: Iterable<Entry>): History {
         streams.set(entry.stream, stream);
         stream.indirect ||= entry.indirect === true;
         stream.delayMs = entry.delayMs ?? 0;
+        if (entry.by && entry.by.clockMs >= (stream.by?.clockMs ?? 0)) stream.by = entry.by;
         for (const one of entry.raw) readObservation(one, zeroMs, stream);
         break;
       }
@@ -228,7 +240,13 @@ export function readHistory(entries: Iterable<Entry>): History {
         addEvents(events, entry, zeroMs);
         break;
       case "blind":
-        blind.push({ from: entry.from - zeroMs, to: entry.to - zeroMs });
+        (entry.observer === undefined ? blind : observer(entry.observer).blind).push({
+          from: entry.from - zeroMs,
+          to: entry.to - zeroMs,
+        });
+        break;
+      case "observer":
+        observer(entry.name).places.push(entry);
         break;
       case "milestone": {
         const { facet, subject, state, detail, notYet, seen, source } = entry;
@@ -319,6 +337,7 @@ export function readHistory(entries: Iterable<Entry>): History {
     loads: [...loads.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one),
     comparisons,
     blind: stalledSpans,
+    observers,
     milestones: milestones.sort((a, b) => a.seen - b.seen),
     notes,
     calls,

@@ -2,7 +2,7 @@
  * From a journal to facts: the verdict, outages, SLOs, the steps of a recovery, causes. Pure: a journal gives the same
  * facts wherever it is read. `reports/words` puts them into words.
  */
-export type { Doubt, NoteFact, Noticed, Remark, Spared } from "./facts/run.ts";
+export type { Doubt, JudgedObserver, NoteFact, Noticed, Remark, SharedOutage, Spared } from "./facts/run.ts";
 export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
 export { undelivered, withNotifications } from "./history.ts";
 export { judge, judgeRun, recordedHistories, type JudgeOptions } from "./judge.ts";
@@ -39,6 +39,6 @@ export {
 export { breaksNothing, workOfCommand, workOfOthers } from "./run-history.ts";
 export { areaScores, type AreaScore } from "./score.ts";
 export { isCertain, longestLateMs, toleratedMs } from "./slo/finding.ts";
-export { latencyEncoder } from "./traffic/latencies.ts";
+export { Latencies, latencyEncoder } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";

@@ -9,9 +9,11 @@ import { clusterLives, instanceLives, judgedProbe, leaderTimeline, observationsO
 import { effectOf, withNotices } from "./effect.ts";
 import { readHistory } from "./history.ts";
 import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
-import { measuredIn, type FaultHistory, type History } from "./run-history.ts";
+import { measuredIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
 import { isOpen, judgedResponses, verdictOf } from "./verdict.ts";
+import { byObservers, judgedObservers } from "./observers.ts";
 import { scoreOf } from "./score.ts";
+import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
@@ -45,6 +47,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
   const url = reportUrl(started.environment, started.run);
   const verdict = verdictOf(history, slos, recoveries);
   const measured = measuredIn(history);
+  const observers = judgedObservers(history);
   const responses = judgedResponses(history, (response) => judgedFault(response, history));
   return {
     schemaVersion: 1,
@@ -86,6 +89,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
     ...(responses ? { responses } : {}),
     ...(measured ? { measured } : {}),
     probes: history.probes.map(judgedProbe),
+    ...(observers && { observers }),
     leader: leaderTimeline(milestones, endMs),
     lives: [...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)],
     waterfall: recoveries,
@@ -108,21 +112,24 @@ function judgeSlos(
   return [...scenario.slos, ...wallsOf(environment).slos].map((slo) => {
     const probe = history.probes.find(({ name }) => name === slo.probe);
     const nothing = { name: slo.probe, kind: "unknown", everyMs: 1_000, timeoutMs: 1_000, streams: [] };
-    const found = allowingForDelay(probe, partOf(history, recoveries, slo.during), history, (window) =>
+    const part = partOf(history, recoveries, slo.during);
+    const judgeIn = (window: Window | null, asked: ProbeHistory = probe ?? nothing, blind = history.blind): SloFacts =>
       judgeSlo({
         slo,
-        probe: probe ?? nothing,
+        probe: asked,
         window,
         faults: history.faults,
         apart: new Set(
           scenario.slos.flatMap((other) => (other.probe === slo.probe && other.from !== undefined ? [other.from] : [])),
         ),
         stableForMs: scenario.recovery.stableFor,
-        blind: history.blind,
+        blind,
         consistency: consistency.find((one) => one.probe === slo.probe),
         events: history.events.get(slo.probe),
-      }),
-    );
+      });
+    const found = probe?.streams[0]?.by
+      ? byObservers(slo, probe, part, history, judgeIn)
+      : allowingForDelay(probe, part, history, judgeIn);
     const judged = unwatched(noBetterThanTable(found, probe, history, recoveries), history);
     const causedBy = causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);

@@ -40,6 +40,7 @@ import {
   loadSchema,
   noteSchema,
   noticeSchema,
+  observersSchema,
   probeSchema,
   recorded,
   remarkSchema,
@@ -124,6 +125,10 @@ const slo = part({
       })
       .optional()
       .describe("How far its probe's answers may lag behind the platform"),
+    among: z
+      .object({ observer: text, needed: number, held: number, of: number })
+      .optional()
+      .describe("For how many observers it had to hold, and did; the figures are those of `observer`, which decides"),
     causedBy: causeSchema.optional(),
     expectation: expectationSchema.optional(),
     unexpected: surpriseSchema.optional(),
@@ -342,6 +347,9 @@ const whole = z.object({
       "What others did while firedrill only measured; it is listed among the faults too, as times count from it",
     ),
   probes: list(probeSchema).describe("What each probe saw: counts, outages, latency"),
+  observers: observersSchema
+    .optional()
+    .describe("What each observer saw, and the outages since the first fault, each once however many saw it"),
   leader: list(z.object({ ...stretch, leader: text.nullable(), term: number })).describe(
     "etcd's leader over time; null while there was none",
   ),

@@ -1,8 +1,9 @@
-import { quantileInPlace, type Plan } from "../core/index.ts";
+import { mostObserversApart, quantileInPlace, type Plan } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import type { InstanceLife, JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
-import type { Observation, ObservationColumns } from "./observations.ts";
+import { ObservationColumns, type Observation } from "./observations.ts";
+import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { countedRequests } from "./traffic/latencies.ts";
 
@@ -15,8 +16,33 @@ export function judgedProbe({ name, kind, everyMs, streams, stands }: ProbeHisto
     name,
     kind,
     everyMs,
-    streams: streams.map((stream) => judgedStream(stream, everyMs)),
+    streams: (streams.length > mostObserversApart &&
+    streams.every(({ by }) => by) &&
+    streams.some(({ requests }) => requests)
+      ? [together(name, streams, everyMs)]
+      : streams
+    ).map((stream) => judgedStream(stream, everyMs)),
     ...(stands === undefined ? {} : { stands }),
+  };
+}
+
+/** The requests of a large fleet of observers as one stream: in each window, the worst value wins. */
+function together(name: string, streams: readonly StreamHistory[], everyMs: number): StreamHistory {
+  const worst = new Map<number, Observation>();
+  for (const { observations } of streams)
+    observations.each((start, end, value, why) => {
+      const window = Math.floor(start / everyMs);
+      const known = worst.get(window);
+      if (!known || badness[value] > badness[known.value]) worst.set(window, { start, end, value, why });
+    });
+  const windows = streams.flatMap(({ requests }) => requests?.windows ?? []).sort((a, b) => a.fromMs - b.fromMs);
+  const seen = streams.flatMap(({ name: by, outages }) => outages.map((outage) => ({ outage, by })));
+  return {
+    name,
+    observations: ObservationColumns.of(worst.values()),
+    outages: sharedOutages(seen).map(({ by: _by, ...outage }) => outage),
+    silences: [],
+    requests: { windows, spacingMs: streams.find(({ requests }) => requests)!.requests!.spacingMs / streams.length },
   };
 }
 
@@ -39,7 +65,7 @@ function judgedStream({ name, observations, outages, requests }: StreamHistory, 
 type Segment = JudgedStream["segments"][number];
 
 /** Joins neighbours with the same value and reason. Segments too short to see are merged, and the worse value wins. */
-function segmentsOf(observations: ObservationColumns, everyMs: number): Segment[] {
+export function segmentsOf(observations: ObservationColumns, everyMs: number): Segment[] {
   const joiner = joinerOf(everyMs, true);
   observations.each(joiner.add);
   const joined = joiner.segments;

@@ -1,6 +1,6 @@
 import { ascending, type Value } from "../core/index.ts";
 
-const chunkSize = 4_096;
+const chunkSize = 1_024;
 const values = ["good", "bad", "unknown"] as const satisfies readonly Value[];
 
 interface Chunk {

@@ -182,6 +182,43 @@ export function outagesBetween(outages: readonly Outage[], from: number, to: num
   return low === until ? none : outages.slice(low, until);
 }
 
+/** Outages of one target that overlap are one, which lasted at least as long as any observer saw it. */
+export function sharedOutages(
+  seen: readonly { readonly outage: Outage; readonly by: string }[],
+): (Outage & { by: string[] })[] {
+  const groups: { toMs: number; all: (typeof seen)[number][] }[] = [];
+  for (const one of seen.toSorted((a, b) => a.outage.start.min - b.outage.start.min)) {
+    const { start, end } = one.outage;
+    // Those that only may overlap stay apart.
+    if (start.max >= (groups.at(-1)?.toMs ?? -Infinity)) groups.push({ toMs: -Infinity, all: [] });
+    const group = groups.at(-1)!;
+    group.all.push(one);
+    group.toMs = Math.max(group.toMs, end?.min ?? Infinity);
+  }
+  return groups.map(({ all }) => {
+    const outages = all.map(({ outage }) => outage);
+    const least = (of: (one: Outage) => number): number =>
+      outages.reduce((low, one) => Math.min(low, of(one)), Infinity);
+    const most = (of: (one: Outage) => number): number => -least((one) => -of(one));
+    const start = { min: least((one) => one.start.min), max: least((one) => one.start.max) };
+    const end = { min: most((one) => one.end?.min ?? Infinity), max: most((one) => one.end?.max ?? Infinity) };
+    return {
+      start,
+      end: end.max === Infinity ? null : end,
+      length: {
+        min: most((one) => one.length.min),
+        max: Math.max(
+          end.max - start.min,
+          most((one) => one.length.max),
+        ),
+      },
+      lengthMs: most((one) => one.lengthMs),
+      why: mostFrequent(outages.map(({ why }) => why))!,
+      by: [...new Set(all.map(({ by }) => by))].sort(),
+    };
+  });
+}
+
 const none: readonly Outage[] = [];
 
 interface Gap {

@@ -24,6 +24,16 @@ export interface StreamHistory extends Outages {
   readonly isLost?: true;
   /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
+  /** For a probe with observers. The outages allow for `clockMs`; those in `own` are on the observer's clock. */
+  readonly by?: AskedBy & { readonly own: Outages };
+}
+
+export type AskedBy = NonNullable<EntryBodies["observations"]["by"]>;
+
+export interface ObserverHistory {
+  /** One for each start. */
+  readonly places: Omit<EntryBodies["observer"], "name">[];
+  readonly blind: Stall[];
 }
 
 export interface RequestHistory {
@@ -116,6 +126,8 @@ export interface History {
   /** For shadowed endpoints, in journal order. */
   readonly comparisons: readonly EntryBodies["shadow"][];
   readonly blind: readonly Stall[];
+  /** By name, without `here`. */
+  readonly observers: ReadonlyMap<string, ObserverHistory>;
   readonly milestones: readonly Milestone[];
   readonly notes: readonly Note[];
   readonly calls: EntryBodies["calls"] | null;

@@ -5,7 +5,7 @@ import { standsAt } from "../kinds/index.ts";
 import { spacingOf } from "../platform/index.ts";
 import { ObservationColumns, type Observation, type Stall } from "./observations.ts";
 import { findOutages, toldIn, type Outages, type Told } from "./outages.ts";
-import type { ProbeHistory, StreamHistory } from "./run-history.ts";
+import type { AskedBy, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { toleratedMs } from "./slo/finding.ts";
 import { findRequestOutages, readWindow, type ValuedWindow } from "./traffic/window.ts";
 
@@ -20,6 +20,7 @@ export interface StreamRead {
   indirect: boolean;
   delayMs: number;
   isLost: boolean;
+  by?: AskedBy;
 }
 
 export function emptyStream(): StreamRead {
@@ -75,29 +76,50 @@ export function probesOf(
       timeoutMs,
       ...(delayMs > 0 ? { delayMs } : {}),
       ...(name in walls ? { wall: name.slice(name.indexOf(" ") + 1) } : {}),
-      streams: streams.map(([stream, { observations, windows, members, told, indirect, isLost }]) => ({
-        name: stream,
-        observations,
-        ...(isLost ? { isLost } : {}),
-        ...(indirect ? { indirect } : {}),
-        // As long as etcd has a quorum, fewer than half of its members are silent.
-        ...delayedBy(
-          delayMs,
-          onlyWhatWasSeen(
-            windows.length > 0
-              ? ofRequests(windows)
-              : findOutages(observations, everyMs, {
-                  mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
-                  told,
-                  indirect,
-                }),
-            observations,
-            toleratedMs({ everyMs, timeoutMs }),
+      streams: streams.map(([stream, { observations, windows, members, told, indirect, isLost, by }]) =>
+        withClockOf(by, {
+          name: stream,
+          observations,
+          ...(isLost ? { isLost } : {}),
+          ...(indirect ? { indirect } : {}),
+          // As long as etcd has a quorum, fewer than half of its members are silent.
+          ...delayedBy(
+            delayMs,
+            onlyWhatWasSeen(
+              windows.length > 0
+                ? ofRequests(windows)
+                : findOutages(observations, everyMs, {
+                    mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
+                    told,
+                    indirect,
+                  }),
+              observations,
+              toleratedMs({ everyMs, timeoutMs }),
+            ),
           ),
-        ),
-      })),
+        }),
+      ),
     };
   });
+}
+
+/** An observer's clock may be off by `clockMs` at either end of an outage. */
+function withClockOf(by: AskedBy | undefined, stream: StreamHistory): StreamHistory {
+  if (!by) return stream;
+  const { clockMs } = by;
+  const { outages, silences } = stream;
+  const wider = ({ min, max }: Bar): Bar => ({ min: min - clockMs, max: max + clockMs });
+  return {
+    ...stream,
+    by: { ...by, own: { outages, silences } },
+    outages: outages.map(({ start, end, length, ...rest }) => ({
+      ...rest,
+      start: wider(start),
+      end: end && wider(end),
+      length: { min: Math.max(0, length.min - 2 * clockMs), max: length.max + 2 * clockMs },
+    })),
+    silences: silences.map(({ from, to }) => ({ from: from - clockMs, to: to + clockMs })),
+  };
 }
 
 /** What was reported may have begun, and ended, up to the delay earlier. However short it was, it did happen. */

@@ -90,6 +90,7 @@ function exitCodeOf(history: History, value: VerdictValue): ExitCode {
   const all = withResponses(history);
   if (all.some(isOpen) || ended?.outcome === "not-undone") return exitCodes.notUndone;
   if (ended?.outcome === "interrupted") return exitCodes.interrupted;
+  if (ended?.because?.code === "no-observers") return exitCodes.refused;
   // A failed injection stops the drill like a stop condition.
   const brokeOff = ended?.outcome === "failed" && all.some(({ failedMs }) => failedMs !== null);
   if (ended?.outcome === "aborted" || brokeOff) return exitCodes.aborted;

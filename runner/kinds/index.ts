@@ -64,6 +64,7 @@ export {
   jobRule,
   leasesOfNodes,
   nodeInventoryRules,
+  observerRules,
   ownNamespace,
   reachingRules,
 } from "./rbac.ts";

@@ -2,6 +2,7 @@ import { readdir } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, extname } from "node:path";
 import { stringify } from "yaml";
+import { observersNeed } from "../../scenarios/observers.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Needs } from "../platform/index.ts";
 import type { Fault } from "./fault.ts";
@@ -46,7 +47,8 @@ export function needsOf(
     ]),
   ];
   // A command may hit pods.
-  return { kubernetes: used.some((needs) => needs?.some((one) => one === "kubernetes" || one === "commands")) };
+  const isNamed = used.some((needs) => needs?.some((one) => one === "kubernetes" || one === "commands"));
+  return { kubernetes: isNamed || observersNeed(Object.values(specs.probes ?? {})).pods };
 }
 
 const require = createRequire(import.meta.url);

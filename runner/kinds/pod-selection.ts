@@ -15,7 +15,7 @@ import {
   type WatchedNode,
   type Workload,
 } from "../core/index.ts";
-import { wayLabels } from "../platform/index.ts";
+import { observerLabels, wayLabels } from "../platform/index.ts";
 import type { PlanContext } from "./fault.ts";
 import { pickFrom, requireTargets } from "./select.ts";
 
@@ -204,11 +204,11 @@ export const staysAnnotations = {
 };
 
 /**
- * Whether a pod is a run's watchdog, or one of our pods for reaching a node. No fault may hit it, and it may come and
+ * Whether a pod is a run's watchdog or observer, or our way onto a node. No fault may hit it, and it may come and
  * go between a plan and its run. A pod with unknown labels is not ours.
  */
 export function isOwnPod({ labels = {} }: { readonly labels?: Labels | undefined }): boolean {
-  return [watchdogLabels, wayLabels].some((own) => matchesPatterns(labels, own));
+  return [watchdogLabels, wayLabels, observerLabels].some((own) => matchesPatterns(labels, own));
 }
 
 /** Whether a fault on the target hits this node, for example because the target is its machine. */

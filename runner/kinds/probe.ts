@@ -54,6 +54,8 @@ export interface Turn {
 }
 
 export interface ProbeContext {
+  /** In an observer: the address of its node or machine. */
+  readonly hostAddress?: string;
   readonly world: World;
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
@@ -185,7 +187,7 @@ export interface Probe<P extends object = object> {
    */
   changes?(spec: P): string | undefined;
   /** Its etcd operations per second, if more than one per check; for the guard. */
-  etcdRate?(spec: P): number;
+  etcdRate?(spec: ProbeSpec & P, observers: number, members: number): number | undefined;
   /**
    * Checks that it can work as configured on the current platform, before anything is touched, so that `plan` refuses
    * what `run` would.
@@ -266,7 +268,13 @@ export function standsAt(spec: ProbeSpec): string | undefined {
   const { from, via, proxy } = spec as Standing;
   if (from === undefined) return undefined;
   const place =
-    from === "outside" ? "outside the platform" : "zone" in from ? `in zone ${from.zone}` : `on node ${from.node}`;
+    "observers" in spec && spec.observers
+      ? "at its observers"
+      : from === "outside"
+        ? "outside the platform"
+        : "zone" in from
+          ? `in zone ${from.zone}`
+          : `on node ${from.node}`;
   if (via === "node-local") return `${place}, through the node-local proxies`;
   return proxy === undefined ? place : `${place}, through the proxy ${proxy}`;
 }

@@ -71,3 +71,13 @@ export function inCluster(apiGroup: string, resources: readonly string[], verbs:
 
 /** To see whether a Job that lost a pod has given up. */
 export const jobRule: RbacRule = inNamespaces("batch", ["jobs"], ["get"]);
+
+/** For observers in pods. A Job's events are the only place that says why its pods can't be created. */
+export const observerRules = {
+  start: [
+    inNamespaces("batch", ["jobs"], ["create"]),
+    inNamespaces("", ["secrets", "pods/proxy"], ["create"]),
+    inNamespaces("", ["events"], ["list"]),
+  ],
+  remove: [inNamespaces("batch", ["jobs"], ["delete", "list"]), inNamespaces("", ["pods"], ["list"])],
+};

@@ -99,7 +99,7 @@ export interface Fingerprinted {
  * @returns `<seed>-<SHA-256>`
  */
 export function fingerprint({ scenario, environment, identity, plan, seed }: Fingerprinted): string {
-  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(essence), ...(plan.responses ? [plan.responses.map(essence)] : [])])}`;
+  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(essence), ...(plan.responses ? [plan.responses.map(essence)] : []), ...(plan.observers ?? [])])}`;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { observersNeed } from "../../scenarios/observers.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
@@ -416,7 +417,8 @@ function unknownFor(
 /** What a drill's probes do beyond reading, one phrase each: `probe pay sends POST requests`. */
 export function changesByProbes({ probes }: Pick<Scenario, "probes">, kinds: Kinds): string[] {
   return Object.entries(probes).flatMap(([name, spec]) => {
-    const change = kinds.probes[spec.kind]?.changes?.(spec);
+    const { pods, machines } = observersNeed([spec]);
+    const change = kinds.probes[spec.kind]?.changes?.(spec) ?? (pods || machines ? "starts observers" : undefined);
     return change === undefined ? [] : [`probe ${name} ${change}`];
   });
 }

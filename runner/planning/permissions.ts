@@ -1,3 +1,4 @@
+import { observersNeed } from "../../scenarios/observers.ts";
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
 import { wallsOf, type Environment, type EnvironmentPart } from "../environment/index.ts";
 import {
@@ -5,6 +6,7 @@ import {
   followingRules,
   jobRule,
   nodeInventoryRules,
+  observerRules,
   ownNamespace,
   reachingRules,
   type Kinds,
@@ -111,6 +113,15 @@ export function rightsOf(
           allowed,
         );
     }
+    const observers = observersNeed(Object.values(probes));
+    if (observers.pods || observers.machines) platforms.add("observers");
+    if (observers.machines) addReach();
+    if (observers.pods)
+      add(
+        { iam: [], rbac: [...clusterRules, ...observerRules.start, ...observerRules.remove] },
+        environment?.observers?.namespace,
+        [ownNamespace(environment)],
+      );
     for (const { kind, select, ...own } of Object.values({ ...probes, ...walls })) {
       const { permissions, needs = [], asks } = kinds.probes[kind]!;
       const { namespace } = own as { namespace?: unknown };
@@ -146,7 +157,9 @@ export function undoRightsOf(
     faults: actsOf(scenario).filter(({ kind }) => kinds.faults[kind]!.undo !== undefined),
     respond: [],
     probes: Object.fromEntries(
-      Object.entries(scenario.probes).filter(([, { kind }]) => kinds.probes[kind]!.undo !== undefined),
+      Object.entries(scenario.probes)
+        .filter(([, { kind }]) => kinds.probes[kind]!.undo !== undefined)
+        .map(([name, spec]) => [name, { ...spec, observers: undefined }]),
     ),
   }));
   const rights = rightsOf(left, kinds, {
@@ -159,6 +172,9 @@ export function undoRightsOf(
       { apiGroups: [apiGroup], resources: [resource], verbs, namespaced: true },
       namespace === undefined ? undefined : [namespace],
     );
+  if (observersNeed(scenarios.flatMap(({ probes }) => Object.values(probes))).pods)
+    for (const rule of observerRules.remove)
+      rules.add(rule, [environment?.observers?.namespace ?? ownNamespace(environment)]);
   if (environment?.kubernetes) addWatchdogRules(rules, environment);
   return { ...rights, rbac: rules.all() };
 }
@@ -170,7 +186,8 @@ export function haveUndo(scenarios: readonly Scenario[], kinds: Kinds): boolean 
 /** The sections that the drills need and the environment file lacks, one line each. */
 export function absentFrom(environment: Environment, rights: Pick<Rights, "platforms">): string[] {
   return absentParts(environment, rights).map(
-    (platform) => `the environment file has no section ${platform}, which this needs`,
+    (platform) =>
+      `the environment file has no section ${platform}${platform === "observers" ? " (such as observers: { namespace: firedrill })" : ""}, which this needs`,
   );
 }
 

@@ -29,6 +29,7 @@ import {
   type PlanContext,
 } from "../kinds/index.ts";
 import { actFor, membersByPod, type World } from "../platform/index.ts";
+import { placeObservers } from "./observers.ts";
 import { notToChoose } from "./target-policy.ts";
 import { ownZone } from "./affected-resources.ts";
 import { largestDraw, machineOf, zonesLost } from "./blast-radius.ts";
@@ -105,12 +106,14 @@ export async function makePlan({ scenario, world, kinds, inventory, seed, clock 
     );
   const quorum = quorumSum(faults.flatMap(takenAtOnce), inventory);
   const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
+  const observers = placeObservers(scenario, inventory, seed);
   return {
     faults,
     ...(responses.length > 0 && { responses }),
     zones,
     blastRadius: { ...reachOf(faults, inventory), etcdMembersDown },
     quorum,
+    ...(observers.length > 0 && { observers }),
   };
 }
 

@@ -35,6 +35,7 @@ import { longestDrillMs } from "./calendar.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf } from "./traffic.ts";
 import { changesByProbes, refusalsFor, tlsNotVerified } from "./guard.ts";
+import { observerRefusals, observersInWords, suitObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { makePlan, quorumSum, withZones } from "./plan.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
@@ -52,6 +53,8 @@ const doubtForMs = 700;
 
 /** A drill that is ready to run, as far as can be told without touching anything. */
 export interface Prepared {
+  /** Where its observers will run, and what they will send: one line each. */
+  readonly observing?: readonly string[];
   readonly identity: Identity;
   readonly inventory: Inventory;
   readonly plan: Plan;
@@ -102,6 +105,7 @@ export async function prepare(input: {
   };
   const { identity, inventory } = input.described ?? (await discoverPatiently(world, clock, needs));
   const plan = await patiently(world, clock, () => makePlan({ ...input, inventory }), { deadlineMs: planDeadlineMs });
+  suitObservers(scenario, plan, kinds);
   const planHash = fingerprint({ scenario, environment: world.environment, identity, plan, seed });
   const absent = absentFrom(world.environment, rightsOf([scenario], kinds, { environment: world.environment })).map(
     (line) => `${line}: add it there`,
@@ -139,11 +143,12 @@ export async function prepare(input: {
       approval,
       traffic: demandsOf(scenario, kinds),
       probeChanges: changesByProbes(scenario, kinds),
-      asksEtcd: etcdDemandsOf(scenario, kinds),
+      asksEtcd: etcdDemandsOf(scenario, kinds, plan),
       ownPlace: world.ownPlace,
       span,
     }),
     ...ofResponses,
+    ...observerRefusals(scenario, plan, world.environment, inventory),
   ];
   const warnings = [...vantageWarnings(scenario, plan), ...atEtcd.warnings, ...ofCredentials.warnings];
   const untried = untriedOf(plan, kinds, lacks);
@@ -153,6 +158,7 @@ export async function prepare(input: {
     plan,
     planHash,
     refusals,
+    ...(plan.observers && { observing: observersInWords(scenario, plan, world.environment, kinds) }),
     ...(untried.length > 0 ? { untried } : {}),
     ...(lacks.deniedBy.length > 0 ? { deniedBy: lacks.deniedBy } : {}),
     ...(warnings.length > 0 ? { warnings } : {}),

@@ -1,7 +1,7 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Load } from "../../scenarios/traffic.ts";
 import { formatRate } from "../../scenarios/values.ts";
-import { matchesPattern, time } from "../core/index.ts";
+import { matchesPattern, observersOf, time, type Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { Kinds, TrafficDemand } from "../kinds/index.ts";
 import { hostsOfRequest, type RequestSpec } from "../platform/index.ts";
@@ -128,9 +128,17 @@ export interface EtcdDemand {
   readonly perSecond: number;
 }
 
-export function etcdDemandsOf({ probes }: Pick<Scenario, "probes">, kinds: Kinds): EtcdDemand[] {
+export function etcdDemandsOf(
+  { probes }: Pick<Scenario, "probes">,
+  kinds: Kinds,
+  plan: Partial<Plan> = {},
+): EtcdDemand[] {
   return Object.entries(probes).flatMap(([name, spec]) => {
-    const perSecond = kinds.probes[spec.kind]?.etcdRate?.(spec);
+    const perSecond = kinds.probes[spec.kind]?.etcdRate?.(
+      spec,
+      observersOf(name, plan).length,
+      plan.quorum?.voters ?? 1,
+    );
     return perSecond === undefined ? [] : [{ who: `probe ${name}`, perSecond }];
   });
 }

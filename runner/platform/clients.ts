@@ -86,8 +86,19 @@ export function connect(
     }),
   );
   const patterns = client(async () => (await import("./patterns.ts")).openPatterns({ clock, note: notes.tell }));
+  const machines = client(
+    async () =>
+      (await import("./machines/client.ts")).connectMachines(part("reach"), {
+        variables,
+        clock,
+        connectSsm: ssm,
+        connectKubernetes: kubernetes,
+      }),
+    firstClosers,
+  );
   return {
     environment,
+    version,
     mask,
     ownPlace,
     variables,
@@ -118,15 +129,14 @@ export function connect(
     pods: client(async () =>
       (await import("./kubernetes/pod-probing.ts")).connectPods({ kubernetes, userAgent, clock }),
     ),
-    machines: client(
-      async () =>
-        (await import("./machines/client.ts")).connectMachines(part("reach"), {
-          variables,
-          clock,
-          connectSsm: ssm,
-          connectKubernetes: kubernetes,
-        }),
-      firstClosers,
+    machines,
+    observers: client(async () =>
+      (await import("./observers/client.ts")).connectObservers(part("observers"), {
+        clock,
+        namespace: environment.kubernetes?.namespaces?.[0] ?? "default",
+        kubernetes,
+        machines,
+      }),
     ),
     commands: client(async () => {
       part("commands");

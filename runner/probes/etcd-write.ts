@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { observersSchema } from "../../scenarios/observers.ts";
 import { duration } from "../../scenarios/schema.ts";
 import { slackMs } from "../core/index.ts";
 import { defineProbe, type ProbeContext, type ProbeStream } from "../kinds/index.ts";
@@ -6,6 +7,8 @@ import type { EtcdFleet } from "../platform/index.ts";
 import { throughAnyMember } from "./shared/etcd/any-member.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "./shared/etcd/keys.ts";
 import { majorityProspect, refusalProspect } from "./shared/prospects.ts";
+
+const defaults = { everyMs: 100, timeoutMs: 1000 };
 
 export default defineProbe<{ hedge?: number | undefined; via: "any" | "each" }>({
   summary: "checks that a quorum of etcd acknowledges a small write",
@@ -22,11 +25,15 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each" }>(
       .describe(
         "With `via: any`: how long to wait for a member before also trying the next. By default, all are tried as soon as an answer takes longer than usual",
       ),
+    observers: observersSchema,
   }),
   selects: [],
   permissions: { iam: [] },
   needs: ["etcd"],
-  defaults: { everyMs: 100, timeoutMs: 1000 },
+  defaults,
+  // Unlike an HTTP probe's rate, the interval isn't shared: it decides how exact each observer is.
+  etcdRate: ({ every = defaults.everyMs, via }, observers, members) =>
+    observers > 0 ? (observers * (via === "each" ? members : 1) * 1_000) / every : undefined,
 
   foresee: (_spec, foresight) => refusalProspect(foresight) ?? majorityProspect(foresight, true),
 

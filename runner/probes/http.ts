@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { observersSchema, placesOf } from "../../scenarios/observers.ts";
 import { goesThroughProxy, notThroughProxy, requestSchema, requestShape } from "../../scenarios/traffic.ts";
 import { percentage, rate } from "../../scenarios/values.ts";
 import { ExpectedError, type Answer } from "../core/index.ts";
@@ -10,15 +11,20 @@ import { requireRequests } from "./shared/counts.ts";
 
 const schema = z.strictObject({
   ...requestShape,
-  rate: rate.prefault("10/s").describe("The request rate, such as `50/s` or `30/m`; at least one request per `every`"),
+  rate: rate
+    .prefault("10/s")
+    .describe(
+      "The request rate, such as `50/s` or `30/m`, shared by its observers; at least one request per `every` for each",
+    ),
   badAbove: percentage.prefault("0%").describe("The share of failed requests above which a window is bad"),
   via: z
     .enum(["direct", "node-local"])
     .default("direct")
     .describe(
-      "`node-local` sends through the proxy on each selected node, as a service there would. If a node is lost, another one takes over its requests",
+      "`node-local` sends through the proxy on each selected node, as a service there would. If a node is lost, another one takes over its requests. Observers use their own node",
     ),
   proxyPort: z.int().min(1).max(65_535).default(4140).describe("The port of the proxies, with `via: node-local`"),
+  observers: observersSchema,
   from: vantageSchema
     .default("outside")
     .describe(
@@ -36,8 +42,8 @@ export default defineProbe<Spec>({
   schema,
   selects: ["names", "labels", "zone", "notZone"],
   permissions: { iam: [] },
-  asks: ({ via }) =>
-    via === "node-local"
+  asks: ({ via, observers }) =>
+    via === "node-local" && !observers
       ? { needs: ["kubernetes"], permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])] } }
       : {},
   traffic: (spec) => ({
@@ -50,7 +56,7 @@ export default defineProbe<Spec>({
   suits(spec, { name, inventory }) {
     check(spec, name);
     const nodes =
-      spec.via === "node-local" && inventory.kubernetes
+      spec.via === "node-local" && !spec.observers && inventory.kubernetes
         ? matchingNodes(inventory.kubernetes.nodes, spec.select ?? {}, name).length
         : 1;
     share(spec, nodes, name);
@@ -62,10 +68,12 @@ export default defineProbe<Spec>({
     const shape = requestSchema.keyof().options;
     const request = Object.fromEntries(shape.map((key) => [key, spec[key]])) as z.output<typeof requestSchema>;
     const through = (proxy: string | undefined): Sender => http.sender({ ...request, proxy });
+    const { hostAddress = "localhost" } = context;
+    const ownProxy = `${hostAddress.includes(":") ? `[${hostAddress}]` : hostAddress}:${spec.proxyPort}`;
     const senders =
-      spec.via === "node-local"
+      spec.via === "node-local" && !spec.observers
         ? await nodeSenders({ ...spec, through }, context)
-        : [{ name: context.name, sender: through(spec.proxy) }];
+        : [{ name: context.name, sender: through(spec.via === "node-local" ? ownProxy : spec.proxy) }];
     const perSecond = share(spec, senders.length, context.name);
     const answerOf = (window: RequestWindow): Answer => valueOfWindow(window, spec.badAbove);
     return { streams: [], requests: senders.map((each) => ({ ...each, perSecond, answerOf })), close: async () => {} };
@@ -83,7 +91,12 @@ function share(
   return perSecond;
 }
 
-function check({ url, via, proxy, select }: Spec & { select?: object | undefined }, name: string): void {
+function check(spec: Spec & { select?: object | undefined }, name: string): void {
+  const { url, via, proxy, select, observers } = spec;
+  if (via === "node-local" && observers && (select !== undefined || placesOf(spec).includes("here")))
+    throw new ExpectedError(
+      `probe ${name}: with via: node-local, each observer uses the proxy of its own node; remove ${select ? "select" : "here from observers"}`,
+    );
   const proxied = via === "node-local" || proxy !== undefined;
   if (proxied && !goesThroughProxy(url))
     throw new ExpectedError(`probe ${name}: ${notThroughProxy}; use http, or remove via and proxy`);

@@ -17,7 +17,7 @@ import {
 } from "../journal/index.ts";
 import { needsOf, type Kinds } from "../kinds/index.ts";
 import { askAws, awsRefusals, isPassing, KubernetesFailure, pauseAfter, type World } from "../platform/index.ts";
-import { arrivesWithinMs, undoFault, type Undone } from "../undoing/index.ts";
+import { arrivesWithinMs, observersLeftover, undoFault, type Undone } from "../undoing/index.ts";
 
 /** A fault whose undo record was written, but whose undo was never verified. */
 export interface OpenFault {
@@ -35,7 +35,7 @@ export interface OpenFault {
   readonly tried?: { readonly at: string; readonly said: string };
 }
 
-/** Something harmless that a probe left on the platform: its own keys. */
+/** Something harmless that probes left on the platform: their own keys, or their observers. */
 export interface Leftover {
   readonly id: string;
   readonly kind: string;
@@ -278,7 +278,8 @@ export async function deleteLeftovers(input: RecoverInput): Promise<string[]> {
     input,
     { probes: Object.fromEntries(leftovers.map((leftover) => [leftover.id, leftover])) },
     async (journal, undo) => {
-      for (const leftover of leftovers) {
+      // Observers first: they may still be writing a probe's keys.
+      for (const leftover of leftovers.toReversed()) {
         const cleaned = await undo("probe", leftover);
         journal.append("probe.cleaned", {
           probe: leftover.id,
@@ -310,7 +311,8 @@ async function goingOn(
   recordChanges(world, journal);
   try {
     await work(journal, async (of, { id, kind: name, record }, cutShortMs) => {
-      const kind = of === "fault" ? kinds.faults[name] : kinds.probes[name];
+      const kind =
+        of === "fault" ? kinds.faults[name] : { ...kinds.probes, [observersLeftover.kind]: observersLeftover }[name];
       if (!kind)
         return {
           verified: false,

@@ -1,6 +1,7 @@
 /** What a fault needs to be undone, even without a journal: ownership tags, finding them again, and the undo itself. */
 export { denial, deniedOnAws, whyNotToReach } from "./denied.ts";
 export { awsCommand, etcdctl, kubectl, outputOf } from "./by-hand.ts";
+export { leftObservers, observersLeftover } from "./observers.ts";
 export {
   alreadyAnnotated,
   alreadyHit,

@@ -16,11 +16,14 @@ const folder = join(import.meta.dirname, "../../scenarios/catalogue");
 /** It records all of etcd's answers: too much for thousands of lives. */
 const talkative = "etcd-consistency";
 
+/** Without the drills that have observers: simulated pods run no programs, and `observers.ts` simulates those. */
 export const catalogue: ReadonlyMap<string, CatalogueDrill> = new Map(
-  readdirSync(folder).map((file): [string, CatalogueDrill] => [
-    basename(file, ".yaml"),
-    parse(readFileSync(join(folder, file), "utf8")) as CatalogueDrill,
-  ]),
+  readdirSync(folder)
+    .map((file): [string, CatalogueDrill] => [
+      basename(file, ".yaml"),
+      parse(readFileSync(join(folder, file), "utf8")) as CatalogueDrill,
+    ])
+    .filter(([, { probes }]) => !Object.values(probes).some((probe) => "observers" in probe)),
 );
 
 /** Removes the probes that record histories, and their SLOs. */

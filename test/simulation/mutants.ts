@@ -1,3 +1,5 @@
+import { registerHooks } from "node:module";
+
 /** A deliberate bug in the engine, which the simulation must find. */
 export interface Mutant {
   readonly name: string;
@@ -7,6 +9,29 @@ export interface Mutant {
   readonly code: string;
   readonly instead: string;
 }
+
+/** Mistakes in merging what observers saw, which `observers.ts` must find. */
+export const mergingMutants: readonly Mutant[] = [
+  {
+    name: "an observer's clock is taken to be right",
+    file: "runner/execution/observers/follow.ts",
+    code: "input.take(batch, known.offset.errorMs);",
+    instead: "input.take(batch, 0);",
+  },
+  {
+    name: "an observer that stops is left out",
+    file: "runner/judging/observers.ts",
+    code: "if (wanted === undefined) return allowingForClocks(probe,",
+    instead:
+      "if (wanted === undefined) return allowingForClocks({ ...probe, streams: probe.streams.filter((one) => uncovered(one, probe, windowOf(history)).length === 0) },",
+  },
+  {
+    name: "a batch that is handed over twice counts twice",
+    file: "runner/execution/observers/follow.ts",
+    code: "if (batch.n <= known.after) continue;",
+    instead: "",
+  },
+];
 
 export const mutants: readonly Mutant[] = [
   {
@@ -368,4 +393,14 @@ function howeverFormatted(code: string): RegExp {
   return new RegExp(
     characters.map((each) => `${")]}".includes(each) ? ",?\\s*" : ""}${each.replace(/\W/, "\\$&")}`).join("\\s*"),
   );
+}
+
+/** Modules that are imported from now on have the mutant in them. */
+export function plant(mutant: Mutant): void {
+  registerHooks({
+    load(url, context, nextLoad) {
+      const loaded = nextLoad(url, context);
+      return url.endsWith(`/${mutant.file}`) ? { ...loaded, source: mutated(String(loaded.source), mutant) } : loaded;
+    },
+  });
 }

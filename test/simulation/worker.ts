@@ -1,8 +1,7 @@
-import { registerHooks } from "node:module";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Violation } from "./invariants.ts";
 import type { DrawnLife } from "./life.ts";
-import { mutants, mutated } from "./mutants.ts";
+import { mutants, plant } from "./mutants.ts";
 import { countingRuns, countRuns } from "./runs-through.ts";
 
 export interface Passed {
@@ -19,14 +18,7 @@ export interface Passed {
 Error.stackTraceLimit = 0;
 
 const mutant = mutants.find(({ name }) => name === workerData);
-if (mutant) {
-  registerHooks({
-    load(url, context, nextLoad) {
-      const loaded = nextLoad(url, context);
-      return url.endsWith(`/${mutant.file}`) ? { ...loaded, source: mutated(String(loaded.source), mutant) } : loaded;
-    },
-  });
-}
+if (mutant) plant(mutant);
 
 // Imported only now, so that the engine is loaded with the mutant in it.
 const { loadKinds } = await import("../../runner/kinds/kinds.ts");

@@ -12,6 +12,8 @@ export interface OpenLoopOptions {
   /** Counted from when a request was sent. */
   readonly timeoutMs: number;
   readonly clock: Clock;
+  /** The share of the requests to send, from 0 to 1; all by default. Unless it is 0, every window gets one. */
+  readonly share?: (() => number) | undefined;
   /** Takes each window once all of its requests are settled; a later one may come first. */
   record(window: RequestWindow): void;
   /** The harness stalled, and skipped the requests that were due. */
@@ -56,16 +58,30 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   let current = new OpenWindow(startAtMs, startAtMs + windowMs);
   open.add(current);
   let next = 0;
+  let owed = 0;
   let sentMs = startAtMs;
   let sentBeforeMs = startAtMs;
   let stopped = false;
   let takeBackTick = clock.schedule(startAtMs + arrivals(0), onTick);
   let takeBackDeadline: (() => void) | undefined;
 
+  function isSkipped(dueMs: number): boolean {
+    const share = options.share?.() ?? 1;
+    owed += share;
+    if (share === 0 || (owed < 1 && dueMs < current.toMs)) return true;
+    owed = Math.max(-1, owed - 1);
+    return false;
+  }
+
   function onTick(): void {
     let blindFromMs: number | undefined;
     let dueMs = startAtMs + arrivals(next);
     for (let nowMs = clock.now(); dueMs <= nowMs + togetherMs; nowMs = clock.now()) {
+      if (isSkipped(dueMs)) {
+        next += 1;
+        dueMs = startAtMs + arrivals(next);
+        continue;
+      }
       const lateMs = nowMs - dueMs;
       // A request that is sent early counts from then.
       const fromMs = Math.min(dueMs, nowMs);

@@ -45,14 +45,16 @@ const outage = z
   })
   .describe("From the last good answer before it to the first one after");
 
+const segments = list(z.object({ ...stretch, value: z.enum(["good", "bad", "unknown"]), why: recorded })).describe(
+  "Its answers over time, with equal neighbours joined",
+);
+
 const stream = z.object({
   name: text,
   good: number.describe("Answers; for a probe that counts requests, requests"),
   bad: number,
   unknown: number,
-  segments: list(z.object({ ...stretch, value: z.enum(["good", "bad", "unknown"]), why: recorded })).describe(
-    "Its answers over time, with equal neighbours joined",
-  ),
+  segments,
   outages: list(outage),
   latency: list(latencySlice).describe("Of good answers, in slices of at least one second"),
   requests: z
@@ -68,6 +70,21 @@ export const probeSchema = z.object({
   stands: text.optional().describe("Where a probe sends its requests from"),
   streams: list(stream),
 });
+
+const asked = { probe: text, target: text.describe("The probe's stream, such as one member of etcd") };
+const observer = z.object({
+  name: text,
+  zone: text.optional(),
+  node: text.optional(),
+  hitBy: text.optional().describe("A fault that hit its own node or machine"),
+  restarts: number,
+  clockMs: number.describe("How far its clock may have been off; the error bars include that"),
+  saw: list(
+    z.object({ ...asked, segments, outages: list(outage), unknownMs: number.describe("From the first fault on") }),
+  ),
+});
+const sharedOutage = outage.extend({ ...asked, by: list(text).describe("The observers that saw it") });
+export const observersSchema = z.object({ all: list(observer), outages: list(sharedOutage) });
 
 export const loadSchema = z.object({
   load: text,
@@ -103,6 +120,8 @@ export const lifeSchema = z.object({
 
 export type JudgedProbe = z.output<typeof probeSchema>;
 export type JudgedStream = z.output<typeof stream>;
+export type JudgedObserver = z.output<typeof observer>;
+export type SharedOutage = z.output<typeof sharedOutage>;
 export type Outage = z.output<typeof outage>;
 export type LatencySlice = z.output<typeof latencySlice>;
 export type RequestSlice = z.output<typeof requestSlice>;

@@ -126,6 +126,7 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     took: bar,
     reported: bar,
   }),
+  fact("clock", "The verdict depends on an observer's clock, which may be off by `clockMs`", { clockMs: number }),
   fact("no-history", "The probe recorded no complete history"),
   fact("checked", "What the consistency checks found", { found: list(findingBasisSchema) }),
   fact("counterexample", "What is impossible about the history", { violation: violationSchema }),

@@ -113,9 +113,18 @@ function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
     unknown += requestsIn(stream, window).unknown;
     const { whole, cut } = windowsIn(stream.requests, window);
     const early = [...inFlightAt(stream.requests, window), ...cut.filter(({ fromMs }) => fromMs < 0)];
-    for (const one of whole) if (one.latencies !== undefined) latencies.add(one.latencies, one.lateMs);
-    for (const one of [...whole, ...early]) if (one.latencies !== undefined) wider.add(one.latencies, one.lateMs);
+    for (const [sum, windows] of [
+      [latencies, whole],
+      [wider, early],
+    ] as const) {
+      const timed = windows.filter((one) => one.latencies !== undefined);
+      sum.add(
+        timed.map((one) => one.latencies!),
+        timed.reduce((most, one) => Math.max(most, one.lateMs), 0),
+      );
+    }
   }
+  wider.addAll(latencies);
   const { count: good, lateMs } = latencies;
   if (good === 0) return undefined;
   const all = good + unknown;

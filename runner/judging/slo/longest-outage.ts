@@ -1,7 +1,7 @@
 import type { Bar } from "../../core/index.ts";
 import type { Gap, Measure, SloBasis } from "../facts/slo.ts";
 import type { Outage, VerdictValue } from "../judged-run.ts";
-import type { Silence } from "../outages.ts";
+import { sharedOutages, type Silence } from "../outages.ts";
 import { stalledMs } from "../observations.ts";
 import type { ProbeHistory, StreamHistory } from "../run-history.ts";
 import {
@@ -34,7 +34,13 @@ export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Fin
   if (!worst || !worst.isKnown) return noData(worst && probe.streams.length > 1 ? worst.stream.name : probe.name);
 
   const { outage, length, bestMs, verdict, stream, gap } = worst;
-  const all = countOutages(measured.flatMap(({ outages }) => outages));
+  const all = countOutages(
+    [...Map.groupBy(measured, (one) => one.stream.by?.target).entries()].flatMap(([target, some]) =>
+      target === undefined
+        ? some.flatMap(({ outages }) => outages)
+        : sharedOutages(some.flatMap((one) => one.outages.map((seen) => ({ outage: seen, by: one.stream.name })))),
+    ),
+  );
   const measure: Measure = { code: "outage", length, bestMs };
   const base = { verdict, measure, used: usedOf(bestMs, limit), times: [timeOf("longest outage", length, bestMs)] };
   if (outage && verdict !== "inconclusive") {

@@ -80,7 +80,12 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
 const measured = new WeakMap<ProbeHistory, Map<string, ProbeRecovered | null>>();
 
 function measureAll(probe: ProbeHistory, since: Since, stableForMs: number): ProbeRecovered | null {
-  const found = probe.streams.map((stream) => measure(stream, probe, since, stableForMs));
+  const found = probe.streams.map((stream) => {
+    const one = measure(stream.by ? { ...stream, ...stream.by.own } : stream, probe, since, stableForMs);
+    if (!stream.by || !one?.wasBad) return one;
+    const { clockMs } = stream.by;
+    return { ...one, at: { min: Math.max(since.fromMs, one.at.min - clockMs), max: one.at.max + clockMs } };
+  });
   if (found.every((one) => one === null)) return null;
   // A stream without data may never have recovered.
   const noData: Recovered = {

@@ -1,4 +1,5 @@
-import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type JsHistogram } from "hdr-histogram-js";
+import { inflateSync } from "node:zlib";
+import { build, encodeIntoCompressedBase64, type JsHistogram } from "hdr-histogram-js";
 import { ExpectedError, messageOf, type Bar, type LatencySummary } from "../../core/index.ts";
 import { failedIn, failuresOf, spacingOf, type Compared, type RequestWindow } from "../../platform/index.ts";
 import type { JudgedLoad, JudgedStream, LatencySlice, RequestSlice } from "../judged-run.ts";
@@ -49,14 +50,26 @@ export class Latencies {
   }
 
   /** @param encoded as {@link LatencyEncoder.encode} writes it */
-  add(encoded: string, lateMs = 0): void {
-    this.#histogram.add(decoded(encoded));
+  add(encoded: string | readonly string[], lateMs = 0): void {
+    const histogram = this.#histogram;
+    counts.fill(0);
+    const end = [encoded].flat().reduce((most, one) => Math.max(most, addCounts(one)), 0);
+    for (let index = 0; index < end; index += 1)
+      if (counts[index]! > 0)
+        histogram.recordValueWithCount(
+          histogram.highestEquivalentValue(histogram.valueFromIndex(index)),
+          counts[index]!,
+        );
     this.lateMs = Math.max(this.lateMs, lateMs);
   }
 
   addAll(other: Latencies): void {
     this.#histogram.add(other.#histogram);
     this.lateMs = Math.max(this.lateMs, other.lateMs);
+  }
+
+  encoded(): string {
+    return encodeIntoCompressedBase64(this.#histogram);
   }
 
   reset(): void {
@@ -98,10 +111,30 @@ export class Latencies {
   }
 }
 
-/** Unpacking is too slow for the journal's schema to do it a second time. */
-function decoded(encoded: string): JsHistogram {
+const headerBytes = 40;
+/** By bucket, for {@link Latencies.add}. */
+const counts = new Float64Array(24 * 1_024);
+
+/**
+ * The library's decoder builds a whole histogram for each, which is too slow for a fleet of observers; so is checking
+ * them in the journal's schema.
+ *
+ * @returns the index after its last bucket
+ */
+function addCounts(encoded: string): number {
   try {
-    return decodeFromCompressedBase64(encoded, 32, false) as JsHistogram;
+    const bytes = inflateSync(Buffer.from(encoded, "base64").subarray(8));
+    // Variable-length integers with the sign in the lowest bit; a negative one skips that many empty buckets.
+    let index = 0;
+    for (let at = headerBytes; at < bytes.length;) {
+      let value = bytes[at]! & 127;
+      for (let weight = 128; bytes[at++]! > 127; weight *= 128) value += (bytes[at]! & 127) * weight;
+      if (value & 1) index += (value + 1) / 2;
+      else counts[index++]! += value / 2;
+    }
+    if (bytes.readUInt32BE(4) !== bytes.length - headerBytes || bytes.readUInt32BE(12) !== 3 || index > counts.length)
+      throw new Error("it is not a histogram of up to an hour with three digits");
+    return index;
   } catch (error) {
     throw new ExpectedError(
       `the journal is damaged: the latencies "${encoded.slice(0, 40)}" can't be unpacked (${messageOf(error)})`,
@@ -113,7 +146,7 @@ function decoded(encoded: string): JsHistogram {
 
 export function latenciesIn(windows: readonly { readonly latencies?: string }[]): Latencies {
   const all = new Latencies();
-  for (const { latencies } of windows) if (latencies !== undefined) all.add(latencies);
+  all.add(windows.flatMap(({ latencies }) => latencies ?? []));
   return all;
 }
 
@@ -157,7 +190,7 @@ export function requestsOverTime({ windows, spacingMs }: RequestHistory): Reques
     multipleOf(windowMs, Math.max(wholeMs / most.slices, fewestRequests * spacingMs)),
   ).map((part): RequestSlice => {
     own.reset();
-    for (const { latencies } of part) if (latencies !== undefined) own.add(latencies);
+    own.add(part.flatMap(({ latencies }) => latencies ?? []));
     whole.addAll(own);
     const slice = sliceOf(part, own);
     const index = Math.floor(slice.atMs / coarseMs);

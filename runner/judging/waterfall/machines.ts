@@ -253,7 +253,9 @@ function firstWrite(begun: Bar, input: WaterfallInput): Step[] {
 }
 
 function writesOf({ probes }: WaterfallInput): StreamHistory | undefined {
-  return probes.find(({ kind }) => kind === "etcd-write")?.streams[0];
+  const streams = probes.find(({ kind }) => kind === "etcd-write")?.streams ?? [];
+  // An observer that was itself hit says little about etcd.
+  return streams.find(({ by }) => by?.observer === "here") ?? streams[0];
 }
 
 /** An outage belongs to the fault when it was under way once that had taken effect, or began within a second after. */

@@ -79,11 +79,17 @@ function hostsOf({ name, address = name, addresses = [] }: Instance): string[] {
   return [address, ...addresses.filter((one) => /^[\d.]+$|:/.test(one))];
 }
 
+/** EC2 gives the pods of a node single addresses, or prefixes of sixteen. */
+function addressesIn(range: string): string[] {
+  const [, first, last] = /^(.+\.)(\d+)\/28$/.exec(range) ?? [];
+  return first === undefined ? [range] : Array.from({ length: 16 }, (_, index) => `${first}${Number(last) + index}`);
+}
+
 /** Prints the addresses at which a machine can be reached, one per line. */
 const tellsAddresses = `ip -o addr show up 2>/dev/null | sed -n '/ scope host/d; s/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address: \\1/p'`;
 
 /**
- * The addresses of peers, including those that no API reports: the environment file lists a machine by one address, so
+ * The addresses of peers, including those of their pods, and those that no API reports: the environment file lists a machine by one address, so
  * it is asked for the rest. Addresses that the targets or other machines also have, such as that of a container bridge,
  * are left out. A machine that doesn't answer keeps only its listed address.
  */
@@ -94,7 +100,13 @@ export async function withOtherAddresses(
 ): Promise<string[]> {
   const isPeer = (machine: Instance): boolean => hostsOf(machine).some((host) => hosts.includes(host));
   const asked = listedMachines(world.environment).filter(isPeer);
-  if (asked.length === 0) return [...hosts];
+  const known = [
+    ...hosts,
+    ...machinesIn(inventory)
+      .instances.filter(isPeer)
+      .flatMap(({ secondary = [] }) => secondary.flatMap(addressesIn)),
+  ];
+  if (asked.length === 0) return known;
   const client = await world.machines();
   const addressesOf = async (machines: readonly Instance[]): Promise<string[]> => {
     const all = machines.map(async (machine) => {
@@ -114,7 +126,7 @@ export async function withOtherAddresses(
     addressesOf(others.filter(({ id }) => targets.some((target) => target.id === id))),
   ]);
   const spared = new Set([...own, ...others.flatMap(hostsOf)]);
-  return [...new Set([...hosts, ...theirs.filter((address) => !spared.has(address))])];
+  return [...new Set([...known, ...theirs.filter((address) => !spared.has(address))])];
 }
 
 export function othersThan(targets: readonly Target[], { inventory }: PlanContext): string[] {

@@ -1,0 +1,201 @@
+import type { Answer, Clock } from "../core/index.ts";
+import { letterOf, type EntryBodies, type Journal, type RawObservation, type RawRequests } from "../journal/index.ts";
+import { rawWindow } from "../judging/index.ts";
+import type { OpenProbe, ProbeStream, Turn } from "../kinds/index.ts";
+import type { RequestWindow } from "../platform/index.ts";
+import { startStream, StreamState } from "./ask-repeatedly.ts";
+import { arrivalsAt, startOpenLoop } from "./traffic/open-loop.ts";
+
+const flushEveryMs = 250;
+const mostTurnsASecond = 20;
+
+export interface OpenedProbe {
+  readonly name: string;
+  readonly kind: string;
+  readonly probe: OpenProbe;
+  readonly everyMs: number;
+  readonly timeoutMs: number;
+  /** It belongs to the environment, not to the drill. */
+  readonly isWall: boolean;
+}
+
+interface Asking {
+  readonly journal: Pick<Journal, "append" | "runTime">;
+  readonly clock: Clock;
+  blind(fromMs: number, toMs: number): void;
+  /** The share of the requests to send; all by default. */
+  readonly share?: (() => number) | undefined;
+}
+
+/** One of a probe's observers, which take turns. */
+export interface Part {
+  readonly observer: string;
+  readonly turn: number;
+  readonly of: number;
+}
+
+export const streamOf = (target: string, { observer }: Pick<Part, "observer">): string => `${target}/${observer}`;
+
+/** Returns a function that starts to ask a probe and to record its answers, here or in an observer. */
+export function asker(asking: Asking) {
+  const { journal, clock, blind, share } = asking;
+  let phase = 0;
+  return (opened: OpenedProbe, part?: Part): { readonly states: readonly StreamState[]; stop(): Promise<void> } => {
+    const { name, probe, everyMs, timeoutMs, isWall } = opened;
+    const { turn = 0, of = 1 } = part ?? {};
+    // All observers' windows begin at the same times, so that they can be merged.
+    const gridMs = (): number => clock.now() + (part ? everyMs - (journal.runTime(clock.now()) % everyMs) : 0);
+    const recording = (target: string, stream?: ProbeStream) => {
+      const state = new StreamState(name, part ? streamOf(target, part) : target, {
+        ...opened,
+        delayMs: stream?.delayMs,
+      });
+      const by = part && { observer: part.observer, target, clockMs: 0 };
+      return { state, recorder: recordTo(asking, state, by, stream) };
+    };
+    const questions = probe.streams.map((stream) => {
+      const { state, recorder } = recording(stream.name, stream);
+      // Spread streams over the interval, or those with the same pace would all ask at once and wait for each other.
+      const startAtMs = gridMs() + (isWall ? 0 : everyMs * ((phase++ * 0.381_966 + turn / of) % 1));
+      // The drill didn't ask for walls to be checked, so their connections must not pile up on a slow platform.
+      const limit = isWall && { mostInFlight: 1 };
+      const running = startStream({ stream, everyMs, timeoutMs, clock, startAtMs, blind, ...limit, ...recorder });
+      return { state, recorder, running, unfollow: stream.follow?.(recorder.turned) };
+    });
+    const requests = (probe.requests ?? []).map(({ name: target, sender, perSecond, answerOf }) => {
+      const { state, recorder } = recording(target);
+      const together = arrivalsAt(perSecond);
+      const running = startOpenLoop({
+        sender,
+        arrivals: (n) => together(n * of + turn),
+        share,
+        startAtMs: gridMs(),
+        windowMs: everyMs,
+        timeoutMs,
+        clock,
+        record: (window) => recorder.counted(window, answerOf(window)),
+        blind(fromMs, toMs) {
+          // The window with the unsent requests is recorded later. The run must not end as steady before that.
+          state.restart();
+          blind(fromMs, toMs);
+        },
+      });
+      return { state, recorder, running, unfollow: undefined };
+    });
+    const all = [...questions, ...requests];
+    return {
+      states: all.map(({ state }) => state),
+      async stop() {
+        for (const { unfollow, running, recorder } of all.toReversed()) {
+          unfollow?.();
+          await running.stop();
+          recorder.finish();
+        }
+      },
+    };
+  };
+}
+
+export function hundredths(value: number): number {
+  return Math.round(value * 100) / 100;
+}
+
+function recordTo(
+  { journal, clock }: Asking,
+  state: StreamState,
+  by: EntryBodies["observations"]["by"],
+  { indirect, delayMs }: Pick<ProbeStream, "indirect" | "delayMs"> = {},
+) {
+  let raw: RawObservation[] = [];
+  let takeBack: (() => void) | undefined;
+  const flush = (): void => {
+    takeBack = undefined;
+    if (raw.length > 0)
+      journal.append("observations", {
+        probe: state.probe,
+        stream: state.name,
+        ...(indirect ? { indirect } : {}),
+        ...(delayMs ? { delayMs } : {}),
+        ...(by && { by }),
+        raw,
+      });
+    raw = [];
+  };
+  const write = (
+    startMs: number,
+    endMs: number,
+    { value, why, detail: told, forGood }: Answer,
+    requests?: RawRequests,
+  ): void => {
+    const detail = forGood ? { ...told, forGood } : told;
+    const observation: RawObservation = [journal.runTime(startMs), journal.runTime(endMs), letterOf[value]];
+    if (why !== undefined || detail !== undefined || requests) observation.push(why ?? "");
+    if (detail !== undefined || requests) observation.push(detail ?? {});
+    if (requests) observation.push(requests);
+    raw.push(observation);
+    takeBack ??= clock.schedule(clock.now() + flushEveryMs, flush);
+  };
+  let askedMs = -Infinity;
+  let turnsUntilMs = -Infinity;
+  let turns = 0;
+  return {
+    record(startMs: number, endMs: number, answer: Answer): void {
+      state.observe(startMs, endMs, answer.value, answer.why ?? "", answer.forGood);
+      askedMs = Math.max(askedMs, startMs);
+      write(startMs, endMs, answer);
+    },
+    counted(window: RequestWindow, answer: Answer): void {
+      state.observe(
+        window.bad && answer.value === "bad" ? window.bad.firstMs : window.fromMs,
+        window.endMs,
+        answer.value,
+        answer.why ?? "",
+      );
+      write(
+        window.fromMs,
+        window.endMs,
+        answer,
+        rawWindow(window, (ms) => journal.runTime(ms)),
+      );
+    },
+    /** As two observations, at the edges of the interval in which it happened. */
+    turned({ was, notYetMs, is, seenMs, sureMs = seenMs }: Turn): void {
+      state.observe(seenMs, seenMs, is.value, is.why ?? "");
+      if (seenMs >= turnsUntilMs) [turnsUntilMs, turns] = [seenMs + 1_000, 0];
+      turns += 1;
+      // Flapping already shows in the answers: the journal must not grow with it.
+      if (turns > mostTurnsASecond) return;
+      write(notYetMs, notYetMs, was);
+      // Answers given in between were just as stale.
+      write(
+        seenMs,
+        seenMs,
+        askedMs > notYetMs
+          ? {
+              ...is,
+              detail: { ...is.detail, sinceMs: hundredths(seenMs - notYetMs), surelyMs: hundredths(seenMs - sureMs) },
+            }
+          : is,
+      );
+    },
+    finish(): void {
+      takeBack?.();
+      flush();
+    },
+  };
+}
+
+/** Every stream reports a stall of the process: what one has already recorded is left out. */
+export function recordBlindness(
+  journal: Asking["journal"],
+  stalled: (ms: number) => void,
+): (fromMs: number, toMs: number) => void {
+  let toldUntilMs = -Infinity;
+  return (fromMs, toMs) => {
+    if (toMs <= toldUntilMs) return;
+    const sinceMs = Math.max(fromMs, toldUntilMs);
+    journal.append("blind", { from: journal.runTime(sinceMs), to: journal.runTime(toMs) });
+    stalled(toMs - sinceMs);
+    toldUntilMs = toMs;
+  };
+}

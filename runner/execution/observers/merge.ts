@@ -1,0 +1,76 @@
+import { mostObserversApart, type Clock } from "../../core/index.ts";
+import { valueOf, type EntryBodies, type Journal, type RawRequests } from "../../journal/index.ts";
+import { Latencies } from "../../judging/index.ts";
+import type { StreamState } from "../ask-repeatedly.ts";
+import type { Batch } from "./protocol.ts";
+
+type Observations = EntryBodies["observations"];
+
+/** One stream of one observer. */
+export interface Expected {
+  readonly state: StreamState;
+  readonly target: string;
+  readonly everyMs: number;
+  /** How many observers its probe has. */
+  readonly of: number;
+}
+
+export interface Merging {
+  /** @param streams the observer's own, by name: it can't speak for others */
+  take(observer: string, streams: ReadonlyMap<string, Expected>, batch: Batch, clockMs: number): void;
+  flush(): void;
+}
+
+const flushEveryMs = 1_000;
+
+/**
+ * Brings what observers hand over into the journal and into the run's live state. Latencies would be most of a large
+ * fleet's journal, so those of one window are added up, and recorded with the first observer's.
+ */
+export function merging(journal: Pick<Journal, "append" | "runTime">, clock: Clock): Merging {
+  const originMs = clock.now() - journal.runTime(clock.now());
+  let held: Observations[] = [];
+  const pools = new Map<string, { readonly first: RawRequests; readonly all: string[] }>();
+  const sum = new Latencies();
+  let takeBack: (() => void) | undefined;
+
+  const flush = (): void => {
+    takeBack?.();
+    takeBack = undefined;
+    for (const { first, all } of pools.values()) {
+      sum.reset();
+      sum.add(all);
+      first.hdr = sum.encoded();
+    }
+    for (const body of held) journal.append("observations", body);
+    held = [];
+    pools.clear();
+  };
+  const pool = (key: string, requests: RawRequests): void => {
+    if (requests.hdr === undefined) return;
+    const { first, all } = pools.get(key) ?? { first: requests, all: [] };
+    pools.set(key, { first, all });
+    all.push(requests.hdr);
+    delete requests.hdr;
+    if (requests.late !== undefined) first.late = Math.max(first.late ?? 0, requests.late);
+  };
+
+  return {
+    flush,
+    take(observer, streams, { type, body }, clockMs) {
+      if (type === "blind") return journal.append("blind", { from: body.from, to: body.to, observer });
+      const { state, target, everyMs, of } = streams.get(body.stream) ?? {};
+      if (!state) throw new Error(`it sent answers of ${body.stream}, which it wasn't to ask`);
+      const { raw } = body;
+      for (const [start, end, letter, why = "", , requests] of raw) {
+        const startMs = (letter === "b" ? requests?.bad?.[0] : undefined) ?? start;
+        state.observe(startMs + originMs, end + originMs, valueOf[letter], why);
+        if (requests && of! > mostObserversApart) pool(`${Math.round(requests.to / everyMs!)} ${target!}`, requests);
+      }
+      const entry = { probe: state.probe, stream: state.name, by: { observer, target: target!, clockMs }, raw };
+      if (of! <= mostObserversApart) return journal.append("observations", entry);
+      held.push(entry);
+      takeBack ??= clock.schedule(clock.now() + flushEveryMs, flush);
+    },
+  };
+}

@@ -1,0 +1,95 @@
+import { messageOf, type Clock } from "../../core/index.ts";
+import type { Journal } from "../../journal/index.ts";
+import type { OpenProbe } from "../../kinds/index.ts";
+import { asker, recordBlindness } from "../ask-probe.ts";
+import { aloneAfterMs, type Batch, type Begin, type Call, type Handover, type Orders } from "./protocol.ts";
+
+export interface ObserverInput {
+  readonly orders: Pick<Orders, "probes" | "lastsMs">;
+  readonly clock: Clock;
+  readonly boot: string;
+  open(probe: string): Promise<OpenProbe>;
+  /** Called at the run's deadline. */
+  exit(): void;
+}
+
+const lookEveryMs = 1_000;
+
+/** Asks probes as firedrill itself would, and keeps the answers until firedrill has them. */
+export function observer({ orders, clock, boot, open, exit }: ObserverInput): (call: Call) => Promise<Handover> {
+  const kept: Batch[] = [];
+  const stops: (() => Promise<void>)[] = [];
+  let [count, share, calledMs] = [0, 1, clock.now()];
+  let begun: Promise<void> | undefined;
+  let ended: Promise<void> | undefined;
+  let failure: string | undefined;
+  let keepRunning = clock.schedule(clock.now() + orders.lastsMs, exit);
+
+  /** What isn't sent for lack of contact is recorded as unknown. */
+  const rationed = (): (() => boolean) => {
+    let lookedMs = -Infinity;
+    return () => {
+      const nowMs = clock.now();
+      if (nowMs - calledMs > aloneAfterMs && nowMs - lookedMs < lookEveryMs) return false;
+      lookedMs = nowMs;
+      return true;
+    };
+  };
+  const obedient = ({ streams, requests = [], close }: OpenProbe): OpenProbe => ({
+    close,
+    streams: streams.map((stream) => {
+      const may = rationed();
+      const unasked = { value: "unknown", why: "not asked, for lack of contact" } as const;
+      return { ...stream, ask: (signal, tell) => (may() ? stream.ask(signal, tell) : Promise.resolve(unasked)) };
+    }),
+    requests: requests.map(({ sender, ...stream }) => {
+      const may = rationed();
+      const send: typeof sender.send = (done) => (may() ? sender.send(done) : (done("unknown"), () => {}));
+      return { ...stream, sender: { send, close: () => sender.close() } };
+    }),
+  });
+
+  const begin = async ({ offsetMs, untilMs, parts }: Begin): Promise<void> => {
+    keepRunning();
+    keepRunning = clock.schedule(untilMs - offsetMs, exit);
+    const journal: Pick<Journal, "append" | "runTime"> = {
+      runTime: (ms) => Math.round((ms + offsetMs) * 1_000) / 1_000,
+      append: (type, body) => void kept.push({ n: (count += 1), type, body } as Batch),
+    };
+    const ask = asker({ journal, clock, blind: recordBlindness(journal, () => {}), share: () => share });
+    const opened = await Promise.all(
+      Object.entries(orders.probes).map(async ([name, { kind, every: everyMs, timeout: timeoutMs }]) => ({
+        name,
+        kind,
+        everyMs,
+        timeoutMs,
+        isWall: false,
+        probe: obedient(await open(name)),
+      })),
+    );
+    for (const one of opened) stops.push(ask(one, parts[one.name]).stop);
+  };
+
+  return async (call) => {
+    const nowMs = clock.now();
+    if (call.boot === boot) {
+      [calledMs, share] = [nowMs, call.share];
+      kept.splice(0, kept.findLastIndex(({ n }) => n <= call.after) + 1);
+      if (call.begin && !ended)
+        begun ??= begin(call.begin).catch((error: unknown) => void (failure = messageOf(error)));
+      if (call.end)
+        await (ended ??= Promise.resolve(begun).then(
+          async () => void (await Promise.all(stops.map((stop) => stop()))),
+        ));
+    }
+    const batches: Batch[] = [];
+    let bytes = 0;
+    for (const batch of kept) {
+      bytes += JSON.stringify(batch).length;
+      if (bytes > call.mostBytes && batches.length > 0) break;
+      batches.push(batch);
+    }
+    const hasMore = batches.length < kept.length;
+    return { kind: "Handover", boot, nowMs, hasBegun: begun !== undefined, failure, batches, hasMore };
+  };
+}

@@ -1,0 +1,65 @@
+import type { ProbeSpec } from "../../../scenarios/schema.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { EntryBodies } from "../../journal/index.ts";
+import type { Part } from "../ask-probe.ts";
+
+// firedrill calls, and the observer answers: it needs no way to firedrill, and no credentials for one.
+
+export const ordersFile = "orders.json";
+
+/** Without a call for this long, an observer stops its load and only looks once a second. */
+export const aloneAfterMs = 10_000;
+
+/** What all observers of a group find in their folder. */
+export interface Orders {
+  readonly run: { readonly id: string; readonly drill: string };
+  readonly version: string;
+  /** Anybody in the cluster may be able to reach an observer's port. */
+  readonly token: string;
+  readonly lastsMs: number;
+  /** Only what these probes need. Its files are in the same folder. */
+  readonly environment: Pick<Environment, "name" | "traffic" | "etcd">;
+  readonly probes: Readonly<Record<string, ProbeSpec & { readonly every: number; readonly timeout: number }>>;
+}
+
+export interface Call {
+  readonly token: string;
+  /** The process that the rest is meant for; a replacement ignores it. */
+  readonly boot: string;
+  readonly begin?: Begin | undefined;
+  /** The last batch that has arrived. */
+  readonly after: number;
+  readonly mostBytes: number;
+  /** The share of its requests to send. */
+  readonly share: number;
+  readonly end: boolean;
+}
+
+export interface Begin {
+  /** From its own clock to the run's. */
+  readonly offsetMs: number;
+  /** The run's deadline, on the run's clock. */
+  readonly untilMs: number;
+  readonly parts: Readonly<Record<string, Part>>;
+}
+
+/** Entries for the journal, with times on the run's clock as far as the observer knows it. */
+export type Batch = { readonly n: number } & (
+  | { readonly type: "observations"; readonly body: EntryBodies["observations"] }
+  | { readonly type: "blind"; readonly body: EntryBodies["blind"] }
+);
+
+export interface Handover {
+  /** As every answer of the API server, through which it may pass. */
+  readonly kind: "Handover";
+  /** Different for each process. */
+  readonly boot: string;
+  /** Its own clock when the call arrived. */
+  readonly nowMs: number;
+  readonly hasBegun: boolean;
+  /** Why it couldn't begin. */
+  readonly failure?: string | undefined;
+  /** The oldest that haven't been acknowledged. */
+  readonly batches: readonly Batch[];
+  readonly hasMore: boolean;
+}

@@ -1,0 +1,177 @@
+import { randomBytes } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import type { Scenario } from "../../../scenarios/schema.ts";
+import { fewAtOnce, messageOf, observersOf, type Clock, type ObserverGroup, type Plan } from "../../core/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { Journal, JournalWords, RunNote } from "../../journal/index.ts";
+import type { Kinds } from "../../kinds/index.ts";
+import { longestDrillMs } from "../../planning/index.ts";
+import type { ObserverLine, World } from "../../platform/index.ts";
+import { observersLeftover, undoWithinMs } from "../../undoing/index.ts";
+import { streamOf, type OpenedProbe } from "../ask-probe.ts";
+import { StreamState } from "../ask-repeatedly.ts";
+import { noteFact, Stop } from "../record.ts";
+import { follow, type Followed } from "./follow.ts";
+import { merging, type Expected } from "./merge.ts";
+import { ordersFile, type Orders } from "./protocol.ts";
+
+export interface ObserversInput {
+  readonly scenario: Scenario;
+  readonly plan: Plan;
+  readonly world: World;
+  readonly kinds: Kinds;
+  readonly journal: Journal;
+  readonly words: JournalWords;
+  readonly clock: Clock;
+  readonly run: Orders["run"];
+  /** The drill's probes, as opened here. */
+  readonly opened: readonly OpenedProbe[];
+  readonly share?: () => number;
+  readonly stopping?: AbortSignal;
+}
+
+/** Time to start, on top of the drill's own. */
+const startsWithinMs = 120_000;
+/** More notes about single observers would drown the report; its map shows all of them. */
+const mostNotes = 20;
+
+/**
+ * Starts the observers of a plan, and waits until each has begun to ask.
+ *
+ * @param stoppers gets what ends them, before the first is started
+ * @throws Stop when one can't be started
+ */
+export async function startObservers(input: ObserversInput, stoppers: (() => Promise<void>)[]): Promise<StreamState[]> {
+  const { scenario, plan, world, journal, clock, run, opened, stopping: signal = new AbortController().signal } = input;
+  const groups = plan.observers!.filter((group) => group.in !== "here");
+  const count = groups.reduce((sum, { names }) => sum + names.length, 0);
+  // At most 333 calls a second, and several within the time after which an observer is alone.
+  const everyMs = Math.max(500, 3 * count);
+  const { startWithin = startsWithinMs } = world.environment.observers!;
+  const lastsMs = startWithin + longestDrillMs(scenario, plan.faults) + (scenario.recovery.undoTimeout ?? undoWithinMs);
+  const untilMs = journal.runTime(clock.now() + lastsMs);
+  const token = randomBytes(32).toString("hex");
+  const merged = merging(journal, clock);
+  const followed: Followed[] = [];
+  const states: StreamState[] = [];
+  let notes = 0;
+  const note = (fact: RunNote): void => void ((notes += 1) <= mostNotes && noteFact(input, fact));
+
+  const client = await world.observers();
+  const where = {
+    pods: groups.some((group) => group.in === "pods"),
+    machines: groups.flatMap((group) => (group.in === "machine" ? [group.machine] : [])),
+    until: new Date(clock.wall() + lastsMs).toISOString(),
+  };
+  const { id: probe, kind } = observersLeftover;
+  journal.append("probe.leaves", { probe, kind, says: "observers", undo: where });
+  await journal.commit();
+  stoppers.push(async () => {
+    await Promise.all(followed.map((one) => one.end()));
+    merged.flush();
+    try {
+      await client.remove(run.id, where);
+      journal.append("probe.cleaned", { probe, verified: true, said: "removed" });
+    } catch (error) {
+      journal.append("probe.cleaned", { probe, verified: false, said: messageOf(error) });
+      noteFact(input, { code: "observers-left", why: messageOf(error) });
+    }
+  });
+
+  const turns = new Map(opened.map(({ name }) => [name, observersOf(name, plan)]));
+  const followOne = (observer: string, line: ObserverLine, probes: readonly OpenedProbe[]): Followed => {
+    const streams = new Map<string, Expected>();
+    for (const one of probes)
+      for (const { name: target } of [...one.probe.streams, ...(one.probe.requests ?? [])]) {
+        const pace = { ...one, handoverMs: 2 * everyMs + one.everyMs + line.deadlineMs / 2 };
+        const state = new StreamState(one.name, streamOf(target, { observer }), pace);
+        streams.set(state.name, { state, target, everyMs: one.everyMs, of: turns.get(one.name)!.length });
+        states.push(state);
+        // So that the judge misses a stream of which nothing arrives.
+        journal.append("observations", {
+          probe: one.name,
+          stream: state.name,
+          by: { observer, target, clockMs: 0 },
+          raw: [],
+        });
+      }
+    const parts = probes.map(({ name }) => {
+      const all = turns.get(name)!;
+      return [name, { observer, turn: all.indexOf(observer), of: all.length }] as const;
+    });
+    let starts = 0;
+    return follow({
+      line,
+      token,
+      begin: { untilMs, parts: Object.fromEntries(parts) },
+      everyMs,
+      clock,
+      runTime: (ms) => journal.runTime(ms),
+      share: input.share ?? (() => 1),
+      take: (batch, clockMs) => merged.take(observer, streams, batch, clockMs),
+      begun() {
+        journal.append("observer", { name: observer, ...line.place() });
+        if ((starts += 1) > 1) note({ code: "observer-replaced", name: observer });
+      },
+      silent(why) {
+        if (why === undefined) return note({ code: "observer-back", name: observer });
+        note({ code: "observer-silent", name: observer, why });
+        for (const { state } of streams.values()) state.observe(clock.now(), clock.now(), "unknown", why);
+      },
+    });
+  };
+
+  try {
+    const started: [ObserverGroup, readonly OpenedProbe[], readonly ObserverLine[]][] = [];
+    const [failure] = await fewAtOnce(groups, 16, async (group) => {
+      const probes = opened.filter(({ name }) => group.probes.includes(name));
+      const files = await filesFor(probes, { run, token, lastsMs }, input);
+      started.push([
+        group,
+        probes,
+        await client.start(group, { run: run.id, environment: world.environment.name, files, lastsMs, signal }),
+      ]);
+    });
+    if (failure !== undefined) throw new Error(messageOf(failure), { cause: failure });
+    for (const [{ names }, probes, lines] of started.sort(
+      ([a], [b]) => groups.indexOf(a as never) - groups.indexOf(b as never),
+    ))
+      for (const [index, line] of lines.entries()) followed.push(followOne(names[index]!, line, probes));
+    const stopped = new Promise((_, reject) => signal.addEventListener("abort", reject, { once: true }));
+    await Promise.race([Promise.all(followed.map(({ begun }) => begun)), stopped]);
+    return states;
+  } catch (error) {
+    signal.throwIfAborted();
+    throw new Stop("failed", { code: "no-observers", why: messageOf(error) }, input.words);
+  }
+}
+
+/** The orders for these probes, and the certificates that they name: nothing else of the environment leaves here. */
+async function filesFor(
+  probes: readonly OpenedProbe[],
+  orders: Pick<Orders, "run" | "token" | "lastsMs">,
+  { scenario, kinds, world }: ObserversInput,
+): Promise<Record<string, string>> {
+  const files: Record<string, string> = {};
+  const along = async (name: string, path: string | undefined): Promise<string | undefined> => {
+    if (path === undefined) return undefined;
+    files[name] = await readFile(path, "utf8");
+    return name;
+  };
+  const { name, traffic, etcd } = world.environment;
+  const used = probes.map(({ kind }) => kinds.probes[kind]!);
+  const environment: Orders["environment"] = { name };
+  if (traffic && used.some((kind) => kind.traffic))
+    environment.traffic = { ...traffic, ca: await along("ca.pem", traffic.ca) };
+  if (etcd && used.some(({ needs }) => needs?.includes("etcd"))) {
+    const tls: NonNullable<Environment["etcd"]>["tls"] = etcd.tls && {};
+    for (const key of tls ? (["ca", "cert", "key"] as const) : [])
+      tls![key] = await along(`etcd-${key}.pem`, etcd.tls![key]);
+    environment.etcd = { ...etcd, tls };
+  }
+  const specs = probes.map(
+    (one) => [one.name, { ...scenario.probes[one.name]!, every: one.everyMs, timeout: one.timeoutMs }] as const,
+  );
+  const all: Orders = { ...orders, version: world.version, environment, probes: Object.fromEntries(specs) };
+  return { ...files, [ordersFile]: JSON.stringify(all) };
+}

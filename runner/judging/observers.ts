@@ -1,0 +1,99 @@
+import type { Bar } from "../core/index.ts";
+import type { JudgedObserver, SharedOutage } from "./facts/run.ts";
+import type { Outage, SloFacts } from "./judged-run.ts";
+import { segmentsOf } from "./lanes.ts";
+import { joined, type Stall } from "./observations.ts";
+import { sharedOutages } from "./outages.ts";
+import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
+import { outagesIn, rank, uncovered, undecided, unheardOf, windowOf, type Window } from "./slo/finding.ts";
+
+type Judge = (window: Window | null, probe: ProbeHistory, blind: readonly Stall[]) => SloFacts;
+
+/** Judges an SLO on all of a probe's observers together or, if it says for how many it has to hold, on each. */
+export function byObservers(
+  { observers: wanted }: SloFacts["slo"],
+  probe: ProbeHistory,
+  part: Window | null,
+  history: History,
+  judge: Judge,
+): SloFacts {
+  if (wanted === undefined) return allowingForClocks(probe, part, history, judge);
+  const each = [...Map.groupBy(probe.streams, ({ by }) => by!.observer)]
+    .map(([observer, streams]) => ({ observer, slo: allowingForClocks({ ...probe, streams }, part, history, judge) }))
+    .sort((a, b) => rank[a.slo.verdict] - rank[b.slo.verdict] || (a.slo.used ?? 0) - (b.slo.used ?? 0));
+  const of = each.length;
+  const needed = wanted === "all" ? of : wanted === "any" ? 1 : Math.ceil((of * Number.parseFloat(wanted)) / 100);
+  // It holds for enough of them exactly if it holds for this one.
+  const { observer, slo } = each[needed - 1]!;
+  return { ...slo, among: { observer, needed, of, held: each.filter((one) => one.slo.verdict === "held").length } };
+}
+
+/** On an observer's clock, the SLO's part of the run may be a little longer or shorter. The verdict must not care. */
+function allowingForClocks(probe: ProbeHistory, part: Window | null, history: History, judge: Judge): SloFacts {
+  const observers = [...new Set(probe.streams.map(({ by }) => by!.observer))];
+  const blind = joined(
+    observers.flatMap((name) => (name === "here" ? history.blind : (history.observers.get(name)?.blind ?? []))),
+  );
+  const found = judge(part, probe, blind);
+  const clockMs = probe.streams.reduce((most, { by }) => Math.max(most, by!.clockMs), 0);
+  if (!part || found.verdict === "inconclusive") return found;
+  const [unheard] = unheardOf(probe, part);
+  if (found.verdict === "held" && unheard !== undefined)
+    return { ...found, ...undecided(found.measure, { code: "no-data", stream: unheard }) };
+  if (clockMs === 0) return found;
+  const { toMs: endMs } = windowOf(history);
+  const wider = { fromMs: part.fromMs - clockMs, toMs: Math.min(part.toMs + clockMs, endMs) };
+  // Before the first fault all was good, and after the run nothing counts.
+  const narrower = {
+    fromMs: part.fromMs === 0 ? 0 : part.fromMs + clockMs,
+    toMs: part.toMs === endMs ? endMs : part.toMs - clockMs,
+  };
+  const others = [wider, narrower].map((window) => judge(window, probe, blind));
+  if (others.some(({ verdict }) => verdict !== found.verdict))
+    return { ...found, ...undecided(found.measure, { code: "clock", clockMs }) };
+  const { measure } = found;
+  if (measure.code !== "share") return found;
+  const bars = [found, ...others].flatMap((one): Bar[] => (one.measure.code === "share" ? [one.measure.share] : []));
+  const share = { min: Math.min(...bars.map(({ min }) => min)), max: Math.max(...bars.map(({ max }) => max)) };
+  return { ...found, measure: { ...measure, share } };
+}
+
+/** Who saw what; undefined if no probe has observers. */
+export function judgedObservers(history: History): { all: JudgedObserver[]; outages: SharedOutage[] } | undefined {
+  const asked = history.probes.flatMap((probe) =>
+    probe.streams.flatMap((stream) => (stream.by ? [{ probe, stream }] : [])),
+  );
+  if (asked.length === 0) return undefined;
+  const window = windowOf(history);
+  const all = [...Map.groupBy(asked, ({ stream }) => stream.by!.observer)].map(([name, own]): JudgedObserver => {
+    const { places = [] } = history.observers.get(name) ?? {};
+    const hitBy = history.faults.find(({ targets }) =>
+      targets.some(({ kind, id, name: called }) =>
+        places.some(({ node, machine }) => (kind === "node" ? called === node : kind === "instance" && id === machine)),
+      ),
+    );
+    const { zone, node } = places[0] ?? {};
+    return {
+      name,
+      ...(zone !== undefined && { zone }),
+      ...(node !== undefined && { node }),
+      ...(hitBy && { hitBy: hitBy.id }),
+      restarts: Math.max(0, places.length - 1),
+      clockMs: Math.max(...own.map(({ stream }) => stream.by!.clockMs)),
+      saw: own.map(({ probe, stream }) => ({
+        probe: probe.name,
+        target: stream.by!.target,
+        segments: segmentsOf(stream.observations, probe.everyMs),
+        outages: stream.outages,
+        unknownMs: uncovered(stream, probe, window).reduce((sum, { from, to }) => sum + to - from, 0),
+      })),
+    };
+  });
+  const outages = [...Map.groupBy(asked, ({ stream }) => stream.by!.target)].flatMap(([target, own]) => {
+    const certain = (stream: StreamHistory): Outage[] =>
+      outagesIn(stream, window).filter(({ length }) => length.min > 0);
+    const seen = own.flatMap(({ stream }) => certain(stream).map((outage) => ({ outage, by: stream.by!.observer })));
+    return sharedOutages(seen).map((outage) => ({ ...outage, probe: own[0]!.probe.name, target }));
+  });
+  return { all, outages };
+}

@@ -1,0 +1,170 @@
+import { placesOf, type Place } from "../../scenarios/observers.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { formatRate } from "../../scenarios/values.ts";
+import {
+  count,
+  ExpectedError,
+  listed,
+  mostObserversApart,
+  NothingSelected,
+  observersOf,
+  seeded,
+  seedFor,
+  shortName,
+  type Inventory,
+  type ObserverGroup,
+  type Plan,
+} from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import {
+  describeSelect,
+  machinesIn,
+  matchInstances,
+  observerRules,
+  ownNamespace,
+  pickFrom,
+  targetOf,
+  whatIsThere,
+  type Kinds,
+} from "../kinds/index.ts";
+import { targetPolicyRefusals } from "./target-policy.ts";
+
+/**
+ * Where the observers of a drill's probes will run. Probes that name the same place share its observers.
+ *
+ * @throws NothingSelected when a place doesn't exist
+ */
+export function placeObservers({ probes }: Scenario, inventory: Inventory, seed: number): ObserverGroup[] {
+  const groups = new Map<string, ObserverGroup>();
+  let pods = 0;
+  for (const [probe, spec] of Object.entries(probes)) {
+    const join = (key: string, make: () => ObserverGroup): void => {
+      const group = groups.get(key) ?? make();
+      groups.set(key, { ...group, probes: [...new Set([...group.probes, probe])] });
+    };
+    for (const place of placesOf(spec)) {
+      if (place === "here") join(place, () => ({ in: "here", names: [place], probes: [] }));
+      else if (place === "each-zone" || "zone" in place)
+        for (const zone of zonesOf(place, probe, inventory))
+          join(`zone ${zone}`, () => ({ in: "pods", zone, names: [zone], probes: [] }));
+      else if ("pods" in place)
+        join(`pods ${place.pods}`, () => ({
+          in: "pods",
+          names: Array.from({ length: place.pods }, () => `pod-${(pods += 1)}`),
+          probes: [],
+        }));
+      else for (const group of machinesOf(place, probe, inventory, seed)) join(group.machine.id, () => group);
+    }
+  }
+  return [...groups.values()];
+}
+
+function zonesOf(place: "each-zone" | { zone: string }, probe: string, { kubernetes }: Inventory): string[] {
+  // The guard says that the environment lacks Kubernetes.
+  if (!kubernetes) return [];
+  const zones = [...new Set(kubernetes.nodes.map(({ zone }) => zone))].filter((zone) => zone !== "").sort();
+  if (zones.length === 0)
+    throw new NothingSelected(
+      `probe ${probe}: no node has the label topology.kubernetes.io/zone; give observers: { pods: 3 } instead`,
+    );
+  if (place === "each-zone") return zones;
+  if (zones.includes(place.zone)) return [place.zone];
+  throw new NothingSelected(`probe ${probe}: no node is in zone ${place.zone}; there are nodes in ${listed(zones)}`);
+}
+
+function machinesOf(
+  { machines: select }: Extract<Place, { machines: object }>,
+  probe: string,
+  inventory: Inventory,
+  seed: number,
+) {
+  const { instances } = machinesIn(inventory);
+  const rng = seeded(seedFor(seed, `observers ${describeSelect(select)}`));
+  const found = pickFrom(matchInstances({ instances }, select), select.pick ?? "all", rng);
+  if (found.length === 0)
+    throw new NothingSelected(
+      `probe ${probe}: observers ${describeSelect(select)} matches no machine; ${whatIsThere(select, inventory)}`,
+    );
+  return found.map(({ id, name, address, zone }) => {
+    // The machines of a group share their name.
+    const isShared = instances.some((other) => other.id !== id && shortName(other.name) === shortName(name));
+    const names = [isShared ? `${shortName(name)}-${id}` : shortName(name)];
+    return { in: "machine", names, probes: [], zone, machine: { id, name, address } } as const;
+  });
+}
+
+/** @throws ExpectedError when a probe or an SLO can't work with that many observers */
+export function suitObservers({ probes, slos }: Scenario, plan: Plan, kinds: Kinds): void {
+  for (const [name, spec] of Object.entries(probes)) {
+    const { length } = observersOf(name, plan);
+    const kind = kinds.probes[spec.kind]!;
+    const each = (kind.traffic?.(spec).perSecond ?? Infinity) / length;
+    const everyMs = spec.every ?? kind.defaults.everyMs;
+    if (each * everyMs < 1_000)
+      throw new ExpectedError(
+        `probe ${name}: its rate is shared by ${length} observers, and ${formatRate(each)} is less than one request every ${everyMs}ms; set every to ${Math.ceil(1_000 / each)}ms or more, or raise the rate`,
+      );
+    const apart = slos.find(({ probe, latency, observers }) => probe === name && latency && observers);
+    if (apart && length > mostObserversApart)
+      throw new ExpectedError(
+        `SLO “${apart.name}”: the latencies of more than ${mostObserversApart} observers are only recorded together; remove its observers`,
+      );
+  }
+}
+
+/** Why observers must not run on these machines. */
+export function observerRefusals(
+  { probes }: Scenario,
+  { observers = [] }: Plan,
+  environment: Environment,
+  inventory: Inventory,
+): string[] {
+  const { etcd, reach } = environment;
+  const groups = observers.filter((group) => group.in === "machine");
+  const machines = machinesIn(inventory).instances.filter(({ id }) => groups.some(({ machine }) => machine.id === id));
+  if (machines.length === 0) return [];
+  const targets = machines.map((machine) => targetOf(machine, inventory));
+  const work = { id: "observers", kind: "observers", when: "", says: "", undo: null, objections: [], targets };
+  const asksEtcd = groups.some((group) => group.probes.some((name) => probes[name]!.kind === "etcd-write"));
+  return [
+    ...targetPolicyRefusals(work, environment, inventory, "observers would run on"),
+    ...(reach?.ssm && asksEtcd && (etcd?.password ?? etcd?.tls?.key) !== undefined
+      ? [
+          "observers on machines would need etcd's credentials, and Systems Manager stores every command that it runs; use pods or ssh",
+        ]
+      : []),
+  ];
+}
+
+/** For the plan: where the observers will run, what they will send in all, and the rights that this takes. */
+export function observersInWords({ probes }: Scenario, plan: Plan, environment: Environment, kinds: Kinds): string[] {
+  const { observers: groups = [], faults } = plan;
+  const namespace = environment.observers?.namespace ?? ownNamespace(environment);
+  const targets = faults.flatMap((fault) => fault.targets);
+  const places = groups.map((group) => {
+    const { names } = group;
+    if (group.in === "here") return "here: firedrill itself";
+    const isHit = targets.some((one) =>
+      group.in === "machine" ? one.id === group.machine.id : one.kind !== "pod" && one.zone === group.zone,
+    );
+    const hit = isHit ? ", which may be hit itself" : "";
+    if (group.in === "machine") return `${names[0]}: a process on ${group.machine.name}${hit}`;
+    return group.zone === undefined
+      ? `${[...new Set([names[0], names.at(-1)])].join(" to ")}: ${count(names.length, "pod")} in namespace ${namespace}, spread over zones and nodes`
+      : `${group.zone}: a pod in namespace ${namespace}${hit}`;
+  });
+  const sent = Object.entries(probes).flatMap(([name, spec]) => {
+    const { length } = observersOf(name, plan);
+    const kind = kinds.probes[spec.kind]!;
+    const perSecond = kind.traffic?.(spec).perSecond ?? kind.etcdRate?.(spec, length, plan.quorum?.voters ?? 1) ?? 0;
+    return length === 0 ? [] : [`probe ${name}: ${formatRate(perSecond)} in all, from ${count(length, "observer")}`];
+  });
+  const rights = [...observerRules.start, ...observerRules.remove].flatMap(
+    ({ verbs, resources }) => `${verbs.join(", ")} ${resources.join(", ")}`,
+  );
+  return [
+    ...places,
+    ...sent,
+    ...(groups.some((group) => group.in === "pods") ? [`needs in namespace ${namespace}: ${rights.join("; ")}`] : []),
+  ];
+}

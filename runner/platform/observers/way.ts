@@ -1,0 +1,42 @@
+import { createHash } from "node:crypto";
+
+export const observerLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "observer" };
+
+/** The kubelet's port: firewalls that shield pods from the control plane, as on EKS and GKE, leave it open. */
+export const observerPort = 10_250;
+export const programFile = "observer.cjs";
+
+/** Names a run's Jobs and folders. */
+export const keyOf = (run: string): string => createHash("sha256").update(run).digest("hex").slice(0, 12);
+
+/** What a group of observers is started with. */
+export interface Delivery {
+  readonly run: string;
+  /** Another environment may use the same namespace. */
+  readonly environment: string;
+  /** The contents of its folder, by file name. */
+  readonly files: Readonly<Record<string, string>>;
+  /** They end by themselves after this time. */
+  readonly lastsMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** The way to one observer, and to whichever replaces it. */
+export interface ObserverLine {
+  /** Sends a request and returns the answer, both as JSON. */
+  call(request: object, signal: AbortSignal): Promise<unknown>;
+  /** Where the one that was last called runs. */
+  place(): { readonly zone?: string; readonly node?: string; readonly machine?: string };
+  /** How long a call may take, and how many bytes its answer may have. */
+  readonly deadlineMs: number;
+  readonly mostBytes: number;
+}
+
+/** The pods of a run that are still in the cluster. */
+export interface LeftObservers {
+  readonly run: string;
+  readonly environment: string;
+  readonly namespace: string;
+  /** When Kubernetes ends them, in UTC. */
+  readonly until: string;
+}

@@ -1,0 +1,31 @@
+name: zones-split
+title: Cut two zones off from each other, but not from the third
+why: >-
+  When the link between two zones fails, everything still looks fine from the third, and from outside. Only an observer in each
+  zone can tell whether its clients find their way around the gap.
+tags: [etcd, kubernetes, zone, network, gray]
+
+parameters:
+  zone: { default: eu-west-1b, description: the zone whose machines drop the packets }
+  other: { default: eu-west-1c, description: the zone that it is cut off from }
+  heals-after: { default: 15s, description: how long the two are apart }
+
+probes:
+  writes: { kind: etcd-write, every: 100ms, timeout: 1s, observers: each-zone }
+  members: { kind: etcd-write, via: each, every: 1s, timeout: 1s, observers: each-zone }
+
+baseline: { for: 3s }
+
+faults:
+  - { id: split, kind: network-cut, at: 0s, for: $heals-after, select: { zone: $zone }, peers: { zone: $other } }
+
+slos:
+  # Broken under one-zone-endpoint, which goes unnoticed without observers.
+  - { name: every zone can write again within 10 s, probe: writes, longestOutage: 10s }
+  - { name: every zone reaches every member again, probe: members, recoversWithin: 1m }
+
+limits: { zones: 1, instances: 9, nodes: 3, etcdMembersDown: 3, quorumLoss: refuse }
+recovery: { timeout: 5m, stableFor: 3s }
+
+failsWhen:
+  - { sabotage: one-zone-endpoint, slo: every zone can write again within 10 s, because: "eu-west-1b couldn't write to etcd" }

@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { labEnvironmentFile, labSabotage } from "../../lab/index.ts";
+import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
+import { expectExit, root, startFiredrill } from "../e2e/firedrill.ts";
+import { waiter } from "../e2e/until.ts";
+
+describe("observers in pods, in the lab", () => {
+  const cluster = clusterUnderTest();
+  const left = (): Promise<string> =>
+    cluster.kubectl("get", "jobs,pods,secrets", "-A", "-l", "app.kubernetes.io/component=observer", "-o", "name");
+  const until = waiter(left);
+  const drill = (observers = "each-zone", lasts = "2s"): string =>
+    cluster.write({
+      probes: [`writes: { kind: etcd-write, every: 250ms, observers: ${observers} }`],
+      faults: [`id: f, kind: deployment-scale, to: 5, for: ${lasts}, select: { namespace: shop, names: [web] }`],
+      slos: ["name: writes go on, probe: writes, longestOutage: 20s"],
+    });
+  const withObservers = async (observers: object): Promise<string[]> => {
+    const file = join(cluster.runs.drills(), "environment.yaml");
+    const environment = parse(readFileSync(await labEnvironmentFile(cluster.lab), "utf8")) as object;
+    writeFileSync(file, stringify({ ...environment, observers }));
+    return ["--env", file, "--out", cluster.runs.path, "--yes"];
+  };
+  afterEach(() => until("nothing of them", async () => (await left()) === ""));
+
+  it("find a split that goes unnoticed without them", async () => {
+    await labSabotage(cluster.lab, "one-zone-endpoint", true);
+    try {
+      await cluster.run(1, "zones-split");
+      assert.match(cluster.runs.report().verdict.headline, /eu-west-1b couldn't write to etcd for /);
+      const blind = join(cluster.runs.drills(), "blind.yaml");
+      const text = readFileSync(join(root, "scenarios/catalogue/zones-split.yaml"), "utf8");
+      writeFileSync(blind, text.replaceAll(", observers: each-zone", ""));
+      await cluster.run(0, blind);
+    } finally {
+      await labSabotage(cluster.lab, "one-zone-endpoint", false);
+    }
+  });
+
+  const refused: [string, object, RegExp][] = [
+    [
+      "a namespace that doesn't exist",
+      { namespace: "nowhere" },
+      /namespaces "nowhere" not found.*observers\.namespace/s,
+    ],
+    ["an image that can't be pulled", { registry: "mirror.example.com" }, /failed to pull.*observers\.registry/s],
+    ["a selector that matches no node", { nodeSelector: { pool: "none" } }, /didn't match.*observers\.nodeSelector/s],
+    ["a quota", { namespace: "tight" }, /exceeded quota.*make room in namespace tight/s],
+  ];
+  for (const [what, observers, says] of refused)
+    it(`are refused before anything is broken: ${what}`, async () => {
+      await cluster.apply(
+        { apiVersion: "v1", kind: "Namespace", metadata: { name: "tight" } },
+        {
+          apiVersion: "v1",
+          kind: "ResourceQuota",
+          metadata: { name: "one", namespace: "tight" },
+          spec: { hard: { pods: "1" } },
+        },
+      );
+      await expectExit(3, "run", drill("{ pods: 2 }"), ...(await withObservers(observers)));
+      const { verdict, faults } = cluster.runs.report();
+      assert.match(verdict.headline, says);
+      assert.deepEqual(faults, []);
+    });
+
+  it("are replaced by Kubernetes, and what they missed is unknown", async () => {
+    const run = cluster.start(drill("{ pods: 2 }", "20s"));
+    await run.says(/fault f: injected/);
+    await cluster.kubectl("delete", "pod", "-l", "batch.kubernetes.io/job-completion-index=1");
+    await run.ended;
+    const [kept, replaced] = cluster.runs.report().observers!.all;
+    assert.deepEqual([kept!.restarts, replaced!.restarts, replaced!.saw[0]!.unknownMs > 0], [0, 1, true]);
+    assert.notEqual(kept!.zone, replaced!.zone);
+  });
+
+  it("end when the run is stopped", async () => {
+    const run = cluster.start(drill("each-zone", "50s"));
+    await run.says(/fault f: injected/);
+    await expectExit(0, "stop", "--lab", cluster.lab);
+    await run.ended;
+    assert.doesNotMatch(await left(), /^job/m);
+  });
+
+  for (const phase of ["starting", "baseline", "inject", "recover"])
+    it(`are known to status and recover after a kill while ${phase}`, async () => {
+      const flags = ["--lab", cluster.lab, "--out", cluster.runs.path];
+      const run = startFiredrill(["run", drill(), ...flags, "--no-watchdog"]);
+      if (phase === "starting") await until("a Job", async () => (await left()).includes("job"));
+      else await run.says(new RegExp(`phase: ${phase}`));
+      run.child.kill("SIGKILL");
+      await run.ended;
+      assert.match((await expectExit(6, "status", ...flags)).stdout, /has left observers in namespace default/);
+      await expectExit(0, "recover", cluster.runs.newest(), ...flags);
+    });
+
+  it("end at their deadline if nobody recovers the run", async () => {
+    const short = drill();
+    writeFileSync(
+      short,
+      readFileSync(short, "utf8")
+        .replace("{ for: 1s }", "{ for: 5s, within: 6s }")
+        .replace("timeout: 60s", "timeout: 2s, undoTimeout: 5s"),
+    );
+    const run = startFiredrill(["run", short, ...(await withObservers({ startWithin: "20s" })), "--no-watchdog"]);
+    await run.says(/phase: baseline/);
+    run.child.kill("SIGKILL");
+    await until("their end", async () => (await left()) === "");
+    await expectExit(0, "recover", cluster.runs.newest(), "--lab", cluster.lab);
+  });
+});

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { all } from "../e2e/sample.ts";
+import { mergingMutants } from "./mutants.ts";
+import { liveFleet, perSecond, untruthsOf, type Fate } from "./observers.ts";
+
+describe("observers in simulated time", function () {
+  this.timeout(600_000);
+  const live = (fates: readonly Fate[], slo: object = { longestOutage: 5_000 }, faultMs = 12_000) =>
+    liveFleet({ fates, faultMs, slo });
+
+  it("are merged into the truth, whatever their clocks and lines do", async () => {
+    for (let seed = 1; seed <= (all ? 500 : 25); seed += 1) assert.deepEqual(await untruthsOf(seed), []);
+  });
+
+  const causes = [/aren't the true ones/, /held, though an observer was/, /more answers than requests/];
+  for (const [index, { name }] of mergingMutants.entries())
+    it(`reveal the planted mistake: ${name}`, async () => {
+      const worker = new Worker(new URL("observers-worker.ts", import.meta.url), { workerData: name });
+      assert.match(String((await once(worker, "message"))[0]), causes[index]!);
+    });
+
+  it("say who was cut off, though that one couldn't be heard meanwhile", async () => {
+    const { run } = await live([{}, { isCutOff: true, unheardMs: 9_000 }, {}]);
+    assert.match(
+      run.verdict.headline,
+      /^Broken: m1 couldn't reach pay for 12 s\. The other observers noticed nothing\./,
+    );
+    assert.deepEqual(
+      run.notes.map(({ fact }) => fact?.code).filter((code) => code?.startsWith("observer")),
+      ["observer-silent", "observer-back"],
+    );
+  });
+
+  it("count an outage that two saw once", async () => {
+    const { run } = await live([{ isCutOff: true }, { isCutOff: true, lagMs: 100 }, {}], { longestOutage: 20_000 });
+    assert.deepEqual(
+      run.observers!.outages.map(({ by }) => by),
+      [["m0", "m1"]],
+    );
+    assert.match(run.slos[0]!.reason, /^the only outage/);
+    assert.match(run.verdict.headline, /m0 and m1 couldn't reach pay for up to 13 s\. m2 noticed nothing\./);
+  });
+
+  it("are unknown once they are gone, never good", async () => {
+    const { run } = await live([{}, { diesMs: 1_000 }], { availability: 0.99 });
+    assert.equal(run.verdict.value, "inconclusive");
+    assert.ok(run.observers!.all[1]!.saw[0]!.unknownMs > 30_000);
+  });
+
+  it("look only once a second after 10 s without contact", async () => {
+    const { sent, run } = await live([{ unheardMs: 20_000 }], { availability: 0.99 });
+    const between = (fromMs: number, toMs: number) => sent[0]!.filter((ms) => ms >= fromMs && ms < toMs).length;
+    assert.deepEqual(
+      [between(8_000, 9_000), between(10_000, 20_000), between(21_000, 22_000)],
+      [perSecond, 10, perSecond],
+    );
+    assert.equal(run.verdict.value, "inconclusive");
+  });
+
+  it("meet an SLO for any, all or a share of them", async () => {
+    const verdicts = [];
+    for (const observers of ["any", "60%", "70%", "all"])
+      verdicts.push((await live([{}, { isCutOff: true }, {}], { always: true, observers }, 2_000)).run.verdict.value);
+    assert.deepEqual(verdicts, ["held", "held", "broken", "broken"]);
+  });
+
+  it("leave a verdict open if it depends on their clocks", async () => {
+    const { run } = await live([{ isCutOff: true, lagMs: 1_000 }], { longestOutage: 5_000 }, 4_500);
+    assert.equal(run.verdict.value, "inconclusive");
+  });
+
+  it("are reported as one stream when there are many, with every latency counted", async () => {
+    const { run } = await live(
+      Array.from({ length: 40 }, (_, index) => ({ isCutOff: index < 5 })),
+      { latency: { p99: 50 } },
+      1_000,
+    );
+    const [{ good, requests }, ...others] = run.probes[0]!.streams as [(typeof run.probes)[0]["streams"][0]];
+    const counted = requests!.slices.flatMap(({ buckets }) => Object.values(buckets)).reduce((a, b) => a + b);
+    assert.deepEqual([others, counted, run.verdict.value], [[], good, "held"]);
+    assert.match(run.verdict.headline, /5 of 40 observers couldn't reach pay/);
+  });
+});
