@@ -231,7 +231,10 @@ export const observersSettingsSchema = z
     serviceAccount: z.string().min(1).optional().describe("For its image pull secrets; its token is not mounted"),
     nodeSelector: quantities.optional().describe("The labels of the nodes that they may run on"),
     resources: z
-      .strictObject({ requests: quantities.optional(), limits: quantities.optional() })
+      .strictObject({
+        requests: quantities.optional().describe("Such as `{ cpu: 500m }`"),
+        limits: quantities.optional().describe("Such as `{ memory: 256Mi }`"),
+      })
       .optional()
       .describe("As for a container; by default 50m CPU and 128Mi are requested, and nothing is limited"),
     startWithin: positiveDuration.optional().describe("How long their pods may take to run; by default 2m"),

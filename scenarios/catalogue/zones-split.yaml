@@ -24,7 +24,10 @@ slos:
   - { name: every zone can write again within 10 s, probe: writes, longestOutage: 10s }
   - { name: every zone reaches every member again, probe: members, recoversWithin: 1m }
 
-limits: { zones: 1, instances: 9, nodes: 3, etcdMembersDown: 3, quorumLoss: refuse }
+abort:
+  - { probe: writes, badFor: 60s }
+
+limits: { zones: 1, instances: 6, nodes: 2, etcdMembersDown: 3, quorumLoss: refuse }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:

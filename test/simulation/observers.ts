@@ -119,7 +119,7 @@ export async function liveFleet({ fates, faultMs, slo }: Fleet) {
   const { entries } = await runDrill(
     service,
     {
-      probes: { pay: { kind: "requests", observers: { machines: {} } } as never },
+      probes: { pay: { kind: "requests", observers: { machines: {} } } },
       faults: [{ id: "f", kind: "stop", at: 0, for: faultMs }],
       slos: [{ name: "customers can pay", probe: "pay", ...slo }],
       recovery: { timeout: 25_000, stableFor: 1_000 },

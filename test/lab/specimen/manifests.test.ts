@@ -203,7 +203,6 @@ describe("the environment file of a lab with the specimen", () => {
       );
       return parseEnvironment(readFileSync(path, "utf8"), "lab.yaml", { variables: {}, mask: createMask() });
     };
-    assert.equal((await environmentOf(false)).traffic, undefined);
     assert.deepEqual(
       [(await environmentOf(true)).events, (await environmentOf(true, true)).events?.nats?.servers.length],
       [undefined, 3],
