@@ -250,7 +250,7 @@ td.why { color: var(--bad-text); }
 .pairs dt { color: var(--faint); overflow-wrap: anywhere; }
 .pairs dd { overflow-wrap: anywhere; }
 .scroll { overflow-x: auto; }
-.reach tbody th { width: 184px; } .reach td { min-width: 150px; } .reach small.bad { color: var(--bad-text); font-weight: 600; }
+.reach { table-layout: fixed; } .reach th:first-child { width: 184px; } .reach td, .reach th { padding-right: 8px; } .reach small.bad { color: var(--bad-text); font-weight: 600; }
 .plain { font-size: 13.5px; }
 .plain td, .plain th { padding-top: 6px; padding-bottom: 6px; }
 .plain:not(.slos) th[scope='row'] { white-space: nowrap; } .runs th[scope='row'] small { white-space: normal; } .runs td:nth-child(7) { width: 42%; }
@@ -317,8 +317,9 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .lane-name, .compact .lane-name { text-align: left; display: flex; flex-wrap: wrap; gap: 0 8px; align-items: baseline; justify-content: flex-start; }
   .views > label { flex: 1 1 0; min-width: 0; padding: 5px 4px; text-align: center; font-size: 13px; } .views > label .faint { display: block; margin: 0; }
   .axis .lane-name { display: none; }
-  .reach thead { display: none; } .reach tr, .reach tbody th, .reach td { display: block; width: auto; padding: 4px 0; } .reach .idle { display: none; }
-  .reach td::before { content: 'to ' attr(data-to); font-size: 13px; }
+  .reach thead { display: none; } .reach tr { display: grid; grid-template-columns: repeat(auto-fit, minmax(88px, 1fr)); }
+  .reach th:first-child { width: auto; grid-column: 1 / -1; padding-bottom: 0; } .reach td { padding: 2px 8px 4px 0; } .reach .idle { display: none; }
+  .reach td::before { content: attr(data-to); font-size: 12px; overflow-wrap: anywhere; }
   .axis .odd, .axis .half .faint { display: none; }
   .axis .early text { text-anchor: start; } .axis .late text { text-anchor: end; }
   .plain { min-width: 700px; } .events, .said { min-width: 0; } .events td:nth-child(2) { display: none; } .events thead th:nth-child(2) { display: none; }

@@ -8,7 +8,7 @@ const namesOf = (some: readonly { readonly name: string }[]): string =>
   listedInProse(some.map(({ name }) => nameOf(name)));
 
 /**
- * Which of a probe's observers saw its worst outage, and what the others have to say. Whole sentences, as they begin
+ * Which of a probe's observers saw its worst outages, and what the others have to say. Whole sentences, as they begin
  * with names; none if all observers were there and saw no outage.
  */
 export function whoSawWhat(probe: string, { observers, probes }: RunFacts): string[] {
@@ -16,61 +16,52 @@ export function whoSawWhat(probe: string, { observers, probes }: RunFacts): stri
     const saw = one.saw.filter((seen) => seen.probe === probe);
     return saw.length === 0 ? [] : [{ ...one, saw, unknownMs: Math.max(...saw.map(({ unknownMs }) => unknownMs)) }];
   });
-  const [worst] = (observers?.outages ?? [])
+  const outages = (observers?.outages ?? [])
     .filter((one) => one.probe === probe)
     .sort((a, b) => b.lengthMs - a.lengthMs);
-  const unknown = all.filter(({ unknownMs }) => unknownMs > 0);
-  const gone =
-    unknown.length === 0
-      ? []
-      : [
-          `Nothing is known from ${namesOf(unknown)} for ${unknown.length > 1 ? "up to " : ""}${roughTime(Math.max(...unknown.map(({ unknownMs }) => unknownMs)))}.`,
-        ];
-  const hit = all.filter((one) => one.hitBy !== undefined && (unknown.includes(one) || worst?.by.includes(one.name)));
-  const caveat =
-    hit.length === 0
-      ? []
-      : [
-          `The ${hit.length === 1 ? "observer" : "observers"} ${hit.every(isZone) ? "in " : ""}${namesOf(hit)} ran inside what was hit.`,
-        ];
-  if (!worst) return [...gone, ...caveat];
-
+  const worst = outages.filter(({ lengthMs }) => lengthMs >= outages[0]!.lengthMs / 2);
+  const alike = [...Map.groupBy(worst, ({ by }) => by.join()).values()].slice(0, 2);
   const noun = all.every(isZone) ? "zone" : "observer";
-  const who =
-    worst.by.length === all.length && all.length > 1
-      ? `${all.length === 2 ? "Both" : `All ${all.length}`} ${noun}s`
-      : worst.by.length > 3
-        ? `${worst.by.length} of ${count(all.length, noun)}`
-        : listedInProse(worst.by.map(nameOf));
-  const others = all.filter(({ name }) => !worst.by.includes(name));
-  const quiet = others.filter(
-    ({ unknownMs, saw }) =>
-      unknownMs === 0 && saw.every(({ segments }) => segments.every(({ value, toMs }) => value !== "bad" || toMs < 0)),
-  );
-  const rest =
-    quiet.length > 1 && quiet.length === others.length
-      ? `The other ${noun}s`
-      : quiet.length > 3
-        ? count(quiet.length, noun)
-        : namesOf(quiet);
+  const whoOf = ({ by }: SharedOutage): string => {
+    if (by.length === all.length && by.length > 1) return `${by.length === 2 ? "Both" : `All ${by.length}`} ${noun}s`;
+    return by.length > 3 ? `${by.length} of ${count(all.length, noun)}` : listedInProse(by.map(nameOf));
+  };
+  const isEtcd = probes.find(({ name }) => name === probe)?.kind === "etcd-write";
+
+  const others = all.filter(({ name }) => !alike.some(([one]) => one!.by.includes(name)));
+  const quiet = others.filter(({ unknownMs, saw }) => unknownMs === 0 && !saw.some(hasFailed));
+  const isRest = quiet.length > 1 && quiet.length === others.length;
+  const rest = isRest ? `The other ${noun}s` : quiet.length > 3 ? count(quiet.length, noun) : namesOf(quiet);
+  const unknown = all.filter(({ unknownMs }) => unknownMs > 0);
+  const unknownFor = `${unknown.length > 1 ? "up to " : ""}${roughTime(Math.max(0, ...unknown.map(({ unknownMs }) => unknownMs)))}`;
+  const hit = all.filter((one) => one.hitBy !== undefined && (unknown.includes(one) || !others.includes(one)));
   return [
-    `${who} ${troubleOf(worst, probes.find(({ name }) => name === probe)!.kind)} for ${lengthOf(worst)}.`,
-    ...(quiet.length > 0 ? [`${rest} noticed nothing.`] : []),
-    ...gone,
-    ...caveat,
-  ];
+    ...alike.map((some) => `${whoOf(some[0]!)} ${troubleOf(some, isEtcd)} for ${lengthOf(some)}.`),
+    alike.length > 0 && quiet.length > 0 && `${rest} noticed nothing.`,
+    unknown.length > 0 && `Nothing is known from ${namesOf(unknown)} for ${unknownFor}.`,
+    hit.length > 0 &&
+      `The ${hit.length === 1 ? "observer" : "observers"} ${hit.every(isZone) ? "in " : ""}${namesOf(hit)} ran inside what was hit.`,
+  ].filter((sentence) => sentence !== false);
 }
 
 const isZone = ({ name, zone }: Pick<JudgedObserver, "name" | "zone">): boolean => name === zone;
+const hasFailed = ({ segments }: JudgedObserver["saw"][number]): boolean =>
+  segments.some(({ value, toMs }) => value === "bad" && toMs >= 0);
 
-function troubleOf({ probe, target, why }: SharedOutage, kind: string): string {
-  if (kind === "etcd-write") return `couldn't write to ${target === probe ? "etcd" : target.slice(probe.length + 1)}`;
-  return /^(\d|wrong answer)/.test(why) ? `got errors from ${target}` : `couldn't reach ${target}`;
+function troubleOf(some: readonly SharedOutage[], isEtcd: boolean): string {
+  const [{ probe, why }] = some as [SharedOutage];
+  const targets = [...new Set(some.map(({ target }) => target))].sort();
+  if (isEtcd)
+    return `couldn't write to ${listedInProse(targets.map((one) => (one === probe ? "etcd" : one.slice(probe.length + 1))))}`;
+  return `${/^(\d|wrong answer)/.test(why) ? "got errors from" : "couldn't reach"} ${listedInProse(targets)}`;
 }
 
-function lengthOf({ length: { min, max }, lengthMs, by }: SharedOutage): string {
-  if (max === Infinity) return `at least ${roughTime(min, "down")}`;
-  return by.length > 1 || max - min > max / 10 ? `up to ${roughTime(max, "up")}` : roughTime(lengthMs);
+function lengthOf(some: readonly SharedOutage[]): string {
+  const [{ length, lengthMs, by }] = some as [SharedOutage];
+  const max = Math.max(...some.map((one) => one.length.max));
+  if (max === Infinity) return `at least ${roughTime(length.min, "down")}`;
+  const isExact = some.length === 1 && by.length === 1 && max - length.min <= max / 10;
+  return isExact ? roughTime(lengthMs) : `up to ${roughTime(max, "up")}`;
 }
 
 /** To end an objective with. */
@@ -91,6 +82,6 @@ export function aboutObserver({ name, zone, node, hitBy, restarts, clockMs }: Ju
     [zone !== name && zone, node !== undefined && firstLabel(node)].filter(Boolean).join(", "),
     hitBy !== undefined && `hit by ${hitBy}`,
     restarts > 0 && `replaced ${restarts === 1 ? "once" : `${restarts} times`}`,
-    clockMs > 0 && `clock ± ${time(clockMs, "up")}`,
+    clockMs > 0 && `clock ± ${time(clockMs, "up")}`.replaceAll(" ", "\u00a0"),
   );
 }
