@@ -11,7 +11,7 @@ import { pause } from "../time.ts";
 import { apiUrl, clusterTimings, kubeletPort } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
 import { allTexts, apiVersions, firstText, query, type QueryApi } from "../query.ts";
-import { clientPort, zones } from "../names.ts";
+import { clientPort, members } from "../names.ts";
 import { command } from "../world/commands.ts";
 import { messageOf } from "../errors.ts";
 
@@ -73,8 +73,8 @@ const switches = followSwitches(log, () => {
   if (isNarrowed === switches.isOn("one-zone-endpoint")) return;
   isNarrowed = !isNarrowed;
   const table = "table ip one-zone-endpoint";
-  const rule = `ip daddr != ${zones[2].cidr} tcp dport ${clientPort} reject with tcp reset`;
-  const chain = `${table} {\n chain pods { type filter hook forward priority 0; ${rule}; }\n}`;
+  const rule = `tcp dport ${clientPort} dnat to ${members.at(-1)!.name}`;
+  const chain = `${table} {\n chain pods { type nat hook prerouting priority dstnat; ${rule}; }\n}`;
   command("nft", ["-f", "-"], `${table}\ndelete ${table}\n${isNarrowed ? chain : ""}\n`).catch((error: unknown) =>
     log(`sabotage: ${messageOf(error)}`),
   );

@@ -19,7 +19,7 @@ export const kubernetesSabotages = {
   "slow-start": "containers are reported ready half a minute late",
   "stuck-terminating": "pods that are deleted get a finalizer that nobody removes",
   "no-network-policies": "the network plugin does not enforce policies, like some real ones",
-  "one-zone-endpoint": "pods reach etcd only at its members in the third zone, as behind a balancer in one zone",
+  "one-zone-endpoint": "all connections from pods to etcd end in the third zone, as behind a balancer in one zone",
   "stale-watch": "the proxy in front of the API keeps watches open and forwards no events",
   ...specimenSabotages,
 } as const;

@@ -14,7 +14,7 @@ const namesOf = (some: readonly { readonly name: string }[]): string =>
 export function whoSawWhat(probe: string, { observers, probes }: RunFacts): string[] {
   const all = (observers?.all ?? []).flatMap((one) => {
     const saw = one.saw.filter((seen) => seen.probe === probe);
-    return saw.length === 0 ? [] : [{ ...one, saw, unknownMs: Math.max(...saw.map(({ unknownMs }) => unknownMs)) }];
+    return saw.length === 0 ? [] : [{ ...one, unknownMs: Math.max(...saw.map(({ unknownMs }) => unknownMs)) }];
   });
   const outages = (observers?.outages ?? [])
     .filter((one) => one.probe === probe)

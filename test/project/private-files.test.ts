@@ -12,7 +12,6 @@ const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = 
   [/^cli\/(run\/record|gate\/output)\.ts$/, /appendFile(Sync)?\(summary/, "a file of the CI system"],
   [/./, /\bopen\((name\)|.*constants\.O_RDONLY)/, "files that are read"],
   [/^runner\/core\/own-files\.ts$/, /openSync\(|writeFileSync\(file,/, "private unless its caller says otherwise"],
-  [/./, /\bkind\.open\(/, "a probe"],
   [/./, /\b(file|this\.#file)\.appendFile\(/, "a file that is open"],
 ];
 

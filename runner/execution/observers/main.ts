@@ -27,8 +27,8 @@ const answer = observer({
     // firedrill has recorded what the probe leaves behind, and removes it.
     const leaves: ProbeContext["leaves"] = async () => () => {};
     const context = { world, clock, run, name, timeoutMs: spec.timeout, hostAddress, leaves, note: console.log };
-    const kind = observerKinds[spec.kind as keyof typeof observerKinds] as Probe;
-    return kind.open(spec, context as ProbeContext);
+    const { open: openProbe } = observerKinds[spec.kind as keyof typeof observerKinds] as Probe;
+    return openProbe(spec, context as ProbeContext);
   },
   exit() {
     if (isOnMachine && /\/firedrill-observer-\w+$/.test(folder)) rmSync(folder, { recursive: true, force: true });
