@@ -1,8 +1,7 @@
 import { roughTime } from "../../runner/core/durations.ts";
 import type { JudgedObserver, JudgedRun } from "../../runner/judging/index.ts";
-import { aboutObserver } from "../words/observers.ts";
+import { aboutObserver, mapCaption } from "../words/observers.ts";
 import { cut } from "../words/sentences.ts";
-import { moment } from "../words/times.ts";
 import { certainOutages, longestOutage } from "../words/verdicts.ts";
 import { block, drawable, segmentHint, timeAxis, upright, type Axis } from "./lanes.ts";
 import { andMore, html, name, type Markup } from "./markup.ts";
@@ -29,7 +28,7 @@ export function observerMap(run: JudgedRun, { all }: NonNullable<JudgedRun["obse
           observer.saw.find((one) => one.target === target),
         ),
     )}</tr>`;
-  return html`<p class="faint">A row for each observer, a column for each target. Each strip runs from ${moment(axis.fromMs)} to ${moment(axis.toMs)}; a dashed line is an injection.</p>
+  return html`<p class="faint">${mapCaption(axis)}</p>
 <table class="reach">
 <thead><tr><th scope="col">observer</th>${targets.shown.map((target) => html`<th scope="col">${name(target.split("/").at(-1)!)}</th>`)}</tr></thead>
 <tbody>${all.filter((one) => shown.includes(one)).map(row)}</tbody></table>

@@ -2,6 +2,7 @@ import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { JudgedObserver, RunFacts, SharedOutage, SloFacts } from "../../runner/judging/index.ts";
 import { clauses, firstLabel, was } from "./sentences.ts";
+import { moment } from "./times.ts";
 
 const nameOf = (name: string): string => (name === "here" ? "firedrill's own machine" : name);
 const namesOf = (some: readonly { readonly name: string }[]): string =>
@@ -62,6 +63,10 @@ function lengthOf(some: readonly SharedOutage[]): string {
   if (max === Infinity) return `at least ${roughTime(length.min, "down")}`;
   const isExact = some.length === 1 && by.length === 1 && max - length.min <= max / 10;
   return isExact ? roughTime(lengthMs) : `up to ${roughTime(max, "up")}`;
+}
+
+export function mapCaption({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): string {
+  return `A row for each observer, a column for each target. Each strip runs from ${moment(fromMs)} to ${moment(toMs)}; a dashed line is an injection.`;
 }
 
 /** To end an objective with. */
