@@ -134,6 +134,9 @@ function troubleInWords({ stream, kind, isWall, value, why }: Trouble, tense: "f
   return `${what}${lasted} (${label}${said})`;
 }
 
+const share = ({ has, of }: { readonly has: number; readonly of: number }, noun: string): string =>
+  has === 0 && of === 1 ? `no ${noun}` : `${has} of ${count(of, noun)}`;
+
 export function absenceInWords(absence: Absence): string {
   switch (absence.code) {
     case "member":
@@ -143,9 +146,9 @@ export function absenceInWords(absence: Absence): string {
     case "node":
       return `node ${absence.name} is ${absence.state}`;
     case "group":
-      return `group ${absence.name} has ${absence.has} of ${absence.counts === "machines" ? `${count(absence.of, "machine")} in service` : `${count(absence.of, "node")} ready`}`;
+      return `group ${absence.name} has ${share(absence, absence.counts === "machines" ? "machine" : "node")} ${absence.counts === "machines" ? "in service" : "ready"}`;
     case "workload":
-      return `${absence.name} in ${absence.namespace} has ${absence.has} of ${count(absence.of, "pod")} ready`;
+      return `${absence.name} in ${absence.namespace} has ${share(absence, "pod")} ready`;
     case "job":
       return `job/${absence.name} in ${absence.namespace} has failed permanently${aside(absence.why)} and has to be created again`;
     case "refresh":

@@ -220,7 +220,9 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const [{ kind, id, lastsMs }] = faults as [FaultFacts];
   const targets = mainTargets(faults);
   const { who, isOne } = targets.length === 0 ? { who: "the platform", isOne: true } : whoIn(targets, faults, run);
-  const known = deeds[kind] ?? (() => `fault “${id}” hit ${who}`);
+  // Only STOP lasts.
+  const isFrozen = kind === "container-signal" && lastsMs !== undefined;
+  const known = (isFrozen ? "frozen" : deeds[kind]) ?? (() => `fault “${id}” hit ${who}`);
   const deed =
     typeof known === "string" ? `${who} ${was(isOne ? 1 : 2)} ${known}` : known({ who, its: isOne ? "its" : "their" });
   const lasted = lastsMs !== undefined && faults.every((fault) => fault.lastsMs === lastsMs && fault.undone);

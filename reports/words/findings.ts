@@ -246,12 +246,12 @@ function mainCause(cause: Cause): string {
       return `the fault was undone, but ${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
     case "member-down": {
       const why = cause.keepsCrashing
-        ? "it exits after every start, as it does on an empty disk; see its log"
-        : `“${cause.why}”`;
-      return `etcd does not come up on ${who}, though ${by("the machine is running with its disk", "the machines are running with their disks")}: ${why}`;
+        ? ": it exits after every start, as it does on an empty disk; see its log"
+        : aside(cause.why);
+      return `etcd does not come up on ${who}, though ${by("its machine and disk are there", "their machines and disks are there")}${why}`;
     }
     case "stuck":
-      return `the recovery of ${who} ${cause.after === "fault" ? "never reached" : `got to “${cause.after}”, but not to`} “${cause.before}”`;
+      return `the recovery of ${who} ${cause.after === "fault" ? "never reached" : `stalled between “${cause.after}” and`} “${cause.before}”`;
     case "too-late":
       return cause.slowest
         ? `the slowest step was “${cause.slowest.step}” for ${cause.slowest.target}, at ${time(cause.slowest.tookMs)}`

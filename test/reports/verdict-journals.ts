@@ -150,7 +150,7 @@ export const verdictJournals = {
       .observe("writes", fine),
   ),
   "inconclusive: something is not back": ended(memberLost(fine), "finished", "", [
-    "group peer-3 has 0 of 1 machine in service",
+    "group peer-3 has no machine in service",
   ]),
   "inconclusive: others changed something": ended(undone(cutOff(), { notAsBefore: ["subnet-0b1c2d was deleted"] })),
   "inconclusive: a gap in the journal": ended(memberLost(fine)).filter(({ seq }) => seq !== 1),

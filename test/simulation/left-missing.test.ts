@@ -58,10 +58,10 @@ describe("a target that no SLO covers", () => {
       name: "etcd-member-loss",
       probe: "writes",
       sabotage: "no-replacement",
-      says: /etcd member \S+ does not answer .*; group \S+ has 0 of 1 machine in service$/,
+      says: /etcd member \S+ does not answer .*; group \S+ has no machine in service$/,
     },
     { name: "node-drain", probe: "served", sabotage: "no-reschedule", says: /\/\w+ in \w+ has \d of \d+ pods ready/ },
-    { name: "node-loss", probe: "api", sabotage: "no-replacement", says: /has \d of \d machines? in service/ },
+    { name: "node-loss", probe: "api", sabotage: "no-replacement", says: /has (no|\d of \d) machines? in service/ },
   ]) {
     it(`is waited for, and keeps ${name} from holding if it never comes back`, async () => {
       const [well, ill] = [await judged(name, probe, []), await judged(name, probe, [sabotage])];

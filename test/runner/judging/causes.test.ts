@@ -159,7 +159,7 @@ describe("the cause of a broken SLO", () => {
   });
 
   it("is an etcd that doesn't start although it has all it needs", () => {
-    expectCause("etcd does not come up on peer-1, though the machine is running with its disk: “connection refused”", {
+    expectCause("etcd does not come up on peer-1, though its machine and disk are there (connection refused)", {
       told: [...gone, replaced, attached, ["member", "down", 3_000, { why: "connection refused" }]],
     });
   });
@@ -170,9 +170,9 @@ describe("the cause of a broken SLO", () => {
       (seen: number): Told => ["member", "down", seen, { why: "connection refused" }],
     ];
     const once: Told[] = [...gone, replaced, attached, starts(3_000), ends(3_200)];
-    expectCause(/running with its disk: “connection refused”$/, { told: once });
+    expectCause(/are there \(connection refused\)$/, { told: once });
     expectCause(
-      "etcd does not come up on peer-1, though the machine is running with its disk: it exits after every start, as it does on an empty disk; see its log",
+      "etcd does not come up on peer-1, though its machine and disk are there: it exits after every start, as it does on an empty disk; see its log",
       { told: [...once, starts(4_200), ends(4_400)] },
     );
   });
@@ -289,7 +289,7 @@ describe("the cause of a broken SLO", () => {
       ["pod", "gone", 300],
       ["pod", "created", 400, { uid: "u-2", workload: "deployment/web", namespace: "shop" }],
     ];
-    expectCause("the recovery of web-1 got to “replacement created”, but not to “scheduled”", {
+    expectCause("the recovery of web-1 stalled between “replacement created” and “scheduled”", {
       targets: [pod],
       told,
       probe: "pods",
