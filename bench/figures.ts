@@ -5,6 +5,8 @@ export interface Figure {
   readonly measured: number;
   /** The most that is allowed; with `atLeast`, the least. */
   readonly limit: number;
+  /** What we aim for, at most. Unlike the limit, missing it is no failure. */
+  readonly goal?: number | undefined;
   readonly unit: string;
   readonly atLeast?: boolean;
   /** The same figure for an alternative tool, or for the bare minimum; measured alternately in the same run. */
@@ -36,7 +38,7 @@ export function isMet({ measured, limit, atLeast = false }: Figure): boolean {
 
 export function tableOf(figures: readonly Figure[]): string {
   const rows = figures.map((figure) => {
-    const { what, measured, limit, unit, atLeast = false, beside } = figure;
+    const { what, measured, limit, goal, unit, atLeast = false, beside } = figure;
     const peer = beside
       ? [`${beside.what} ${rounded(beside.measured)}`, `${rounded(measured / beside.measured)} times`]
       : ["", ""];
@@ -46,6 +48,7 @@ export function tableOf(figures: readonly Figure[]): string {
       ...peer,
       `${atLeast ? "at least" : "at most"} ${limit}`,
       isMet(figure) ? "met" : "MISSED",
+      goal === undefined ? "" : `goal ${goal}: ${measured <= goal ? "reached" : "not reached"}`,
     ];
   });
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]!.length))) ?? [];

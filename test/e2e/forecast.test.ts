@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
-import { fillCluster } from "../../bench/kubernetes-scale/cluster.ts";
+import { fillCluster } from "../../bench/cluster.ts";
 import { forecastPage } from "../../reports/forecast/page.ts";
 import { forecast, type Forecast, type Snapshot } from "../../runner/forecast/index.ts";
 import { platformWith, soundPlatform } from "../runner/forecast/sound-platform.ts";

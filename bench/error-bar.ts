@@ -1,10 +1,10 @@
 /**
- * How narrow firedrill's interval for an etcd outage is, and whether it contains the outage. Clusters of three and nine
- * repeatedly lose their leader to a kill or a hang, while `etcd-write` probes every 20 ms and a witness writes too.
- * Nine members saturate two cores, and answer correspondingly late.
+ * The width of the error bar of an etcd outage, and whether it holds what an independent witness saw. Three members lose
+ * their leader again and again, killed or hung, while `etcd-write` checks every 20 ms: `error-bar [losses] [members]`.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
+import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { realClock, type Clock } from "../runner/core/clock.ts";
@@ -20,19 +20,13 @@ import { connect } from "../runner/platform/clients.ts";
 import type { EtcdFleet } from "../runner/platform/etcd/client.ts";
 import etcdWrite from "../runner/probes/etcd-write.ts";
 import { startLocalEtcd, type LocalEtcd } from "../test/e2e/local-etcd.ts";
-import { goFirst, monotonicMs } from "./accuracy/target.ts";
 import { printFigures, type Figure } from "./figures.ts";
-import type { Seen } from "./outage-width/witness.ts";
+import { monotonicMs, type Seen } from "./error-bar/witness.ts";
 
-/** Members, and how wide the interval may be. */
-const clusters = [
-  { size: 3, limitMs: 75 },
-  { size: 9, limitMs: 250 },
-];
 const everyMs = 20;
 const timeoutMs = 1_000;
 const calmMs = 1_500;
-const [losses = 20] = process.argv.slice(2).map(Number);
+const [losses = 20, members = 3] = process.argv.slice(2).map(Number);
 
 /** The machine's monotonic clock, which is the same in all processes. */
 const offsetMs = monotonicMs() - performance.now();
@@ -44,31 +38,29 @@ const clock: Clock = {
 
 /** Between these two moments the leader was gone. */
 interface Loss {
-  readonly how: "killed" | "hangs";
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-async function leaderOf({ members }: EtcdFleet): Promise<number> {
+async function leaderOf(fleet: EtcdFleet): Promise<number> {
   for (;;) {
-    const all = await Promise.allSettled(members.map((member) => member.status(1_000)));
+    const all = await Promise.allSettled(fleet.members.map((member) => member.status(1_000)));
     const leader = all.findIndex((one) => one.status === "fulfilled" && one.value.leader === one.value.memberId);
     if (leader >= 0 && all.every((one) => one.status === "fulfilled" && one.value.leader !== undefined)) return leader;
     await sleep(50);
   }
 }
 
-async function loseLeader(etcd: LocalEtcd, fleet: EtcdFleet, how: Loss["how"]): Promise<Loss> {
+async function loseLeader(etcd: LocalEtcd, fleet: EtcdFleet, how: "killed" | "hangs"): Promise<Loss> {
   await sleep(calmMs + Math.random() * everyMs);
   const leader = await leaderOf(fleet);
-  note(how === "killed" ? `${leader} leads, and is killed` : `${leader} leads, and hangs`);
   const fromMs = monotonicMs();
   await (how === "killed" ? etcd.kill(leader) : etcd.pause(leader));
   const toMs = monotonicMs();
   await sleep(calmMs);
   if (how === "killed") etcd.start(leader);
   else etcd.resume(leader);
-  return { how, fromMs, toMs };
+  return { fromMs, toMs };
 }
 
 async function watch(context: ProbeContext): Promise<() => Promise<readonly Outage[]>> {
@@ -96,22 +88,17 @@ async function watch(context: ProbeContext): Promise<() => Promise<readonly Outa
   };
 }
 
-if (!goFirst())
-  process.stdout.write("not allowed to raise the priority: other load on this machine is measured as well\n");
-const note = (text: string): void =>
-  void (process.env["VERBOSE"] && process.stdout.write(`${(performance.now() / 1_000).toFixed(1)} s: ${text}\n`));
-const figures: Figure[] = [];
-for (const { size, limitMs } of clusters) figures.push(...(await measure(size, limitMs)));
-printFigures(figures);
+// As in a run.
+if (process.getuid?.() === 0) setPriority(constants.priority.PRIORITY_HIGHEST);
+printFigures(await measure());
 
-async function measure(size: number, limitMs: number): Promise<Figure[]> {
-  const etcd = await startLocalEtcd(size);
-  note("etcd is up");
+async function measure(): Promise<Figure[]> {
+  const etcd = await startLocalEtcd(members);
   const world = connect(
     environmentSchema.parse({ name: "bench", etcd: { endpoints: etcd.endpoints, clusterId: "0" } }),
     { run: "bench", version: "bench", clock, mask: createMask() },
   );
-  const witness = fork(join(import.meta.dirname, "outage-width/witness.ts"), [...etcd.endpoints]);
+  const witness = fork(join(import.meta.dirname, "error-bar/witness.ts"), [...etcd.endpoints]);
   try {
     const fleet = await world.etcd();
     const unused = (): void => {};
@@ -145,8 +132,7 @@ async function measure(size: number, limitMs: number): Promise<Figure[]> {
       lost,
       outages,
       seen.toSorted(([, a], [, b]) => a - b),
-      limitMs,
-    ).map((figure) => ({ ...figure, what: `${size} members: ${figure.what}` }));
+    );
   } finally {
     witness.kill();
     await world.close();
@@ -154,7 +140,7 @@ async function measure(size: number, limitMs: number): Promise<Figure[]> {
   }
 }
 
-function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonly Seen[], limitMs: number): Figure[] {
+function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonly Seen[]): Figure[] {
   const widths: number[] = [];
   let missed = 0;
   let outside = 0;
@@ -171,36 +157,24 @@ function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonl
     }
     widths.push(one.length.max - one.length.min);
     const isTrue = one.start.min <= loss.toMs && loss.fromMs <= one.start.max && one.end.min <= back[1];
-    const relative = [
-      one.start.min - loss.toMs,
-      one.start.max - loss.fromMs,
-      one.end.min - back[1],
-      one.end.max - back[1],
-    ].map((ms) => ms.toFixed(1));
     if (!isTrue) outside += 1;
-    if (!isTrue || process.env["VERBOSE"])
-      process.stdout.write(
-        `  ${loss.how} (${(loss.toMs - loss.fromMs).toFixed(1)} ms), away ${(back[1] - loss.toMs).toFixed(0)} ms: ${isTrue ? "" : "OUTSIDE "}start ${relative[0]} to ${relative[1]}, end ${relative[2]} to ${relative[3]}\n`,
-      );
   }
   // Nobody else may have written while an outage was certain.
   const lies = outages.filter(
     ({ start, end, length }) =>
       length.min > 0 && end && seen.some(([sentMs, doneMs]) => sentMs > start.max && doneMs < end.min),
   );
-  for (const { start, end, length } of process.env["VERBOSE"] ? outages : lies)
-    process.stdout.write(
-      `  ${lies.some((lie) => lie.start === start) ? "LIE " : ""}${length.min.toFixed(0)} to ${length.max.toFixed(0)} ms, from ${(start.max - lost[0]!.fromMs).toFixed(0)} to ${(end!.min - lost[0]!.fromMs).toFixed(0)}\n`,
-    );
-  widths.sort(ascending);
-  process.stdout.write(
-    `${lost.length} times without a leader, ${outages.length} outages found, ${seen.length} writes beside\n`,
-  );
-  process.stdout.write(`  p90 ${(quantile(widths, 0.9) ?? Infinity).toFixed(1)} ms\n`);
   return [
-    { what: "outages missed", measured: missed, limit: 0, unit: "" },
-    { what: "outages in which others wrote", measured: lies.length, limit: 0, unit: "" },
-    { what: "truth outside the interval", measured: outside, limit: 0, unit: "" },
-    { what: "width of the interval, median", measured: quantile(widths, 0.5) ?? Infinity, limit: limitMs, unit: "ms" },
+    {
+      what: `${members} members, a check every 20 ms, median width`,
+      measured: quantile(widths.sort(ascending), 0.5) ?? Infinity,
+      unit: "ms",
+      goal: members === 3 ? 25 : undefined,
+      limit: 25 * members,
+      beside: { what: "the interval", measured: everyMs },
+    },
+    { what: `outages missed, of ${lost.length}`, measured: missed, limit: 0, unit: "" },
+    { what: "outages during which the witness wrote", measured: lies.length, limit: 0, unit: "" },
+    { what: "truth outside the error bar", measured: outside, limit: 0, unit: "" },
   ];
 }

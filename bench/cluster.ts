@@ -1,4 +1,19 @@
 import type { Etcd3 } from "etcd3";
+import type { LocalApiServer } from "../test/e2e/local-api-server.ts";
+
+/** A drill that kills 50 pods at once. */
+export const podKills = {
+  probes: { pods: { kind: "pods-ready", select: { namespace: "shop" } } },
+  baseline: { for: "5s" },
+  faults: [{ id: "kill", kind: "pod-kill", select: { namespace: "shop", labels: { app: "service-*" }, pick: 50 } }],
+  slos: [{ name: "pods are back", probe: "pods", recoversWithin: "1m" }],
+  limits: { pods: 50 },
+};
+
+export async function environmentOf({ kubeconfig, call }: LocalApiServer): Promise<object> {
+  const { metadata } = await call("GET", "/api/v1/namespaces/kube-system");
+  return { kubernetes: { kubeconfig, context: "local", clusterUid: metadata.uid } };
+}
 
 export interface Size {
   readonly nodes: number;

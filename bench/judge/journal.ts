@@ -18,7 +18,7 @@ const wallMs = Date.UTC(2026, 10, 23, 10);
  * An hour of twenty streams, each asked fifty times a second, with a fault, an outage of three seconds and a few that
  * flap.
  */
-export function writeHour(folder: string): number {
+export function writeHour(folder: string): void {
   const rng = seeded(3);
   const file = openSync(join(folder, journalFileName), "w");
   const lineOf = hashedLines();
@@ -48,7 +48,6 @@ export function writeHour(folder: string): number {
     environment: { name: "bench", protected: false, roles: {}, limits: {} },
   });
   add(1, "phase", { phase: "baseline" });
-  let count = 0;
   for (let fromMs = 0; fromMs < hourMs; fromMs += batchMs) {
     if (fromMs === faultAtMs) {
       add(fromMs - 1, "phase", { phase: "inject" });
@@ -66,7 +65,6 @@ export function writeHour(folder: string): number {
     for (let stream = 0; stream < streams; stream += 1) {
       const raw: RawObservation[] = [];
       for (let at = fromMs; at < fromMs + batchMs; at += everyMs) raw.push(observation(at, stream, rng.next()));
-      count += raw.length;
       add(fromMs + batchMs, "observations", { probe: "members", stream: `members/peer-${stream}`, raw });
     }
   }
@@ -74,7 +72,6 @@ export function writeHour(folder: string): number {
   add(hourMs + 2, "run.ended", { outcome: "finished", reason: "every probe was good again" });
   writeSync(file, text);
   closeSync(file);
-  return count;
 }
 
 function observation(at: number, stream: number, chance: number): RawObservation {

@@ -4,10 +4,11 @@
  */
 import { Agent, request } from "node:http";
 import { setInterval as everySoOften } from "node:timers/promises";
-import { monotonicMs } from "../accuracy/target.ts";
 
 /** When a write was sent, and when it was acknowledged. */
 export type Seen = readonly [sentMs: number, doneMs: number];
+
+export const monotonicMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 const everyMs = 10;
 /** Slower writes are abandoned: they would hold up etcd when it is back. */

@@ -1,6 +1,5 @@
-/** Sends requests over Node's sockets, evenly spaced, and does nothing else: the bare minimum. Prints what it took. */
+/** Sends requests over Node's sockets, evenly spaced, and does nothing else: the bare minimum. */
 import { connect, type Socket } from "node:net";
-import { measure } from "./measured.ts";
 
 const [url, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
 const { host, hostname, port } = new URL(url);
@@ -11,11 +10,9 @@ const startMs = performance.now();
 const everyMs = 2;
 const tooLateSeconds = 0.05;
 let sent = 0;
-let answered = 0;
 
 function open(): Socket {
   const callback = (): boolean => {
-    answered += 1;
     idle.push(socket);
     return true;
   };
@@ -32,5 +29,4 @@ function tick(): void {
 }
 
 tick();
-process.stdout.write(JSON.stringify(await measure(Number(seconds), () => answered)));
-process.exit();
+setTimeout(() => process.exit(), Number(seconds) * 1e3);
