@@ -391,11 +391,12 @@ function silentSince({ end }: Observation, reached: number, { first, usual, pres
 function silentUntil(
   { start, end }: Observation,
   { writtenMs = 0, silentMs = -Infinity, lookedMs = -Infinity, unreadMs = 0 }: Told,
-  { likely }: UsualLatency,
+  { likely, sure }: UsualLatency,
 ): number {
-  // A service answers waiting requests once it is back, so it wasn't back when the harness last looked.
+  // A service answers waiting requests once it is back, so it wasn't back when the harness last looked. It has a
+  // backlog to work off first, which takes longer than a likely answer.
   const looked = Math.min(start + lookedMs, end - unreadMs);
-  const kept = looked - (start + writtenMs) >= likely ? looked - likely : -Infinity;
+  const kept = looked - (start + writtenMs) >= sure ? looked - sure : -Infinity;
   // It answered this write first, so earlier requests were lost, and it wasn't back then either.
   const asked = start + silentMs;
   return Math.max(kept, end - asked >= likely ? asked : -Infinity);

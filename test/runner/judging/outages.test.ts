@@ -352,3 +352,15 @@ describe("an outage that begins while earlier checks are still waiting", () => {
     assert.equal(outages.at(-1)!.length.max, 1_800);
   });
 });
+
+describe("an outage that ends with a backlog", () => {
+  it("may have ended well before the first answer, where some answers were slow before", () => {
+    const good = (start: number, end: number) => ({ start, end, value: "good" as const, why: "" });
+    const before = Array.from({ length: 100 }, (_, n) => good(n * 20, n * 20 + (n === 50 ? 18 : 3)));
+    // Back at 2,970, the service takes 30 ms for the writes that it has kept waiting.
+    const waiting = Array.from({ length: 50 }, (_, n) => good(2_000 + n * 20, 3_000));
+    const told = new Map([[2_000, { lookedMs: 995 }]]);
+    const [outage] = findOutages([...before, ...waiting], 20, { told }).outages;
+    assert.ok(outage!.end!.min <= 2_970, JSON.stringify(outage));
+  });
+});
