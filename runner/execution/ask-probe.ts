@@ -133,7 +133,8 @@ function recordTo(
     if (detail !== undefined || requests) observation.push(detail ?? {});
     if (requests) observation.push(requests);
     raw.push(observation);
-    takeBack ??= clock.schedule(clock.now() + flushEveryMs, flush);
+    // All streams flush at the same moments, so that they share a write.
+    takeBack ??= clock.schedule((Math.floor(clock.now() / flushEveryMs) + 1) * flushEveryMs, flush);
   };
   let askedMs = -Infinity;
   let turnsUntilMs = -Infinity;

@@ -86,8 +86,14 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
         stream.close(constants.NGHTTP2_CANCEL);
       });
       let body: Buffer | undefined;
+      const onClose = (): void => {
+        takeBack();
+        reject(broken ?? new EtcdFailure("lost", "connection lost"));
+      };
       const finish = (fields: IncomingHttpHeaders): void => {
         takeBack();
+        // Creating an error that nobody gets would take a tenth of the call's CPU time.
+        stream.off("close", onClose);
         const failure = failureIn(fields);
         if (failure) reject(failure);
         else resolve(body?.subarray(prefixBytes) ?? Buffer.alloc(0));
@@ -104,10 +110,7 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
         takeBack();
         reject(failureOf(error));
       });
-      stream.on("close", () => {
-        takeBack();
-        reject(broken ?? new EtcdFailure("lost", "connection lost"));
-      });
+      stream.on("close", onClose);
       stream.end(framed(message));
       return promise;
     },
