@@ -26,7 +26,19 @@ export const Agent: unknown = class extends PlainAgent {
     super({ ...options, ...http1 });
   }
 };
-export const fetch: unknown = (require("undici/lib/web/fetch/index.js") as { readonly fetch: unknown }).fetch;
+
+const undici = require("undici/lib/web/fetch/index.js") as { fetch(...args: readonly unknown[]): Promise<unknown> };
+let lastStart = Promise.resolve();
+
+/**
+ * Starts one request per turn of the event loop. Each may open a TLS connection, and fifty at once would keep all
+ * probes from looking for a tenth of a second.
+ */
+export async function fetch(...args: readonly unknown[]): Promise<unknown> {
+  // oxlint-disable-next-line no-restricted-globals -- this yields to real sockets, and measures no time
+  await (lastStart = lastStart.then(() => new Promise((resolve) => setImmediate(resolve))));
+  return undici.fetch(...args);
+}
 
 export const ProxyAgent = later(() => {
   const Proxy = require("undici/lib/dispatcher/proxy-agent.js") as Constructor;

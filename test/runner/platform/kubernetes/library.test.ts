@@ -35,6 +35,21 @@ describe("the Kubernetes library", () => {
     );
   });
 
+  it("lets probes run between the requests of a burst", async () => {
+    const { fetch } = await import("../../../../runner/platform/kubernetes/transports.ts");
+    const order: string[] = [];
+    const dispatcher = {
+      dispatch(): never {
+        order.push("request");
+        setImmediate(() => order.push("turn"));
+        throw new Error("not sent");
+      },
+    };
+    await Promise.allSettled(Array.from({ length: 6 }, () => fetch("http://127.0.0.1/", { dispatcher })));
+    assert.equal(order.filter((one) => one === "request").length, 6);
+    assert.ok(order.indexOf("turn") <= 2, order.join());
+  });
+
   it("is complete for anyone who imports all of it later", async () => {
     const { loadKubernetesLibrary } = await import("../../../../runner/platform/kubernetes/library.ts");
     const part = await loadKubernetesLibrary();
