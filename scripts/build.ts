@@ -61,6 +61,12 @@ const withoutClients: Plugin = {
     onResolve({ filter: /./ }, ({ path, kind, importer }) =>
       kind === "dynamic-import" && importer.includes("/runner/platform/") ? { path, namespace: "elsewhere" } : null,
     );
+    // Few drills need these, and loading them takes a tenth of the command's time.
+    onResolve({ filter: /^node:(crypto|net|zlib)$/ }, ({ path }) => ({ path, namespace: "on-first-use" }));
+    onLoad({ filter: /./, namespace: "on-first-use" }, ({ path }) => ({
+      contents: `for (const name of ${JSON.stringify(Object.keys(process.getBuiltinModule(path)!))})
+        Object.defineProperty(exports, name, { get: () => process.getBuiltinModule(${JSON.stringify(path)})[name] });`,
+    }));
     onLoad({ filter: /./, namespace: "elsewhere" }, ({ path }) => ({
       contents: `throw new Error(${JSON.stringify(`${path} is not part of this command`)});`,
     }));
