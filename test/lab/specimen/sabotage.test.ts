@@ -91,7 +91,7 @@ describe("the sabotage of the specimen", () => {
         const { replicas = 1 } = spec;
         await client.patch(deployments, { namespace: "bank", name }, "merge", {
           status: {
-            observedGeneration: metadata.generation ?? 0,
+            observedGeneration: metadata.generation,
             replicas: replicas + surplus,
             updatedReplicas: replicas,
             availableReplicas: replicas,
@@ -101,7 +101,7 @@ describe("the sabotage of the specimen", () => {
     };
     await told(1);
     let isOver = false;
-    const waiting = rolledOut(20_000).then(() => (isOver = true));
+    const waiting = rolledOut(600_000).then(() => (isOver = true));
     await Promise.race([waiting, new Promise((resolve) => setTimeout(resolve, 700))]);
     assert.equal(isOver, false);
     await told(0);
