@@ -147,7 +147,7 @@ describe("the command line", () => {
     ],
     ["a list of nothing", () => ["list"], /missing required argument 'faults\|probes\|drills'/],
     [
-      "a seed that is no number",
+      "a seed that isn't a number",
       () => ["run", "etcd-member-loss", "--seed", "x"],
       /--seed is "x"; give a whole number/,
     ],
@@ -158,7 +158,7 @@ describe("the command line", () => {
     ],
     ["a parameter that the drill does not have", () => ["run", "etcd-member-loss", "--set", "zoen=x"], /zoen/],
     [
-      "an undo timeout that is none",
+      "an invalid undo timeout",
       () => ["run", "etcd-member-loss", "--undo-timeout", "soon"],
       /--undo-timeout is "soon"; give a duration with its unit/,
     ],
@@ -168,7 +168,7 @@ describe("the command line", () => {
       /--recovery-timeout is "90"; its unit is missing; write 90ms, 90s or 90m/,
     ],
     [
-      "an environment file that is not there",
+      "a missing environment file",
       () => ["run", "etcd-member-loss", "--env", join(folder, "no.yaml")],
       /the environment file .*no\.yaml can't be read: ENOENT/,
     ],
@@ -188,15 +188,15 @@ describe("the command line", () => {
       () => ["plan", "etcd-member-loss", "--env", file("e.yaml", "name: x\nenter: { pid: 1, startTime: 1 }\n")],
       /process 1, whose namespaces this platform uses, is gone/,
     ],
-    ["a run that is not there", () => ["report", join(folder, "no")], /there is no run \S+ in runs; give its folder/],
-    ["a sweep of nowhere", () => ["recover", "--sweep"], /specify the platform to sweep with --env or --lab/],
+    ["an unknown run", () => ["report", join(folder, "no")], /there is no run \S+ in runs; give its folder/],
+    ["a sweep without a platform", () => ["recover", "--sweep"], /specify the platform to sweep with --env or --lab/],
     [
       "a sweep of one run",
       () => ["recover", "a-run", "--sweep", "--lab", "x"],
       /--sweep undoes what all runs have left: omit either a-run or --sweep/,
     ],
     [
-      "a run to recover that is not there",
+      "an unknown run to recover",
       () => ["recover", "20260101T000000Z-a-drill-cafe", "--out", folder],
       /there is no run 20260101T000000Z-a-drill-cafe in .*; give its folder, or specify where runs are kept with --out/,
     ],

@@ -1,8 +1,5 @@
-import assert from "node:assert/strict";
-import { setTimeout as wait } from "node:timers/promises";
 import { expectInside } from "./inside-lab.ts";
-
-const settlesWithinMs = 60_000;
+import { settlesAt } from "../eventually.ts";
 
 interface Thing {
   readonly kind: string;
@@ -55,19 +52,8 @@ export async function clusterOf(lab: string): Promise<unknown> {
 }
 
 /** Polls, since a pod may still be starting. */
-export async function expectCluster(lab: string, before: unknown): Promise<void> {
-  const deadline = Date.now() + settlesWithinMs;
-  for (;;) {
-    const now = await clusterOf(lab);
-    try {
-      assert.deepEqual(now, before);
-      return;
-    } catch (error) {
-      if (Date.now() > deadline) throw error;
-    }
-    await wait(300);
-  }
-}
+export const expectCluster = (lab: string, before: unknown): Promise<void> =>
+  settlesAt(before, () => clusterOf(lab), 60_000);
 
 /** A pod is labelled with the zone of its node. */
 function withoutPlace(labels: Readonly<Record<string, string>>): Record<string, string> {

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { realClock as clock, type Answer } from "../../runner/core/index.ts";
 import type { EtcdFleet } from "../../runner/platform/etcd/client.ts";
 import type { Milestone } from "../../runner/journal/entries.ts";
@@ -7,6 +6,7 @@ import { takeInventory, type World } from "../../runner/platform/index.ts";
 import type { OpenProbe } from "../../runner/kinds/probe.ts";
 import { startStream } from "../../runner/execution/ask-repeatedly.ts";
 import { worldFor } from "../world.ts";
+import { eventually } from "../eventually.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import etcdMembers from "../../runner/probes/etcd-members.ts";
@@ -84,13 +84,7 @@ for (const { name, program } of someEtcds)
       return answers;
     }
 
-    async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-      const deadline = Date.now() + waitMs;
-      while (!(await holds())) {
-        assert.ok(Date.now() < deadline, `${what}: not seen in time`);
-        await sleep(20);
-      }
-    }
+    const until = (what: string, holds: () => boolean | Promise<boolean>) => eventually(what, holds, waitMs);
 
     /** Waits until each stream's newest answers have this value, and returns the newest reason. */
     async function untilSteadily(answers: readonly Answer[], value: Answer["value"]): Promise<string | undefined> {

@@ -33,12 +33,12 @@ describe("firedrill gate, on the command line", () => {
   const wrong: [what: string, args: () => string[], says: RegExp][] = [
     ["nothing to run", () => ["gate"], /missing required argument 'what'/],
     [
-      "a drill that is not there",
+      "an unknown drill",
       () => ["gate", "etcd-member-los"],
       /there is no drill or file "etcd-member-los"; did you mean etcd-member-loss\?/,
     ],
     [
-      "a suite that is wrong",
+      "an invalid suite",
       () => ["gate", file("s.yaml", suite.replace("drills:", "repat: 3\ndrills:"))],
       /s\.yaml:2:1 repat is not known here; did you mean repeat\?/,
     ],
@@ -48,7 +48,7 @@ describe("firedrill gate, on the command line", () => {
       /suite\.yaml is a suite; give one suite, or drills, not both/,
     ],
     [
-      "a path that calls for nothing that is there",
+      "a path that names an unknown drill",
       () => ["gate", file("s.yaml", suite.replace("vpc/**: [quick]", "vpc/**: [quikc]"))],
       /gate\.paths\.terraform\/vpc\/\*\* calls for "quikc"/,
     ],
@@ -58,7 +58,7 @@ describe("firedrill gate, on the command line", () => {
       /--only is "quik", a tag that no drill of this gate has/,
     ],
     [
-      "a shard that is none",
+      "an invalid shard",
       () => ["gate", "suite.yaml", "--shard", "3/2"],
       /--shard is "3\/2"; give the shard and the total/,
     ],
@@ -73,12 +73,12 @@ describe("firedrill gate, on the command line", () => {
       /--within is "90"; its unit is missing; write 90ms, 90s or 90m/,
     ],
     [
-      "a baseline that is not there",
+      "a missing baseline",
       () => ["gate", "suite.yaml", "--baseline", "b.json"],
       /the baseline b\.json can't be read: ENOENT/,
     ],
     [
-      "a baseline of a branch where there is no repository",
+      "a branch's baseline outside a repository",
       () => ["gate", "suite.yaml", "--baseline", "main"],
       /suite\.baseline\.json on branch main: .*not a git repository/,
     ],
@@ -98,7 +98,7 @@ describe("firedrill gate, on the command line", () => {
       /--junit nothing\.yaml\/x\.xml can't be written: /,
     ],
     [
-      "a platform that would be broken without a terminal to ask on",
+      "a run without a terminal to confirm on",
       () => ["gate", "suite.yaml", "--env", "nothing.yaml"],
       /breaking environment nothing needs a confirmation, and there is no terminal to ask on; nothing was done\. Add --yes/,
     ],
@@ -118,18 +118,14 @@ describe("firedrill gate, on the command line", () => {
       ],
       /are the same platform or share a lock, so only one drill can run there at a time/,
     ],
-    ["a baseline of no gate", () => ["baseline", "update"], /there is no gate in runs; run one first/],
+    ["a baseline update without a gate", () => ["baseline", "update"], /there is no gate in runs; run one first/],
+    ["a missing baseline to show", () => ["baseline", "show"], /the baseline firedrill\.baseline\.json can't be read/],
     [
-      "a baseline to show that is not there",
-      () => ["baseline", "show"],
-      /the baseline firedrill\.baseline\.json can't be read/,
-    ],
-    [
-      "a run of a name that is none",
+      "an invalid run id",
       () => ["run", "etcd-member-loss", "--env", "nothing.yaml", "--yes", "--id", "../x"],
       /--id is "\.\.\/x"; give a name such as \d{8}T\d{6}Z-etcd-member-loss-[0-9a-f]{4}/,
     ],
-    ["a check of no platform", () => ["health"], /specify the platform to check with --env or --lab/],
+    ["a health check without a platform", () => ["health"], /specify the platform to check with --env or --lab/],
   ];
   for (const [what, args, says] of wrong) {
     it(`answers ${what} with one clear message and exit code 2`, async () => {

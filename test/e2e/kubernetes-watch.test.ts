@@ -10,6 +10,7 @@ import {
 import { snapshotOf } from "../../runner/platform/kubernetes/check.ts";
 import type { KubernetesConnection, KubernetesRequest } from "../../runner/platform/kubernetes/connection.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
+import { eventually } from "../eventually.ts";
 import { openWire, type Wire } from "./cut-connections.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { compact, putMany, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
@@ -43,13 +44,7 @@ describe("watches on a real API server", () => {
     return name;
   };
   const names = (): string[] => [...pods.items.values()].map(({ name }) => name);
-  const until = async (what: string, isSo: () => boolean): Promise<void> => {
-    const startMs = performance.now();
-    while (!isSo()) {
-      if (performance.now() - startMs > patienceMs) assert.fail(`never: ${what}`);
-      await sleep(5);
-    }
-  };
+  const until = (what: string, isSo: () => boolean) => eventually(what, isSo, patienceMs);
   const settled = (): Promise<void> => pods.settled(AbortSignal.timeout(patienceMs));
   /** Lists of whole objects: those that a watch begins with. */
   const lists = (): number => requests.filter(({ verb, accept }) => verb === "list" && accept === undefined).length;

@@ -55,7 +55,7 @@ describe("a process selected by its port", () => {
     assert.ok(!states().includes("T"));
   });
 
-  it("is whatever listens on it, if the machine doesn't know its own listed address", () => {
+  it("is whatever listens on it, if the listed address isn't one of the machine's own", () => {
     for (const address of ["203.0.113.7", "2001:db8::7", "peer-1.example.com", undefined])
       assert.deepEqual(
         found(address),

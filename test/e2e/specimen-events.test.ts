@@ -89,7 +89,7 @@ describe("the specimen's event services, on a real NATS cluster", function () {
     assert.deepEqual(state.subjects, { "ledger.refused": 1 });
   });
 
-  it("an event that is retried forever blocks the rest of its batch", async () => {
+  it("an event that is retried forever blocks those after it", async () => {
     const bus = await hearOf("ledger.booked");
     await bus.publish("payments.made", "poison-2", "nonsense");
     await bus.publish("payments.made", "good-2", { id: "good-2", account: "acc_1" });

@@ -132,7 +132,7 @@ describe("firedrill status and gameday schedule", function () {
   const wrong: [string, string[], RegExp][] = [
     ["without a state", [], /specify where to keep the schedule's state with --state/],
     [
-      "with an expression that is none",
+      "with an invalid cron expression",
       ["--state", "x"],
       /gameday\.yaml:5:\d+ schedule\[0\]\.cron is "61 \* \* \* \*"; .*Invalid value for minute: 61/,
     ],

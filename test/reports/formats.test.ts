@@ -150,16 +150,16 @@ describe("the Markdown report", () => {
       changes: many(mentions(abortedRun).changes!),
       probes: many(mentions(requestsRun).probes),
     };
+    const reports = [huge, plain, worst].map((run) => render("markdown", run));
     assert.match(
-      render("markdown", worst),
+      reports[2]!,
       /\n\n… and the rest, which is too long to show here, is in report\.json\.\n\n## Run it again\n/,
     );
-    for (const run of [huge, plain, worst]) {
-      const markdown = render("markdown", run);
+    for (const markdown of reports) {
       assert.ok(Buffer.byteLength(markdown) < 60_000, `${Buffer.byteLength(markdown)} bytes`);
     }
-    assert.match(render("markdown", plain), /… and \d+ more rows, in report.json/);
-    assert.match(render("markdown", plain), /## Run it again\n\n```sh\nfiredrill run/);
+    assert.match(reports[1]!, /… and \d+ more rows, in report.json/);
+    assert.match(reports[1]!, /## Run it again\n\n```sh\nfiredrill run/);
   });
 });
 
