@@ -4,7 +4,7 @@ summary: "Can't tell whether “every group is whole again” held. Not recovere
   capacity in the Availability Zone you requested (eu-west-1b)”. 1 more SLO was inconclusive too."
 phases: baseline -4271, inject -327, recover 301, done 20441
 leader: peer-5 in term 4 from -4198, null in term 4 from 479, peer-1 in term 5 from 1477
-notes: "firedrill itself stalled and could not observe: 138 times, 1.64 s at the longest, 16.08 s in all"
+notes: ""
 SLO every group is whole again: inconclusive, not-recovered, not recovered after 20.44 s, used unknown, 19572..Infinity
 SLO every member is back and caught up: inconclusive, not-recovered, not recovered after 20.44 s, used unknown, 19656..Infinity
 fault leader: 301, closed, peer-5

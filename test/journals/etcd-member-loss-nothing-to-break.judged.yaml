@@ -3,6 +3,6 @@ summary: "The run failed: fault member: select { follower: true, pick: 1 } match
   see what is there with: firedrill plan."
 phases: baseline 1331, inject 5872, done 8757
 leader: ""
-notes: "firedrill itself stalled and could not observe: 27 times, 3.07 s at the longest, 6.44 s in all"
+notes: ""
 SLO quorum is never lost: inconclusive, no-fault, nothing, used unknown
 stream quorum: 28 good, 1 bad, 0 unknown, outage 5748..8579 to 5748..8665

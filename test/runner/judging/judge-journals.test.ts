@@ -8,7 +8,7 @@ import type { Entry } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 
-/** Journals of real runs. Some keep only the probes and members that matter; no recorded value was changed. */
+/** Journals of real runs. Some keep only the probes, members and stalls that matter; no recorded value was changed. */
 const folder = new URL("../../journals/", import.meta.url);
 const names = readdirSync(folder)
   .filter((file) => file.endsWith(".ndjson"))
