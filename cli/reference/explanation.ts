@@ -78,6 +78,7 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
         text === undefined ? [] : fitted([[text]], columns),
       ),
     ],
+    ["Notes", (kind.notes ?? []).flatMap((note) => fitted([["-", note]], columns))],
     ["Keys", [...own, ...common].flatMap((key) => keyLines(key, columns))],
     [
       "Keys of select",

@@ -67,6 +67,9 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
   description:
     "Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after it was due to end.",
   undoneBy: "deleting the object and waiting until Chaos Mesh has recovered every pod",
+  notes: [
+    "Pods are passed by name, so the guard counts exactly what is hit, including `peers`. Kinds for clouds and physical machines are not supported, as they have no pods to count.",
+  ],
   example: {
     chaos: "NetworkChaos",
     spec: { action: "delay", delay: { latency: "200ms" } },

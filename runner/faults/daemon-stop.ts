@@ -8,6 +8,9 @@ export default defineFault<{ container?: string }>({
   ...signalling,
   summary: "freezes the processes of a DaemonSet's pods",
   undoneBy: "sending `CONT`",
+  notes: [
+    "It has the same needs and limits as `STOP` in `container-signal`: see `firedrill explain container-signal`.",
+  ],
   example: { for: "30s", select: { namespace: "shop", owner: "daemonset/agent", pick: 1 } },
   schema: z.strictObject({
     container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),

@@ -8,6 +8,7 @@ export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
   summary: "makes disk calls fail for a single process",
   description: "Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.",
   undoneBy: "detaching `strace`",
+  notes: ["It has the same needs and limits as `disk-slow`: see `firedrill explain disk-slow`."],
   example: { error: "EIO", for: "30s", select: { follower: true, pick: 1 } },
   schema: z.strictObject({
     error: z

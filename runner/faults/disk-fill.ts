@@ -35,6 +35,11 @@ export default changesMachines<{ path: string; to: number }>({
   summary: "fills a file system on machines to a given level",
   description: "On a file system that the OS itself uses, 10% stays free, up to 1 GB.",
   undoneBy: "freeing the space",
+  notes: [
+    "A process holds the space with a deleted file, which `lsof +L1` shows. The space is freed when that process ends, or on reboot.",
+    "It is refused in a container, whose disk may be the host's, unless the file system is in memory.",
+    "etcd preallocates space, so a member may keep running for a while on a full disk.",
+  ],
   example: { path: "/var/lib/etcd", for: "30s", select: { follower: true, pick: 1 } },
   schema: z.strictObject({
     path: z

@@ -8,6 +8,10 @@ export default changesMachines<HitCalls & { delay: number }>({
   summary: "makes disk calls slow for a single process",
   description: "Each `fsync`, or whichever calls `calls` lists, takes longer.",
   undoneBy: "detaching `strace`",
+  notes: [
+    "The machine needs `strace`, and nothing else may be tracing the process. Tracing slows down all of its system calls. If the process is replaced, its successor is hit as well.",
+    "Memory-mapped files and `io_uring` are not affected. With `read` and `write`, neither are files that stay open for less than a second, so a probed service has to notice the fault.",
+  ],
   example: { delay: "300ms", for: "30s", select: { leader: true } },
   schema: z.strictObject({
     delay: positiveDuration.default(300).describe("How much longer each call takes"),

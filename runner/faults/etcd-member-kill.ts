@@ -20,6 +20,9 @@ import { termination } from "./shared/aws/termination.ts";
 /** For a static pod this kills the node's machine, since deleting its mirror pod does nothing. */
 export default defineFault({
   summary: "kills etcd members with the instances or pods they run on",
+  notes: [
+    "A static pod can't be killed through the Kubernetes API, so the EC2 instance of its node is terminated. If there is none, the drill is refused.",
+  ],
   example: { select: { leader: true } },
   schema: z.strictObject({}),
   selects: machineSelects,

@@ -43,6 +43,10 @@ export default defineFault<{ template: string }>({
   summary: "starts an AWS FIS experiment from a template",
   description: "The template may stop EC2 instances, reboot them and wait; any other action is refused.",
   undoneBy: "stopping the experiment, and starting the instances that it leaves stopped",
+  notes: [
+    "FIS chooses the instances, with the rights of the template's role. Every instance that it could choose is counted; a filter that firedrill can't evaluate excludes nothing. An experiment that hits anything else is stopped at once.",
+    "With `COUNT` and `PERCENT`, etcd's quorum is checked for the worst choice, and `limits.instances` for the largest. `limits.zones`, `limits.groupPercent`, `deny` and `optIn` apply to every candidate.",
+  ],
   example: { template: "EXT1a2b3c4d5e6f7", for: "5m" },
   schema: z.strictObject({
     template: z

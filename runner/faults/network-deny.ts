@@ -57,6 +57,10 @@ const cutOff = "firedrill.dev/cut-off";
 export default defineFault<{ direction: Direction }>({
   summary: "cuts Kubernetes pods off with a NetworkPolicy",
   undoneBy: "deleting the policy",
+  notes: [
+    "Policies add up, so the drill is refused if another policy allows the traffic. Cutting one `direction` may still work. Open connections may survive, depending on the network plugin.",
+    "Enforcement is verified by connecting from and to the pod. That needs `pods/exec` and `nc`, `bash` or `curl` in the image, or else `reach` to the node. Without either, a probed service has to notice the fault.",
+  ],
   example: { direction: "ingress", for: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
   schema: z.strictObject({
     direction: z

@@ -40,6 +40,9 @@ const settings = z.object({ withinMs: z.number() });
 export default defineFault<{ within: number; force: boolean; deleteEmptyDirData: boolean }>({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
+  notes: [
+    "It works like `kubectl drain --ignore-daemonsets`. The run is inconclusive if it evicts no pod that an SLO watches.",
+  ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({
     within: positiveDuration.default(30_000).describe("How long to retry an eviction that a disruption budget refuses"),

@@ -45,6 +45,11 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
   summary: "cuts the subnets of a zone off with a network ACL",
   undoneBy: "restoring the original ACL",
   triesUndo: true,
+  notes: [
+    "Every subnet in which a selected machine has an interface is cut off. Other machines there are bystanders: limits, opt-in, `deny` and the quorum count them, and `limits.bystanders` has to allow their roles.",
+    "Pods with an address there but a node elsewhere, as on Fargate, are bystanders with the role `pods`. They are seen only if the drill or `deny` makes firedrill read the cluster.",
+    "`plan` lists everything else in the subnets, such as NAT gateways, load balancers and databases.",
+  ],
   example: { scope: "all", for: "2m", select: { role: "etcd", zone: "any" } },
   schema: z.strictObject({
     scope: z

@@ -137,6 +137,8 @@ export interface Fault<P extends object = object> {
   /** One line for people choosing a fault; it fits in 80 columns next to the name. */
   readonly summary: string;
   readonly description?: string;
+  /** Needs, limits and advice, for `firedrill explain`. */
+  readonly notes?: readonly string[];
   /** A response to a fault, listed under `respond`. It follows all rules for faults, but counts towards no limit. */
   readonly responds?: true;
   /** What the undo does: `starting them again`. Left out by kinds that have none. */

@@ -158,6 +158,8 @@ export interface Probe<P extends object = object> {
   /** One line for people choosing a probe; it fits in 80 columns next to the name. */
   readonly summary: string;
   readonly description?: string;
+  /** Needs, limits and advice, for `firedrill explain`. */
+  readonly notes?: readonly string[];
   /** Example settings, without `kind`. */
   readonly example: Omit<z.input<typeof probeBase>, "kind"> & { readonly [key in keyof NoInfer<P>]?: unknown };
   /** The keys that this kind adds to the common ones. */

@@ -18,6 +18,10 @@ type Audited = Change & { readonly requestId: string };
 export default defineProbe<{ patience?: number }>({
   summary: "checks that audit logs record every change the run made",
   description: "Reads CloudTrail and the Kubernetes audit log.",
+  notes: [
+    "CloudTrail may take 15 minutes, so use `recoversWithin: 20m` with a longer `recovery.timeout`. AWS allows two lookups a second per account and region, so keep `every` at several seconds.",
+    "For Kubernetes, the environment file needs `kubernetes.auditLog`.",
+  ],
   example: { patience: "20m" },
   schema: z.strictObject({
     patience: duration

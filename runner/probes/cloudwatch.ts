@@ -37,6 +37,11 @@ type Spec = z.output<typeof schema>;
 export default defineProbe<Spec>({
   summary: "watches a CloudWatch alarm, or compares a metric",
   description: "Good while the alarm is `OK`, or while the metric satisfies `is`. Unknown if there is no data.",
+  notes: [
+    "`ALARM` is bad. `INSUFFICIENT_DATA` is unknown, as is an `OK` that was not evaluated in full or has a part without data. Log alarms are not supported.",
+    "With the defaults, the lag is 4m for a metric, and 6m for an alarm on three periods of 1m. A composite has the longest lag of its parts. PromQL alarms have no rolling window, so they need `delay`.",
+    "CloudWatch charges for reading metrics.",
+  ],
   example: { alarm: "checkout-errors" },
   schema,
   selects: [],

@@ -33,6 +33,10 @@ export default defineProbe<Spec>({
   summary: "watches a Datadog monitor, or compares a query",
   description:
     "Good while the monitor is `OK`, or while every point of the query satisfies `is`. Unknown if there is no data.",
+  notes: [
+    "`Alert` is bad, even while muted. `No Data`, `Unknown`, `Skipped`, `Ignored`, drafts and an exhausted rate limit are unknown.",
+    "With the defaults, the lag is 3m for a query, and 7m for a monitor on `last_5m`. A composite has the longest lag of its parts. Service checks and synthetic tests have no rolling window, so they need `delay`.",
+  ],
   example: { monitor: 12_345_678 },
   schema,
   selects: [],

@@ -15,6 +15,10 @@ const patienceMs = 250;
 export default defineProbe<{ election: number }>({
   summary: "checks that a majority of etcd agrees on leader and term",
   description: "The leader must be part of that majority.",
+  notes: [
+    "Set `election` if the drill may lose the leader: an election takes a second or two, and would break `always: true` on a healthy cluster. To measure the time without a leader, use the longest outage of `etcd-write`.",
+    "A `timeout` of 2s keeps a short pause on a busy machine from making the run inconclusive, but can miss a shorter loss of quorum.",
+  ],
   example: { timeout: "2s", election: "10s" },
   schema: z.strictObject({
     election: duration.default(0).describe("How long a majority may be without a leader and still count as good"),

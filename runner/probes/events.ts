@@ -43,6 +43,12 @@ export default defineProbe<Spec>({
   summary: "publishes events and reads them back",
   description:
     "Publishing is one stream, and `<probe>/delivery` another. The SLOs `lossless`, `duplicates`, `ordered` and `latency` judge what arrived.",
+  notes: [
+    "Without `readFrom`, a duplicate means that the event is in the log twice. With it, events go through your consumers, and their mistakes count too.",
+    "Nothing is sent twice. An unacknowledged event may or may not have been stored, so it never counts as missing or lost.",
+    "An event is lost only if a later one with the same key has arrived; otherwise nothing proves that the topic is being read, and the SLO is inconclusive. Order is checked only if the second event was published after the first was acknowledged.",
+    "`latency` is the time from publishing to delivery, `availability` covers publishing only, and `longestOutage` and `recoversWithin` cover both. A delivery outage begins when the first missing event should have arrived.",
+  ],
   example: { topic: "drills.events", rate: "50/s" },
   schema,
   selects: [],

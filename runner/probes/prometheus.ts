@@ -11,6 +11,9 @@ type Spec = z.output<typeof schema>;
 export default defineProbe<Spec>({
   summary: "compares the result of a PromQL query with a number",
   description: "Good while every value satisfies `is`. Unknown if there is no data.",
+  notes: [
+    "Prometheus may return samples up to five minutes old. To accept only fresh ones, add `and time() - timestamp(up) < 5` to a query of `up`.",
+  ],
   example: { query: 'sum(up{job="shop"})', is: ">= 3" },
   schema,
   selects: [],

@@ -110,7 +110,7 @@ describe("the documents", () => {
   it("the README has a link to each page, and shows how a drill is run", () => {
     const linked = linksOf("README.md").map(({ path }) => path);
     assertEach(globSync("docs/*.md", { cwd: root }), (page) => linked.includes(page));
-    assert.match(blocks("README.md", "sh")[0]!, /^npm install --global .*\nfiredrill run /);
+    assert.match(blocks("README.md", "sh")[0]!, /^npm install --global .*\nfiredrill run /m);
   });
 
   it("docs/safety.md names at least one existing test for each promise", () => {

@@ -14,6 +14,11 @@ describe("the explanation of a kind", () => {
       assert.match(explained(kind), /Not undone: the platform has to recover by itself\./);
   });
 
+  it("has the kind's needs and limits, if it has any", () => {
+    assert.match(explained("disk-slow"), /^Notes\n {2}- {2}The machine needs `strace`/m);
+    assert.doesNotMatch(explained("instance-reboot"), /^Notes/m);
+  });
+
   it("lists each key with type and default, the kind's own before the common ones", () => {
     const text = explained("node-drain");
     assert.match(text, /^ {2}within \(duration; default 30s\)\n {6}How long to retry an eviction/m);

@@ -35,7 +35,7 @@ export interface ScriptPlace {
 /** A fault that changes something on machines, which restore themselves when its time is up. */
 export interface MachineFault<P extends object, S extends object> extends Pick<
   Fault<P>,
-  "summary" | "description" | "undoneBy" | "example"
+  "summary" | "description" | "notes" | "undoneBy" | "example"
 > {
   readonly schema: z.ZodObject;
   /** Whether it always hits processes, named by `process`, or hits whole machines when the drill names none. */
@@ -88,7 +88,7 @@ export function changeKey(run: string, fault: string): string {
 export function changesMachines<P extends object, S extends object = P>(
   kind: MachineFault<P, S>,
 ): Fault<P & { process?: ProcessRef }> {
-  const { summary, description, undoneBy, example, schema, hits } = kind;
+  const { summary, description, notes, undoneBy, example, schema, hits } = kind;
   const scriptsFor = (
     settings: unknown,
     key: string,
@@ -100,6 +100,7 @@ export function changesMachines<P extends object, S extends object = P>(
   return {
     summary,
     ...(description === undefined ? {} : { description }),
+    ...(notes && { notes }),
     ...(undoneBy === undefined ? {} : { undoneBy }),
     example,
     schema: hits
