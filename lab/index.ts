@@ -12,7 +12,7 @@ import type { Healing } from "./world/heal.ts";
 import type { LabStatus } from "./world/status.ts";
 
 export { LabError, type LabErrorCode } from "./errors.ts";
-export { environmentFileOf, labUp } from "./host/up.ts";
+export { environmentFileOf } from "./host/up.ts";
 export { members, type Member } from "./names.ts";
 
 export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, RunningLab, SabotageState };

@@ -83,16 +83,6 @@ export const zonalShiftActions = {
     cloud.state.balancing.shifts.set(shift.id, shift);
     return view(shift);
   },
-  UpdateZonalShift(cloud, { zonalShiftId, expiresIn, comment }) {
-    const shift = shiftAt(cloud, zonalShiftId);
-    const next = {
-      ...shift,
-      comment: comment ?? shift.comment,
-      endsAtMs: expiresIn === undefined ? shift.endsAtMs : endOf(expiresIn),
-    };
-    cloud.state.balancing.shifts.set(next.id, next);
-    return view(next);
-  },
   CancelZonalShift(cloud, { zonalShiftId }) {
     const next = { ...shiftAt(cloud, zonalShiftId), cancelled: true };
     cloud.state.balancing.shifts.set(next.id, next);
@@ -130,7 +120,6 @@ const routes: readonly {
 }[] = [
   { method: "POST", path: /^\/zonalshifts$/, name: "StartZonalShift", status: 201 },
   { method: "GET", path: /^\/zonalshifts$/, name: "ListZonalShifts" },
-  { method: "PATCH", path: /^\/zonalshifts\/(?<zonalShiftId>[^/]+)$/, name: "UpdateZonalShift" },
   { method: "DELETE", path: /^\/zonalshifts\/(?<zonalShiftId>[^/]+)$/, name: "CancelZonalShift" },
   { method: "GET", path: /^\/managedresources\/(?<resourceIdentifier>[^/]+)$/, name: "GetManagedResource" },
 ];

@@ -151,12 +151,6 @@ async function wholeStatus(name: string, signal: AbortSignal | undefined): Promi
   }
 }
 
-export async function labUp(options: LabUpOptions): Promise<RunningLab> {
-  const lab = await makeLab(options);
-  await lab.stay();
-  return lab;
-}
-
 export function environmentFileOf(name: string): string {
   return resolve("environments", name === "lab" ? "lab.yaml" : `lab-${name}.yaml`);
 }

@@ -203,7 +203,7 @@ export interface PodTemplate {
 }
 
 export interface Node extends KubeObject {
-  spec: { providerID?: string; unschedulable?: boolean; taints?: Taint[]; podCIDR?: string };
+  spec: { providerID?: string; unschedulable?: boolean; taints?: Taint[] };
   status?: {
     capacity?: Record<string, string>;
     allocatable?: Record<string, string>;
@@ -264,7 +264,6 @@ export interface Service extends KubeObject {
     selector?: Record<string, string>;
     clusterIP?: string;
     type?: string;
-    publishNotReadyAddresses?: boolean;
   };
 }
 

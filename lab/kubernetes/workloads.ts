@@ -22,7 +22,6 @@ interface EndpointAddress {
 
 export interface EndpointSubset {
   addresses?: EndpointAddress[];
-  notReadyAddresses?: EndpointAddress[];
   ports?: { name?: string; port: number; protocol?: string }[];
 }
 

@@ -1,12 +1,11 @@
 import type { Cloud } from "../cloud.ts";
 import type { Action, Actions } from "../protocol/action.ts";
-import { balancerActions, listenerActions } from "./balancers.ts";
-import { balancerAt, groupAt, listenerAt, pairs, readTags } from "./lookup.ts";
+import { balancerActions } from "./balancers.ts";
+import { balancerAt, groupAt, pairs, readTags } from "./lookup.ts";
 import { targetActions, targetGroupActions } from "./target-groups.ts";
 
 function taggedAt(cloud: Cloud, arn: string): { readonly tags: Map<string, string> } {
-  if (arn.includes(":targetgroup/")) return groupAt(cloud, arn);
-  return arn.includes(":listener/") ? listenerAt(cloud, arn) : balancerAt(cloud, arn);
+  return arn.includes(":targetgroup/") ? groupAt(cloud, arn) : balancerAt(cloud, arn);
 }
 
 const addTags: Action = {
@@ -40,7 +39,6 @@ const balancingTagActions: Actions = { AddTags: addTags, RemoveTags: removeTags,
 
 export const loadBalancingActions: Actions = {
   ...balancerActions,
-  ...listenerActions,
   ...targetGroupActions,
   ...targetActions,
   ...balancingTagActions,

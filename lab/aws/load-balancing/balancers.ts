@@ -7,7 +7,7 @@ import { AwsError, validationError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Subnet } from "../state.ts";
-import { balancerAt, checkName, groupAt, listenerAt, newArn, pairs, readTags, setAttributes } from "./lookup.ts";
+import { balancerAt, checkName, groupAt, newArn, pairs, readTags, setAttributes } from "./lookup.ts";
 import type { Listener, LoadBalancer } from "./state.ts";
 
 /**
@@ -16,7 +16,6 @@ import type { Listener, LoadBalancer } from "./state.ts";
  */
 const usualAttributes = {
   "load_balancing.cross_zone.enabled": "true",
-  "deletion_protection.enabled": "false",
   "zonal_shift.config.enabled": "false",
 };
 
@@ -113,33 +112,6 @@ const describeLoadBalancers: Action = {
   },
 };
 
-const deleteLoadBalancer: Action = {
-  parameters: ["LoadBalancerArn"],
-  run({ state }, params) {
-    const arn = params.required("LoadBalancerArn");
-    const { balancers, listeners } = state.balancing;
-    if (balancers.get(arn)?.attributes.get("deletion_protection.enabled") === "true")
-      throw new AwsError(
-        "OperationNotPermitted",
-        `Load balancer '${arn}' cannot be deleted because deletion protection is enabled`,
-      );
-    balancers.delete(arn);
-    for (const listener of listeners.values()) if (listener.balancerArn === arn) listeners.delete(listener.arn);
-    return {};
-  },
-};
-
-const setSubnets: Action = {
-  parameters: ["LoadBalancerArn", "Subnets", "SubnetMappings"],
-  run(cloud, params) {
-    const balancer = balancerAt(cloud, params.required("LoadBalancerArn"));
-    balancer.nodes = subnetsIn(cloud, params).map(
-      (subnet) => balancer.nodes.find(({ subnetId }) => subnetId === subnet.id) ?? nodeIn(cloud, subnet),
-    );
-    return { AvailabilityZones: zonesOf(balancer) };
-  },
-};
-
 const describeLoadBalancerAttributes: Action = {
   parameters: ["LoadBalancerArn"],
   run: (cloud, params) => ({ Attributes: pairs(balancerAt(cloud, params.required("LoadBalancerArn")).attributes) }),
@@ -180,49 +152,15 @@ function balancerView(cloud: Cloud, balancer: LoadBalancer): XmlObject {
   };
 }
 
-export const balancerActions: Actions = {
-  CreateLoadBalancer: createLoadBalancer,
-  DescribeLoadBalancers: describeLoadBalancers,
-  DeleteLoadBalancer: deleteLoadBalancer,
-  SetSubnets: setSubnets,
-  DescribeLoadBalancerAttributes: describeLoadBalancerAttributes,
-  ModifyLoadBalancerAttributes: modifyLoadBalancerAttributes,
-};
-
-const ports = { min: 1, max: 65_535 };
-
-/** The one default action of a listener: to a target group, or a fixed response. */
-function readAction(cloud: Cloud, params: Params): Listener["action"] {
-  params.requireList("DefaultActions");
-  const [action, ...more] = params.list("DefaultActions");
-  const type = action!.required("Type");
-  if (more.length > 0 || !["forward", "fixed-response"].includes(type))
-    throw new AwsError("InvalidLoadBalancerAction", "The lab has listeners with one action, forward or fixed-response");
-  if (type === "fixed-response") {
-    const config = action!.child("FixedResponseConfig");
-    return {
-      status: Number(config.required("StatusCode")),
-      contentType: config.string("ContentType") ?? "text/plain",
-      body: config.string("MessageBody") ?? "",
-    };
-  }
-  const [weighted, ...others] = action!.child("ForwardConfig").list("TargetGroups");
-  if (others.length > 0)
-    throw new AwsError("InvalidLoadBalancerAction", "The lab has listeners that forward to one target group");
-  return { group: groupAt(cloud, action!.string("TargetGroupArn") ?? weighted?.string("TargetGroupArn") ?? "").arn };
-}
-
-function checkProtocol(params: Params): void {
-  if ((params.string("Protocol") ?? "HTTP") !== "HTTP")
-    throw new AwsError("UnsupportedProtocol", "The lab has listeners for HTTP alone");
-}
-
 const createListener: Action = {
-  parameters: ["LoadBalancerArn", "Protocol", "Port", "DefaultActions", "Tags"],
+  parameters: ["LoadBalancerArn", "Protocol", "Port", "DefaultActions"],
   run(cloud, params) {
     const balancer = balancerAt(cloud, params.required("LoadBalancerArn"));
-    checkProtocol(params);
-    const port = params.requiredInteger("Port", ports);
+    params.requireList("DefaultActions");
+    const [action, ...more] = params.list("DefaultActions");
+    if ((params.string("Protocol") ?? "HTTP") !== "HTTP" || more.length > 0 || action!.required("Type") !== "forward")
+      throw new AwsError("InvalidLoadBalancerAction", "The lab's listeners only forward HTTP, to one target group");
+    const port = params.requiredInteger("Port", { min: 1, max: 65_535 });
     const { listeners } = cloud.state.balancing;
     if ([...listeners.values()].some((one) => one.balancerArn === balancer.arn && one.port === port))
       throw new AwsError("DuplicateListener", "A listener already exists on this port for this load balancer");
@@ -230,69 +168,17 @@ const createListener: Action = {
       arn: newArn(cloud, `listener/${balancer.arn.split(":loadbalancer/")[1]}`),
       balancerArn: balancer.arn,
       port,
-      action: readAction(cloud, params),
-      tags: readTags(params),
+      group: groupAt(cloud, action!.required("TargetGroupArn")).arn,
     };
     listeners.set(listener.arn, listener);
-    return { Listeners: [listenerView(listener)] };
+    return { Listeners: [{ ListenerArn: listener.arn, LoadBalancerArn: balancer.arn, Port: port, Protocol: "HTTP" }] };
   },
 };
 
-const describeListeners: Action = {
-  parameters: ["LoadBalancerArn", "ListenerArns", "PageSize", "Marker"],
-  run(cloud, params) {
-    const arns = params.strings("ListenerArns");
-    const of = arns.length > 0 ? undefined : balancerAt(cloud, params.required("LoadBalancerArn")).arn;
-    const found =
-      of === undefined
-        ? arns.map((arn) => listenerAt(cloud, arn))
-        : [...cloud.state.balancing.listeners.values()].filter(({ balancerArn }) => balancerArn === of);
-    return { Listeners: found.map(listenerView) };
-  },
-};
-
-const modifyListener: Action = {
-  parameters: ["ListenerArn", "Protocol", "Port", "DefaultActions"],
-  run(cloud, params) {
-    const listener = listenerAt(cloud, params.required("ListenerArn"));
-    checkProtocol(params);
-    const port = params.integer("Port", ports) ?? listener.port;
-    const action = params.has("DefaultActions") ? readAction(cloud, params) : listener.action;
-    Object.assign(listener, { port, action });
-    return { Listeners: [listenerView(listener)] };
-  },
-};
-
-const deleteListener: Action = {
-  parameters: ["ListenerArn"],
-  run(cloud, params) {
-    cloud.state.balancing.listeners.delete(listenerAt(cloud, params.required("ListenerArn")).arn);
-    return {};
-  },
-};
-
-function listenerView({ arn, balancerArn, port, action }: Listener): XmlObject {
-  const view =
-    "group" in action
-      ? {
-          Type: "forward",
-          TargetGroupArn: action.group,
-          ForwardConfig: { TargetGroups: [{ TargetGroupArn: action.group, Weight: 1 }] },
-        }
-      : {
-          Type: "fixed-response",
-          FixedResponseConfig: {
-            StatusCode: String(action.status),
-            ContentType: action.contentType,
-            MessageBody: action.body,
-          },
-        };
-  return { ListenerArn: arn, LoadBalancerArn: balancerArn, Port: port, Protocol: "HTTP", DefaultActions: [view] };
-}
-
-export const listenerActions: Actions = {
+export const balancerActions: Actions = {
+  CreateLoadBalancer: createLoadBalancer,
+  DescribeLoadBalancers: describeLoadBalancers,
+  DescribeLoadBalancerAttributes: describeLoadBalancerAttributes,
+  ModifyLoadBalancerAttributes: modifyLoadBalancerAttributes,
   CreateListener: createListener,
-  DescribeListeners: describeListeners,
-  ModifyListener: modifyListener,
-  DeleteListener: deleteListener,
 };

@@ -95,12 +95,10 @@ function settingsFor(cloud: Cloud, balancer: LoadBalancer, { zone }: NodePlace):
   const awayFrom = shiftedFrom(cloud, balancer);
   const { listeners, groups } = cloud.state.balancing;
   const own = [...listeners.values()].filter(({ balancerArn }) => balancerArn === arn);
-  const used = [...groups.values()].filter((group) =>
-    own.some(({ action }) => "group" in action && action.group === group.arn),
-  );
+  const used = [...groups.values()].filter((group) => own.some((listener) => listener.group === group.arn));
   return {
     zone,
-    listeners: own.map(({ port, action }) => ({ port, action })),
+    listeners: own.map(({ port, group }) => ({ port, group })),
     groups: Object.fromEntries(
       used.map((group) => [
         group.arn,

@@ -14,12 +14,6 @@ export function balancerAt({ state }: Cloud, arn: string): LoadBalancer {
   throw new AwsError("LoadBalancerNotFound", `Load balancer '${arn}' not found`);
 }
 
-export function listenerAt({ state }: Cloud, arn: string): Listener {
-  const found = state.balancing.listeners.get(arn);
-  if (found) return found;
-  throw new AwsError("ListenerNotFound", "One or more listeners not found");
-}
-
 export function groupAt({ state }: Cloud, arn: string): TargetGroup {
   const found = state.balancing.groups.get(arn);
   if (found) return found;
@@ -27,7 +21,7 @@ export function groupAt({ state }: Cloud, arn: string): TargetGroup {
 }
 
 export const sendersTo = ({ state }: Cloud, group: string): Listener[] =>
-  [...state.balancing.listeners.values()].filter(({ action }) => "group" in action && action.group === group);
+  [...state.balancing.listeners.values()].filter((listener) => listener.group === group);
 
 export function checkName(name: string, what: string): string {
   if (/^[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,30}[a-zA-Z0-9])?$/.test(name)) return name;

@@ -1,4 +1,4 @@
-import type { FixedAnswer, NodePlace } from "./node/settings.ts";
+import type { NodePlace } from "./node/settings.ts";
 import { refill } from "../refill.ts";
 
 type Tags = Map<string, string>;
@@ -21,9 +21,8 @@ export interface LoadBalancer {
 export interface Listener {
   readonly arn: string;
   readonly balancerArn: string;
-  port: number;
-  action: { readonly group: string } | FixedAnswer;
-  readonly tags: Tags;
+  readonly port: number;
+  readonly group: string;
 }
 
 export interface HealthCheck {
@@ -55,7 +54,7 @@ export interface TargetGroup {
   readonly port: number;
   readonly vpcId: string;
   readonly targetType: "instance" | "ip";
-  check: HealthCheck;
+  readonly check: HealthCheck;
   readonly attributes: Attributes;
   readonly targets: Map<string, Target>;
   readonly tags: Tags;

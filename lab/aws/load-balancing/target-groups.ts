@@ -6,15 +6,6 @@ import type { XmlObject } from "../protocol/xml.ts";
 import { balancerAt, checkName, groupAt, newArn, pairs, readTags, sendersTo, setAttributes } from "./lookup.ts";
 import type { HealthCheck, Target, TargetGroup } from "./state.ts";
 
-const usualCheck: HealthCheck = {
-  path: "/",
-  port: "traffic-port",
-  intervalSeconds: 30,
-  timeoutSeconds: 5,
-  healthyThreshold: 5,
-  unhealthyThreshold: 2,
-  codes: "200",
-};
 const usualAttributes = {
   "deregistration_delay.timeout_seconds": "300",
   "load_balancing.cross_zone.enabled": "use_load_balancer_configuration",
@@ -30,18 +21,18 @@ const checkParameters = [
   "Matcher",
 ];
 
-function readCheck(params: Params, before: HealthCheck): HealthCheck {
+function readCheck(params: Params): HealthCheck {
   const protocol = params.string("HealthCheckProtocol") ?? "HTTP";
   if (protocol !== "HTTP")
     throw new AwsError("InvalidConfigurationRequest", `The lab checks targets by HTTP, and not by ${protocol}`);
   const check = {
-    path: params.string("HealthCheckPath") ?? before.path,
-    port: params.string("HealthCheckPort") ?? before.port,
-    intervalSeconds: params.integer("HealthCheckIntervalSeconds", { min: 5, max: 300 }) ?? before.intervalSeconds,
-    timeoutSeconds: params.integer("HealthCheckTimeoutSeconds", { min: 2, max: 120 }) ?? before.timeoutSeconds,
-    healthyThreshold: params.integer("HealthyThresholdCount", { min: 2, max: 10 }) ?? before.healthyThreshold,
-    unhealthyThreshold: params.integer("UnhealthyThresholdCount", { min: 2, max: 10 }) ?? before.unhealthyThreshold,
-    codes: params.child("Matcher").string("HttpCode") ?? before.codes,
+    path: params.string("HealthCheckPath") ?? "/",
+    port: params.string("HealthCheckPort") ?? "traffic-port",
+    intervalSeconds: params.integer("HealthCheckIntervalSeconds", { min: 5, max: 300 }) ?? 30,
+    timeoutSeconds: params.integer("HealthCheckTimeoutSeconds", { min: 2, max: 120 }) ?? 5,
+    healthyThreshold: params.integer("HealthyThresholdCount", { min: 2, max: 10 }) ?? 5,
+    unhealthyThreshold: params.integer("UnhealthyThresholdCount", { min: 2, max: 10 }) ?? 2,
+    codes: params.child("Matcher").string("HttpCode") ?? "200",
   };
   if (check.timeoutSeconds >= check.intervalSeconds)
     throw new AwsError("ValidationError", "Health check interval must be greater than the timeout.");
@@ -71,7 +62,7 @@ const createTargetGroup: Action = {
       port: params.requiredInteger("Port", { min: 1, max: 65_535 }),
       vpcId: params.required("VpcId"),
       targetType,
-      check: readCheck(params, usualCheck),
+      check: readCheck(params),
       attributes: new Map(Object.entries(usualAttributes)),
       targets: new Map(),
       tags: readTags(params),
@@ -107,27 +98,6 @@ const describeTargetGroups: Action = {
       params.string("Marker"),
     );
     return { TargetGroups: page.items.map((one) => groupView(cloud, one)), NextMarker: page.nextToken };
-  },
-};
-
-const modifyTargetGroup: Action = {
-  parameters: ["TargetGroupArn", "HealthCheckProtocol", ...checkParameters],
-  accepted: ["HealthCheckEnabled"],
-  run(cloud, params) {
-    const group = groupAt(cloud, params.required("TargetGroupArn"));
-    group.check = readCheck(params, group.check);
-    return { TargetGroups: [groupView(cloud, group)] };
-  },
-};
-
-const deleteTargetGroup: Action = {
-  parameters: ["TargetGroupArn"],
-  run(cloud, params) {
-    const arn = params.required("TargetGroupArn");
-    if (sendersTo(cloud, arn).length > 0)
-      throw new AwsError("ResourceInUse", `Target group '${arn}' is currently in use by a listener or a rule`);
-    cloud.state.balancing.groups.delete(arn);
-    return {};
   },
 };
 
@@ -169,8 +139,6 @@ function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: 
 export const targetGroupActions: Actions = {
   CreateTargetGroup: createTargetGroup,
   DescribeTargetGroups: describeTargetGroups,
-  ModifyTargetGroup: modifyTargetGroup,
-  DeleteTargetGroup: deleteTargetGroup,
   DescribeTargetGroupAttributes: describeTargetGroupAttributes,
   ModifyTargetGroupAttributes: modifyTargetGroupAttributes,
 };

@@ -211,16 +211,6 @@ export const wafActions = {
     waf.acls.set(acl.arn, next);
     return { NextLockToken: next.lockToken };
   },
-  DeleteWebACL({ state: { waf } }, asked) {
-    const { arn } = findToChange(waf.acls, asked);
-    if ([...waf.associations.values()].includes(arn))
-      throw new AwsError(
-        "WAFAssociatedItemException",
-        "AWS WAF couldn’t perform the operation because your resource is being used by another resource or it’s associated with another resource.",
-      );
-    waf.acls.delete(arn);
-    return {};
-  },
 
   CreateIPSet(cloud, asked) {
     const { waf } = cloud.state;
@@ -228,38 +218,16 @@ export const wafActions = {
     waf.ipSets.set(set.arn, set);
     return { Summary: summary(set) };
   },
-  GetIPSet({ state: { waf } }, asked) {
-    const { name, id, arn, description = "", addresses, lockToken } = find(waf.ipSets, asked);
-    return {
-      IPSet: { Name: name, Id: id, ARN: arn, Description: description, IPAddressVersion: "IPV4", Addresses: addresses },
-      LockToken: lockToken,
-    };
-  },
-  ListIPSets: ({ state: { waf } }) => ({ IPSets: [...waf.ipSets.values()].map(summary) }),
   UpdateIPSet({ state: { waf } }, asked) {
     const set = findToChange(waf.ipSets, asked);
     const next = { ...set, addresses: rangesIn(asked), lockToken: randomUUID() };
     waf.ipSets.set(set.arn, next);
     return { NextLockToken: next.lockToken };
   },
-  DeleteIPSet({ state: { waf } }, asked) {
-    const { arn } = findToChange(waf.ipSets, asked);
-    if (JSON.stringify([...waf.acls.values()].map(({ rules }) => rules)).includes(arn))
-      throw new AwsError(
-        "WAFAssociatedItemException",
-        "AWS WAF couldn’t perform the operation because your resource is being used by another resource or it’s associated with another resource.",
-      );
-    waf.ipSets.delete(arn);
-    return {};
-  },
 
   AssociateWebACL({ state: { waf, balancing } }, { WebACLArn = "", ResourceArn = "" }) {
     if (!waf.acls.has(WebACLArn) || !balancing.balancers.has(ResourceArn)) throw nonexistent();
     waf.associations.set(ResourceArn, WebACLArn);
-    return {};
-  },
-  DisassociateWebACL({ state: { waf } }, { ResourceArn = "" }) {
-    waf.associations.delete(ResourceArn);
     return {};
   },
 } satisfies Readonly<Record<string, Action>>;

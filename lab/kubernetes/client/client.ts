@@ -2,8 +2,6 @@ import type { Draft, KubeObject, ObjectReference } from "../objects.ts";
 import { openConnection, readWatch, type ConnectionOptions, type WatchEvent } from "./connection.ts";
 import { collectionPath, type Resource } from "./resources.ts";
 
-export type ClientOptions = ConnectionOptions;
-
 export interface Selection {
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
@@ -80,7 +78,7 @@ interface RawList<T> {
   readonly items?: T[] | null;
 }
 
-export function createClient(options: ClientOptions): Client {
+export function createClient(options: ConnectionOptions): Client {
   const connection = openConnection(options);
 
   const path = (resource: Resource, { namespace, name }: Partial<ObjectReference>, subresource?: string): string =>

@@ -147,7 +147,6 @@ export interface Status {
   readonly code?: number;
   readonly details?: {
     readonly causes?: { readonly reason?: string; readonly message?: string }[];
-    readonly retryAfterSeconds?: number;
   };
 }
 

@@ -71,7 +71,7 @@ describe("the node of a load balancer", () => {
     more: { targets?: readonly TargetSettings[]; crossesZones?: boolean; keepsDead?: boolean } = {},
   ): NodeSettings => ({
     zone: "a",
-    listeners: [{ port, action: { group } }],
+    listeners: [{ port, group }],
     groups: {
       [group]: {
         check,

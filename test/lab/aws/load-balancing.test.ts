@@ -115,7 +115,6 @@ describe("lab AWS: load balancers", () => {
 
   it("refuses with AWS's errors", async () => {
     const refused = (call: Promise<unknown>, name: string): Promise<void> => assert.rejects(call, { name });
-    await refused(client.deleteTargetGroup({ TargetGroupArn: group }), "ResourceInUseException");
     await refused(client.describeTargetHealth({ TargetGroupArn: `${group}0` }), "TargetGroupNotFoundException");
     await refused(client.registerTargets(registered(["192.0.2.1"])), "InvalidTargetException");
     await refused(
@@ -133,13 +132,12 @@ describe("lab AWS: load balancers", () => {
     );
   });
 
-  it("is restored by a reset, with its targets, after any change or deletion", async () => {
+  it("is restored by a reset, with its targets, after a change", async () => {
     await client.registerTargets(registered(targets));
     lab.aws.markWhole();
     const before = lab.aws.normalForm();
     await client.addTags({ ResourceArns: [group], Tags: [{ Key: "k", Value: "v" }] });
-    await client.deleteLoadBalancer({ LoadBalancerArn: balancer });
-    await eventually("no node", () => nodes.size === 0);
+    assert.notDeepEqual(lab.aws.normalForm(), before);
     lab.aws.reset();
     assert.deepEqual(lab.aws.normalForm(), before);
     await eventually("three healthy targets", areAll("healthy"));

@@ -71,7 +71,6 @@ describe("lab AWS: WAF", () => {
     await assert.rejects(update(await acl(), [block, { ...block, Name: "other" }]), {
       name: "WAFInvalidParameterException",
     });
-    await assert.rejects(call("DeleteWebACL", await acl()), { name: "WAFAssociatedItemException" });
     await assert.rejects(call("GetWebACL", { ...before, Name: "none", ARN: undefined }), {
       name: "WAFNonexistentItemException",
     });

@@ -118,10 +118,10 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
       incoming.resume();
       return answer(response, own(403, "Forbidden"));
     }
-    const action = settings.listeners.find((one) => one.port === port)?.action;
-    if (action && "group" in action) return forward(action.group, port, incoming, response);
+    const group = settings.listeners.find((one) => one.port === port)?.group;
+    if (group !== undefined) return forward(group, port, incoming, response);
     incoming.resume();
-    answer(response, action ?? own(503, "Service Temporarily Unavailable"));
+    answer(response, own(503, "Service Temporarily Unavailable"));
   }
 
   return {

@@ -42,7 +42,7 @@ export interface FixedAnswer {
 
 export interface ListenerSettings {
   readonly port: number;
-  readonly action: { readonly group: string } | FixedAnswer;
+  readonly group: string;
 }
 
 export interface NodeSettings {

@@ -1,6 +1,4 @@
 import {
-  accessSync,
-  constants,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -11,6 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
+import { canRun } from "../../../programs.ts";
 
 export interface Mount {
   readonly source: string;
@@ -125,7 +124,7 @@ function entry(source: string, target: string, options: string): string {
 
 /** Finds a program by path or in the container's PATH. What is mounted into `root` is looked for on the host. */
 export function findInRoot(root: string, program: string, path: string): string | undefined {
-  const isThere = (candidate: string): boolean => isExecutable(join(root, candidate)) || isExecutable(candidate);
+  const isThere = (candidate: string): boolean => canRun(join(root, candidate)) || canRun(candidate);
   if (program.includes("/")) return isThere(program) ? program : undefined;
   return path
     .split(":")
@@ -139,17 +138,7 @@ export const usualPath = folders.join(":");
 
 /** A full path, since a container's own PATH must not decide which `unshare` starts it. */
 export function programPath(name: string): string {
-  const found = folders.map((folder) => join(folder, name)).find(isExecutable);
+  const found = folders.map((folder) => join(folder, name)).find(canRun);
   if (found === undefined) throw new Error(`the program "${name}" is not in ${usualPath}`);
   return found;
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    // Missing or not executable: the same to the caller.
-    return false;
-  }
 }
