@@ -293,7 +293,6 @@ export interface Parameter {
 type Checked = z.output<typeof scenarioSchema>;
 export type Scenario = Omit<Checked, "parameters"> & { parameters: Readonly<Record<string, Parameter>> };
 export type FaultSpec = Scenario["faults"][number];
-export type ResponseSpec = NonNullable<Scenario["respond"]>[number];
 export type ProbeSpec = Scenario["probes"][string];
 export type Slo = z.output<typeof sloSchema>;
 export type Limits = z.output<typeof limitsSchema>;

@@ -68,3 +68,14 @@ export const selectSchema = z.strictObject({
 });
 
 export type Select = z.output<typeof selectSchema>;
+
+const zoneName = z
+  .string()
+  .min(1)
+  .refine((zone) => zone !== "any", { error: "give the name of a zone: any is only allowed in select" });
+
+/** The zone keys for the other end of a connection, where `any` would mean nothing. */
+export const zoneKeys = {
+  zone: zoneName.optional().describe("A zone such as `eu-west-1a`"),
+  notZone: zoneName.optional().describe("All zones but this one"),
+};

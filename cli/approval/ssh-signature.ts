@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkSshSignature, privateFile, signWithSsh } from "../../runner/core/index.ts";
+import { checkSshSignature, hasCode, privateFile, signWithSsh } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 
@@ -93,7 +93,7 @@ async function keyFilesIn(folder: string): Promise<string[]> {
     // Others, such as authorized_keys, list the keys of other people.
     return files.flatMap(({ name, text }) => (name.endsWith(".pub") || text.startsWith("-----BEGIN") ? [text] : []));
   } catch (error) {
-    if (["ENOENT", "ENOTDIR", "EACCES"].includes((error as NodeJS.ErrnoException).code ?? "")) return [];
+    if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
     throw error;
   }
 }

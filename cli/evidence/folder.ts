@@ -5,7 +5,7 @@ import type { Readable } from "node:stream";
 import { evidencePage } from "../../reports/evidence/page.ts";
 import { findingsCsv, testsCsv } from "../../reports/evidence/tables.ts";
 import type { Evidence } from "../../runner/campaigns/index.ts";
-import { ExpectedError, messageOf, privateFile, privateFolder, signWithSsh } from "../../runner/core/index.ts";
+import { ExpectedError, hasCode, messageOf, privateFile, privateFolder, signWithSsh } from "../../runner/core/index.ts";
 import { fileHash } from "../../runner/journal/index.ts";
 
 const sumsFile = "SHA256SUMS";
@@ -25,7 +25,7 @@ export class EvidenceFolder {
     try {
       await mkdir(path, { mode: privateFolder.mode });
     } catch (error) {
-      const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
+      const isThere = hasCode(error, "EEXIST");
       throw new ExpectedError(
         isThere
           ? `${path} already exists, and evidence is never overwritten; name another folder with --out`

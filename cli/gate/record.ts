@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { nameOfRun } from "../../reports/gate/text.ts";
 import { roundsOf, type GateDrill, type GateEvent, type GateResult } from "../../runner/campaigns/index.ts";
-import { ExpectedError, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, hasCode, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import { isRunId, runId } from "../../runner/journal/index.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 
@@ -85,7 +85,7 @@ function newest(out: string): string | undefined {
       .sort()
       .at(-1);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    if (hasCode(error, "ENOENT")) return undefined;
     throw error;
   }
 }
@@ -116,12 +116,7 @@ export function readGateProgress(folder: string): GateProgress | undefined {
   try {
     return progressSchema.parse(JSON.parse(readFileSync(join(folder, progressFile), "utf8")));
   } catch (error) {
-    if (
-      (error as NodeJS.ErrnoException).code === "ENOENT" ||
-      error instanceof SyntaxError ||
-      error instanceof z.ZodError
-    )
-      return undefined;
+    if (hasCode(error, "ENOENT") || error instanceof SyntaxError || error instanceof z.ZodError) return undefined;
     throw error;
   }
 }

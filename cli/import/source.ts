@@ -1,6 +1,6 @@
 import { isMap, isScalar, LineCounter, parseAllDocuments, visit, type Document } from "yaml";
 import { ExpectedError } from "../../runner/core/index.ts";
-import { isMapping, slipAt } from "../../scenarios/yaml-tree.ts";
+import { isMapping, pathText, slipAt } from "../../scenarios/yaml-tree.ts";
 
 export interface Left {
   readonly line: number;
@@ -183,8 +183,4 @@ function isEmpty(value: unknown): boolean {
     value === "" ||
     (typeof value === "object" && Object.keys(value).length === 0)
   );
-}
-
-function pathText(path: Path): string {
-  return path.map((key, index) => (typeof key === "number" ? `[${key}]` : index === 0 ? key : `.${key}`)).join("");
 }

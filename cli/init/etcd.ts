@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { resolve } from "node:path";
-import { ExpectedError, messageOf, type EtcdMember } from "../../runner/core/index.ts";
+import { byName, ExpectedError, messageOf, type EtcdMember } from "../../runner/core/index.ts";
 import { takeInventory } from "../../runner/platform/index.ts";
 import { lookAt, mark, type Part, type WrittenEnvironment } from "./part.ts";
 import type { OptionsOf } from "../options.ts";
@@ -30,9 +30,7 @@ export async function etcdPart(
       return { ...etcd!, given: world.environment.etcd!.endpoints };
     },
   );
-  const places = members
-    .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
-    .map((member) => ({ member, ...placeOf(member, given) }));
+  const places = members.toSorted(byName).map((member) => ({ member, ...placeOf(member, given) }));
   const says = {
     etcd: { endpoints: places.map(({ url }) => url), clusterId, ...(tls && { tls }) },
     optIn: { tags: mark },

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ZodError } from "zod";
 import { loadFormats, type Style } from "../../reports/format.ts";
 import { inWords } from "../../reports/words/report.ts";
-import { ExpectedError, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, hasCode, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import { judgeRun, reportSchema, type JudgedRun } from "../../runner/judging/index.ts";
 import { terminalColumns } from "../terminal/output.ts";
 
@@ -30,7 +30,7 @@ export async function judgedJustNow(folder: string): Promise<JudgedRun | undefin
     return parseReport(await readFile(join(folder, "report.json"), "utf8"));
   } catch (error) {
     // None was written: it died, was refused, or the disk is full.
-    if (isNoReport(error) || (error as NodeJS.ErrnoException).code === "ENOENT") return judgedRun(folder);
+    if (isNoReport(error) || hasCode(error, "ENOENT")) return judgedRun(folder);
     throw error;
   }
 }

@@ -1,4 +1,5 @@
 import type { EndedRun, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
+import { truncated } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
@@ -27,7 +28,7 @@ export function nameOfRun({ drill, round }: PlannedRun): string {
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
   const { exitCode, tookMs } = ended;
   const why = whyOf(ended);
-  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(nameOfRun(ended))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${cut(visible(why))}`}`;
+  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(nameOfRun(ended))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${truncated(visible(why), widest)}`}`;
 }
 
 /** The gate as a table, with the verdict last, where people look. */
@@ -52,7 +53,7 @@ function table(result: GateResult, style: Style): string[] {
       visible(drill.id),
       [...counts, ...(notRun > 0 ? [`– ${notRun} not run`] : [])].join(", "),
       runs.length === 0 ? "–" : time(runs.reduce((sum, { tookMs }) => sum + tookMs, 0) / runs.length),
-      worst ? cut(visible(whyOf(worst))) : "",
+      worst ? truncated(visible(whyOf(worst)), widest) : "",
     ];
   });
   const [head, ...lines] = tableLines(
@@ -111,8 +112,4 @@ function verdict(result: GateResult, style: Style): string[] {
 function set(text: string, exitCode: number, style: Style): string {
   if (exitCode === 0) return style.held(text);
   return signOf(exitCode) === "?" ? style.inconclusive(text) : style.broken(text);
-}
-
-function cut(text: string): string {
-  return text.length <= widest ? text : `${text.slice(0, widest - 1)}…`;
 }

@@ -1,4 +1,5 @@
 import type { ShownOperation } from "../../runner/consistency/index.ts";
+import { truncated } from "../../runner/core/counts.ts";
 import type { JudgedCounterexample } from "../../runner/judging/index.ts";
 import { html, type Markup } from "./markup.ts";
 import { scaleLinear } from "d3-scale";
@@ -108,8 +109,7 @@ function textWidth(text: string): number {
 }
 
 function cut(text: string, width: number): string {
-  const fits = Math.floor(width / charWidth);
-  return text.length <= fits ? text : `${text.slice(0, fits - 1)}…`;
+  return truncated(text, Math.floor(width / charWidth));
 }
 
 function wrap(text: string, width: number): string[] {

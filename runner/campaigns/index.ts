@@ -94,4 +94,4 @@ export { drillsOf, type Recurring, type Slot, type SlotDrill } from "./schedule/
 export { openStateFile, readRecords, type StateFile } from "./schedule/state-file.ts";
 export { stateOf, type OpenSlot } from "./schedule/state.ts";
 export { lastRun, nextSlots, type Breaking, type Broken, type LastRun, type Status } from "./schedule/status.ts";
-export { differences, fewestRuns, median, tolerance, type Difference, type GrownStep } from "./statistics.ts";
+export { median, type Difference, type GrownStep } from "./statistics.ts";

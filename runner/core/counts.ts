@@ -67,3 +67,18 @@ export function measuredParts(
     error: `± ${rounded(Math.max(max / unitMs - shown, shown - min / unitMs), digits, "up")} ${unit}`,
   };
 }
+
+/** The value that occurs most often; of several, the first. */
+export function mostFrequent<T>(values: readonly T[]): T | undefined {
+  return [...Map.groupBy(values, (value) => value)].sort(([, a], [, b]) => b.length - a.length)[0]?.[0];
+}
+
+/** Sorts as people count: `peer-2` before `peer-10`. */
+export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name.localeCompare(b.name, "en", { numeric: true });
+}
+
+/** At most this many characters, the last of them `…` if the text was cut. */
+export function truncated(text: string, most: number): string {
+  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+}

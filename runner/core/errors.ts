@@ -93,3 +93,8 @@ export function jsonOf(text: string | undefined): unknown {
     throw error;
   }
 }
+
+/** Whether it is a system error with one of these codes, such as `ENOENT`. */
+export function hasCode(thrown: unknown, ...codes: readonly string[]): boolean {
+  return codes.includes((thrown as NodeJS.ErrnoException | undefined)?.code ?? "");
+}

@@ -51,12 +51,13 @@ export type {
   WatchedWorkload,
   WatchScope,
 } from "./cluster-watch.ts";
-export { count, listed, measuredTime, type Bar } from "./counts.ts";
+export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
 export { roughTime, time } from "./durations.ts";
 export {
   BadSetting,
   exitCodes,
   ExpectedError,
+  hasCode,
   jsonOf,
   messageOf,
   mostSevere,

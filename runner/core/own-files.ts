@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { hasCode } from "./errors.ts";
 
 /**
  * A run's files are for their owner only, whatever the umask: pass these whenever creating a file or folder. An
@@ -63,8 +64,7 @@ export function writeNamedFile(
     replaceFile(path, parts, isMeant ? { mode: found.mode & 0o777 } : { mode });
   } catch (error) {
     // The file is bind-mounted, or in a folder that isn't writable.
-    if (!found?.isFile() || !["EBUSY", "EACCES", "EROFS"].includes((error as NodeJS.ErrnoException).code ?? ""))
-      throw error;
+    if (!found?.isFile() || !hasCode(error, "EBUSY", "EACCES", "EROFS")) throw error;
     writeInto(openSync(path, appendHere | constants.O_TRUNC, mode), parts);
   }
 }
@@ -106,8 +106,7 @@ export async function readPlain(
     // Don't follow a symlink, or block on a pipe without a writer.
     file = await open(path, constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0));
   } catch (error) {
-    if (["ENOENT", "ELOOP", "EACCES", "EPERM", "ENXIO"].includes((error as NodeJS.ErrnoException).code ?? ""))
-      return undefined;
+    if (hasCode(error, "ENOENT", "ELOOP", "EACCES", "EPERM", "ENXIO")) return undefined;
     throw error;
   }
   try {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
-import { ExpectedError, messageOf } from "./errors.ts";
+import { ExpectedError, hasCode, messageOf } from "./errors.ts";
 
 /**
  * When a local process started, which distinguishes it from a later one with the same PID.
@@ -14,7 +14,7 @@ export function startTimeOf(pid: number): number | undefined {
   try {
     stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   } catch (error) {
-    if (["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
+    if (hasCode(error, "ENOENT", "ESRCH")) return undefined;
     throw new ExpectedError(`process ${pid} can't be inspected: ${messageOf(error)}`);
   }
   // The second field is the program's name in parentheses, which may contain spaces, so count from its end.
@@ -31,7 +31,7 @@ export function isProcessAlive(pid: number, startTime: number | undefined): bool
     process.kill(pid, 0);
   } catch (error) {
     // EPERM: it exists, and belongs to another user.
-    if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
+    if (!hasCode(error, "EPERM")) return false;
   }
   // /proc may be mounted to hide other users' processes.
   if (startTime === undefined || !seesProcesses() || !existsSync(`/proc/${pid}/stat`)) return true;

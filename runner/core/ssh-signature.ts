@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { time } from "./durations.ts";
-import { ExpectedError, messageOf } from "./errors.ts";
+import { ExpectedError, hasCode, messageOf } from "./errors.ts";
 
 /** The signature namespace, so that a signature made for git or a login is not valid here. */
 const usualNamespace = "firedrill";
@@ -114,8 +114,7 @@ async function feed(input: Signed, stdin: NodeJS.WritableStream): Promise<void> 
   try {
     await pipeline(typeof input === "string" ? Readable.from([input]) : input, stdin);
   } catch (error) {
-    if (!["EPIPE", "ECONNRESET", "ERR_STREAM_PREMATURE_CLOSE"].includes((error as NodeJS.ErrnoException).code ?? ""))
-      throw error;
+    if (!hasCode(error, "EPIPE", "ECONNRESET", "ERR_STREAM_PREMATURE_CLOSE")) throw error;
   }
 }
 

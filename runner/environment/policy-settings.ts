@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { ProbeSpec, Scenario, Slo } from "../../scenarios/schema.ts";
-import { selectSchema } from "../../scenarios/select.ts";
+import { selectSchema, zoneKeys } from "../../scenarios/select.ts";
 import { identifier, rate } from "../../scenarios/values.ts";
 
 const pattern = z.string().min(1);
@@ -142,17 +142,12 @@ export const trafficSchema = z.strictObject({
   ca: z.string().min(1).optional().describe("A PEM file with the CAs to trust for https; by default Node's own"),
 });
 
-const zoneName = z
-  .string()
-  .min(1)
-  .refine((zone) => zone !== "any", { error: "give the name of a zone: any is only allowed in select" });
 const { role, tags, names, namespace, labels, owner } = selectSchema.shape;
 
 /** Machines or pods on one side of a wall, written like `select`. */
 const sideSchema = z.strictObject({
   role,
-  zone: zoneName.optional().describe("A zone such as `eu-west-1a`"),
-  notZone: zoneName.optional().describe("All zones but this one"),
+  ...zoneKeys,
   tags,
   names,
   namespace,

@@ -1,4 +1,4 @@
-import { messageOf, timedOut, type Answer, type Clock, type Value } from "../core/index.ts";
+import { messageOf, timedOut, truncated, type Answer, type Clock, type Value } from "../core/index.ts";
 import type { Trouble } from "../journal/index.ts";
 import { longestLateMs, toleratedMs } from "../judging/index.ts";
 import type { ProbeStream } from "../kinds/index.ts";
@@ -171,7 +171,7 @@ export function startStream(options: StreamOptions): RunningStream {
 
 function reasonOf(thrown: unknown): string {
   const line = messageOf(thrown).replace(/\s+/g, " ").trim();
-  return line.length <= maxReasonLength ? line : `${line.slice(0, maxReasonLength - 1)}…`;
+  return truncated(line, maxReasonLength);
 }
 
 /**

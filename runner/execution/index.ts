@@ -1,2 +1,2 @@
 /** Runs a drill: asks the probes, injects the faults, waits for recovery, and records it all. */
-export { runDrill, type DrillInput, type Host } from "./run-drill.ts";
+export { runDrill, type Host } from "./run-drill.ts";

@@ -4,10 +4,10 @@ import { messageOf, type Pod } from "../core/index.ts";
 import { defineFault, inNamespaces, inventoryRules, pickPods, podSelects, podTarget } from "../kinds/index.ts";
 import {
   isConflict,
+  isForbidden,
   isGone,
   isNotStarted,
   isPassing,
-  KubernetesFailure,
   resources,
   type V1Pod,
   type World,
@@ -151,7 +151,7 @@ export default defineFault<{ to: string; container?: string }>({
           return { id, took: false, says: `${container} of ${name} has a CPU limit of ${limit ?? "nothing"}` };
         const lowered = `${container} of ${name} has a CPU limit of ${to.limit}`;
         const waits = await isThrottled({ namespace, pod: name, container }, context).catch((error: unknown) => {
-          if (isNotStarted(error) || (error instanceof KubernetesFailure && error.status === 403)) return undefined;
+          if (isNotStarted(error) || isForbidden(error)) return undefined;
           throw error;
         });
         if (waits === undefined)

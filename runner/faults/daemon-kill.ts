@@ -1,17 +1,10 @@
-import { z } from "zod";
 import { defineFault, podSelects, podTarget } from "../kinds/index.ts";
 import { goneWithinMs, pickDaemons, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes a DaemonSet's pods on the selected nodes",
   example: { graceSeconds: 0, select: { namespace: "shop", owner: "daemonset/agent", pick: "one-per-zone" } },
-  schema: z.strictObject({
-    graceSeconds: z
-      .int()
-      .min(0)
-      .optional()
-      .describe("Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod's grace period"),
-  }),
+  schema: podKilling.schema,
   selects: podSelects,
   needs: ["kubernetes"],
   permissions: podKilling.permissions,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, messageOf, type Target } from "../core/index.ts";
+import { byName, ExpectedError, messageOf, type Target } from "../core/index.ts";
 import { defineFault, machinesIn } from "../kinds/index.ts";
 import { alarmTexts, anyMember, oneMember, ownAlarmId, type EtcdMemberClient } from "../platform/index.ts";
 import {
@@ -50,7 +50,7 @@ export default defineFault({
       return { kind: "member", name: name || id, id, zone, roles, group: undefined, etcdMember: id, survives: true };
     });
     return {
-      targets: targets.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true })),
+      targets: targets.sort(byName),
       says: "make etcd refuse all writes by raising its NOSPACE alarm (undone by disarming the alarm)",
       undo: { fault: spec.id, lastsMs },
       // The Job has neither etcd's addresses nor its certificates, and gets no heartbeats while its cluster's etcd

@@ -1,17 +1,10 @@
-import { z } from "zod";
 import { defineFault, pickPods, podSelects, podTarget } from "../kinds/index.ts";
 import { goneWithinMs, mirrorObjections, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes Kubernetes pods, ignoring disruption budgets",
   example: { graceSeconds: 0, select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
-  schema: z.strictObject({
-    graceSeconds: z
-      .int()
-      .min(0)
-      .optional()
-      .describe("Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod's grace period"),
-  }),
+  schema: podKilling.schema,
   selects: podSelects,
   needs: ["kubernetes"],
   permissions: podKilling.permissions,

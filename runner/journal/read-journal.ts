@@ -4,7 +4,7 @@ import { open, readdir, type FileHandle } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { StringDecoder } from "node:string_decoder";
-import { ExpectedError, keepHeapSmall, messageOf, readOwn, replaceFile, type Clock } from "../core/index.ts";
+import { ExpectedError, hasCode, keepHeapSmall, messageOf, readOwn, replaceFile, type Clock } from "../core/index.ts";
 import { flawOf, journalVersion, type Entry } from "./entries.ts";
 
 export const journalFileName = "journal.ndjson";
@@ -301,7 +301,7 @@ async function openIfThere(path: string): Promise<FileHandle | undefined> {
   try {
     return await open(path, "r");
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    if (hasCode(error, "ENOENT")) return undefined;
     throw error;
   }
 }

@@ -4,7 +4,7 @@
  */
 export type { Doubt, JudgedObserver, NoteFact, Noticed, Remark, SharedOutage, Spared } from "./facts/run.ts";
 export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
-export { undelivered, withNotifications } from "./history.ts";
+export { withNotifications } from "./history.ts";
 export { judge, judgeRun, recordedHistories, type JudgeOptions } from "./judge.ts";
 export {
   reportSchema,

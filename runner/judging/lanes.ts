@@ -1,4 +1,4 @@
-import { mostObserversApart, quantileInPlace, type Plan } from "../core/index.ts";
+import { byName, mostObserversApart, quantileInPlace, type Plan } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import type { InstanceLife, JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
@@ -171,7 +171,7 @@ export function instanceLives(milestones: readonly Milestone[], plan: Plan | nul
         },
       ];
     })
-    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    .sort(byName);
 }
 
 interface InstanceSeen {

@@ -1,4 +1,4 @@
-import { usualLatencies, type Bar, type UsualLatency } from "../core/index.ts";
+import { mostFrequent, usualLatencies, type Bar, type UsualLatency } from "../core/index.ts";
 import type { Detail } from "../journal/index.ts";
 import type { Outage } from "./judged-run.ts";
 import { ObservationColumns, presenceOf, readMs, type Observation, type Presence } from "./observations.ts";
@@ -329,12 +329,6 @@ function refusedAt(one: Observation, usual: UsualLatency): number {
 
 function isPrompt(one: Observation, usual: UsualLatency): boolean {
   return one.end - one.start <= usual.likely;
-}
-
-function mostFrequent(texts: readonly string[]): string | undefined {
-  const counts = new Map<string, number>();
-  for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
 }
 
 function middle(a: number, b: number): number {

@@ -2,7 +2,6 @@
 export {
   defineFault,
   undoMs,
-  type EndedDoubt,
   type Fault,
   type FaultContext,
   type InjectContext,
@@ -21,7 +20,6 @@ export {
   labelSelectorOf,
   matchNodes,
   matchPods,
-  matchWorkloads,
   nodeTarget,
   pickPods,
   pickWorkloads,
@@ -87,5 +85,4 @@ export {
   requireTargets,
   targetOf,
   whatIsThere,
-  type Selectable,
 } from "./select.ts";

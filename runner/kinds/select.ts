@@ -1,10 +1,12 @@
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import type { Pick as Choice, Select } from "../../scenarios/select.ts";
 import {
+  byName,
   ExpectedError,
   listed,
   matchesPattern,
   matchesPatterns,
+  mostFrequent,
   NothingSelected,
   shortName,
   type EtcdMember,
@@ -38,7 +40,7 @@ export function pickGroupNames({ id, select }: FaultSpec, { inventory, rng }: Pl
 export function matchInstances(inventory: Pick<Inventory, "instances">, select: Select): Instance[] {
   return inventory.instances
     .filter((instance) => instance.state === "running" && matches(instance, select))
-    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    .sort(byName);
 }
 
 function matches(instance: Instance, select: Select): boolean {
@@ -182,11 +184,7 @@ export function matchesLeadership(member: EtcdMember, select: Select, leader: st
 
 /** The id of the leader that most members follow; undefined when none is known. */
 export function leaderOf(inventory: Inventory): string | undefined {
-  const votes = new Map<string, number>();
-  for (const { status } of inventory.etcd?.members ?? []) {
-    if (status?.leader) votes.set(status.leader, (votes.get(status.leader) ?? 0) + 1);
-  }
-  return [...votes].sort((a, b) => b[1] - a[1])[0]?.[0];
+  return mostFrequent((inventory.etcd?.members ?? []).flatMap(({ status }) => status?.leader || []));
 }
 
 /** Whether a node matches the selection's keys that apply to nodes. */
@@ -207,9 +205,7 @@ export function matchesNode(
 
 /** The Auto Scaling Groups that match a selection, sorted by name, before `pick`. Zones must already be resolved. */
 export function matchGroups<T extends Group>(groups: readonly T[], select: Select): T[] {
-  return groups
-    .filter((group) => matchesGroup(group, select))
-    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  return groups.filter((group) => matchesGroup(group, select)).sort(byName);
 }
 
 function matchesGroup({ name, roles, tags, zones }: Group, select: Select): boolean {

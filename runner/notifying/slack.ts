@@ -1,3 +1,4 @@
+import { truncated } from "../core/index.ts";
 import type { Message, Notice } from "./notice.ts";
 
 /** Slack allows 3,000 characters in a section, and 50 blocks; a channel only wants a few lines. */
@@ -39,11 +40,14 @@ export function slackMessage(notice: Notice): Message {
       ],
     },
   ];
-  return { headers: {}, body: JSON.stringify({ text: cut(`${sign} ${plain(run.title)}: ${said}`), blocks }) };
+  return {
+    headers: {},
+    body: JSON.stringify({ text: truncated(`${sign} ${plain(run.title)}: ${said}`, mostCharacters), blocks }),
+  };
 }
 
 function section(text: string): object {
-  return { type: "section", text: { type: "mrkdwn", text: cut(text), verbatim: true } };
+  return { type: "section", text: { type: "mrkdwn", text: truncated(text, mostCharacters), verbatim: true } };
 }
 
 /**
@@ -56,8 +60,4 @@ function plain(text: string): string {
     .replaceAll("<", "&lt;")
     .replaceAll(">", "&gt;")
     .replaceAll(/[*_~`@]|:(?=\/\/)|www(?=\.)|\](?=\()/gi, "$&\u200b");
-}
-
-function cut(text: string): string {
-  return text.length <= mostCharacters ? text : `${text.slice(0, mostCharacters - 1)}…`;
 }

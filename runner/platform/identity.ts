@@ -2,7 +2,7 @@ import { Refused, withDeadline, type Clock, type Grantor, type Inventory } from 
 import { addressesIn, type Environment } from "../environment/index.ts";
 import { configuredEndpoints, isDenied } from "./aws/index.ts";
 import { etcdRefusals } from "./etcd/index.ts";
-import { KubernetesFailure, versionOf, whoAreWe } from "./kubernetes/index.ts";
+import { isForbidden, versionOf, whoAreWe } from "./kubernetes/index.ts";
 import { isLoopback } from "./network.ts";
 import type { Variables } from "./proxy.ts";
 import type { World } from "./world.ts";
@@ -133,7 +133,7 @@ export async function askWhoWeAre(
 /** Which platform refused something for lack of a permission; none if it failed for another reason. */
 export function deniedBy(error: unknown): readonly Grantor[] {
   if (error instanceof Refused) return error.deniedBy;
-  if (error instanceof KubernetesFailure && error.status === 403) return ["kubernetes"];
+  if (isForbidden(error)) return ["kubernetes"];
   if (isDenied(error)) return ["aws"];
   return error instanceof Error && error.cause !== undefined ? deniedBy(error.cause) : [];
 }

@@ -188,13 +188,3 @@ export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
     if (from < chunk.length) begun.push(chunk.subarray(from));
   }
 }
-
-/** Undefined for anything that isn't JSON, such as a proxy's error page. Node's own error would quote the text. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}

@@ -3,7 +3,7 @@ import { basename, dirname, extname, join } from "node:path";
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { duration } from "../../scenarios/schema.ts";
-import { ExpectedError, messageOf, type Answer } from "../core/index.ts";
+import { ExpectedError, hasCode, messageOf, type Answer } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { defineProbe, type ProbeContext, type ProbeStream } from "../kinds/index.ts";
 import { done, linesOf, type Change } from "../platform/index.ts";
@@ -212,7 +212,7 @@ async function lookAtFile(name: string): Promise<LogFile | undefined> {
     const { dev, ino, size } = await stat(name);
     return { name, key: `${dev}:${ino}`, size };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    if (hasCode(error, "ENOENT")) return undefined;
     throw error;
   }
 }

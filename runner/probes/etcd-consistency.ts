@@ -8,7 +8,7 @@ import {
   type HistoryRecord,
   type OperationRecord,
 } from "../consistency/index.ts";
-import { ExpectedError, messageOf, seeded, seedFor, type Answer, type Mask } from "../core/index.ts";
+import { ExpectedError, hasCode, messageOf, seeded, seedFor, type Answer, type Mask } from "../core/index.ts";
 import type { JournalSink } from "../journal/index.ts";
 import { defineProbe, type ProbeContext } from "../kinds/index.ts";
 import { Workload } from "./shared/etcd/workload.ts";
@@ -124,7 +124,7 @@ class HistoryWriter {
     try {
       file = await openFile(historyFileName);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EEXIST")
+      if (hasCode(error, "EEXIST"))
         throw new ExpectedError(`${historyFileName} already exists; a drill can only have one etcd-consistency probe`);
       throw new ExpectedError(`${historyFileName} can't be created: ${messageOf(error)}`, undefined, { cause: error });
     }

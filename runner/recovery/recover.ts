@@ -2,7 +2,16 @@ import { actsOf } from "../../scenarios/schema.ts";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { quoted } from "../../scenarios/shell.ts";
-import { exitCodes, ExpectedError, messageOf, Refused, time, type Clock, type UndoRecord } from "../core/index.ts";
+import {
+  exitCodes,
+  ExpectedError,
+  hasCode,
+  messageOf,
+  Refused,
+  time,
+  type Clock,
+  type UndoRecord,
+} from "../core/index.ts";
 import { maxFaultDurationMs, platformKey, type Environment } from "../environment/index.ts";
 import {
   journalFileName,
@@ -16,7 +25,7 @@ import {
   type JournalOptions,
 } from "../journal/index.ts";
 import { needsOf, type Kinds } from "../kinds/index.ts";
-import { askAws, awsRefusals, isPassing, KubernetesFailure, pauseAfter, type World } from "../platform/index.ts";
+import { askAws, awsRefusals, isForbidden, isPassing, pauseAfter, type World } from "../platform/index.ts";
 import { arrivesWithinMs, observersLeftover, undoFault, type Undone } from "../undoing/index.ts";
 
 /** A fault whose undo record was written, but whose undo was never verified. */
@@ -176,7 +185,7 @@ export async function runNames(out: string): Promise<string[]> {
       .sort()
       .reverse();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    if (hasCode(error, "ENOENT")) return [];
     throw new ExpectedError(`${out} can't be searched for runs: ${messageOf(error)}`);
   }
 }
@@ -189,7 +198,7 @@ async function mayHaveUndo(path: string): Promise<boolean> {
       bytes.includes('"type":"run.started"') && bytes.includes('"type":"fault.intent"') && bytes.includes('"undo":{')
     );
   } catch (error) {
-    if (["ENOENT", "EACCES", "EISDIR", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
+    if (hasCode(error, "ENOENT", "EACCES", "EISDIR", "ENOTDIR")) return false;
     throw error;
   }
 }
@@ -360,8 +369,7 @@ async function requireCluster(world: World, clock: Clock): Promise<void> {
     try {
       return await checkCluster(world);
     } catch (error) {
-      forbiddenMs =
-        error instanceof KubernetesFailure && error.status === 403 ? (forbiddenMs ?? clock.now()) : undefined;
+      forbiddenMs = isForbidden(error) ? (forbiddenMs ?? clock.now()) : undefined;
       if (forbiddenMs === undefined ? !isPassing(error) : clock.now() - forbiddenMs >= readsRolesWithinMs) throw error;
       await clock.sleep(pauseAfter(error, askAgainAfterMs));
     }

@@ -7,6 +7,7 @@ import {
   chaosResource,
   groupOf,
   isDenied,
+  isForbidden,
   isGone,
   isPassing,
   KubernetesFailure,
@@ -372,5 +373,3 @@ async function allNamespaces(
     return allowed;
   }
 }
-
-const isForbidden = (error: unknown): boolean => error instanceof KubernetesFailure && error.status === 403;

@@ -1,6 +1,14 @@
 import { mkdir, open, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { appendHere, ExpectedError, messageOf, privateFile, privateFolder, type Clock } from "../../core/index.ts";
+import {
+  appendHere,
+  ExpectedError,
+  hasCode,
+  messageOf,
+  privateFile,
+  privateFolder,
+  type Clock,
+} from "../../core/index.ts";
 import { recordSchema, type RecordOf, type ScheduleRecord } from "./state.ts";
 
 export const stateFileName = "schedule.ndjson";
@@ -64,7 +72,7 @@ async function readWhole(path: string): Promise<{ records: ScheduleRecord[]; who
   try {
     text = await readFile(path, "utf8");
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return { records: [], wholeBytes: 0, isWhole: true };
+    if (hasCode(error, "ENOENT")) return { records: [], wholeBytes: 0, isWhole: true };
     throw new ExpectedError(`the state of the schedule can't be read: ${messageOf(error)}`, undefined, {
       cause: error,
     });

@@ -1,9 +1,8 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { quoted } from "../../../scenarios/shell.ts";
-import { BadSetting, exitCodes, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
+import { BadSetting, exitCodes, ExpectedError, jsonOf, messageOf, type Clock, type Mask } from "../../core/index.ts";
 import { done, presentAct, type Change } from "../changes.ts";
-import { parseJson } from "../network.ts";
 import { ProxyFailure, type Variables } from "../proxy.ts";
 import { codeOf, denied, isLook, isThrottled, NotServed, serviceIds, type AwsService } from "./api.ts";
 import { endpointOf } from "./config-files.ts";
@@ -349,7 +348,7 @@ async function requireWholeAnswer<T>(action: string, answer: T, askedInJson = fa
   if (response.statusCode !== 200) return answer;
   const text = response.body ? (await buffer(response.body)).toString() : "";
   const isJson = askedInJson || action === "GetBucketPolicy" || response.headers["content-type"]?.includes("json");
-  const isWhole = isJson ? typeof parseJson(text) === "object" : isXml(ofS3[action] ?? `${action}Response`, text);
+  const isWhole = isJson ? typeof jsonOf(text) === "object" : isXml(ofS3[action] ?? `${action}Response`, text);
   if (!isWhole) throw new WrongAnswer(action, text);
   response.body = Readable.from([Buffer.from(text)]);
   return answer;

@@ -3,7 +3,7 @@ import type * as certificates from "./certificates.ts";
 
 export type { EtcdFleet, EtcdHash, EtcdListed, EtcdMemberClient } from "./client.ts";
 export type { Compare, EtcdSelf, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
-export { askMembership, discoverEtcd, etcdRefusals, isEndpointOf, type Asked } from "./discovery.ts";
+export { askMembership, discoverEtcd, etcdRefusals, isEndpointOf } from "./discovery.ts";
 export { EtcdFailure, noRoute } from "./failure.ts";
 export {
   alarmsOf,

@@ -1,8 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { ResponseContext } from "@kubernetes/client-node";
-import { exitCodes, ExpectedError, withDeadline, type Clock, type Mask } from "../../core/index.ts";
+import { exitCodes, ExpectedError, jsonOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import { done, presentAct, type Change } from "../changes.ts";
-import { parseJson } from "../network.ts";
 import type { Variables } from "../proxy.ts";
 import type { SeenCertificate } from "../tls.ts";
 import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
@@ -222,9 +221,7 @@ export async function openKubernetes(
         calling(request, options, async (signal) => {
           const response = await accept(await send(request, signal, audit), request);
           const body = eachItem && response.body.stream();
-          const answer = body
-            ? await readItems(body, eachItem, { head, unread })
-            : parseJson(await response.body.text());
+          const answer = body ? await readItems(body, eachItem, { head, unread }) : jsonOf(await response.body.text());
           if (answer === undefined) throw wrongAnswer("it is not JSON", request, server);
           // Every API response has a kind, except the version.
           if (

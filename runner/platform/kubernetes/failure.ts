@@ -1,6 +1,5 @@
 import { formatDuration } from "../../../scenarios/duration.ts";
-import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, type ExitCode } from "../../core/index.ts";
-import { parseJson } from "../network.ts";
+import { DeadlineExceeded, exitCodes, ExpectedError, jsonOf, messageOf, type ExitCode } from "../../core/index.ts";
 import { isOfTls } from "../tls.ts";
 
 export interface KubernetesCall {
@@ -87,6 +86,10 @@ export function isGone(error: unknown): boolean {
   return error instanceof KubernetesFailure && error.status === 404;
 }
 
+export function isForbidden(error: unknown): boolean {
+  return error instanceof KubernetesFailure && error.status === 403;
+}
+
 /**
  * Whether a command in a container failed to start because its kubelet is unreachable or the container isn't running.
  */
@@ -122,7 +125,7 @@ export function refusal(
   aheadMs = 0,
   retryAfter?: string,
 ): KubernetesFailure {
-  const said: KubernetesStatus = parseJson(body) ?? {};
+  const said: KubernetesStatus = jsonOf(body) ?? {};
   const [cause] = said.details?.causes ?? [];
   // Patches have no preconditions: a different uid counts as an attempt to change it, and fails with 422.
   const isAnother = said.details?.causes?.some(({ field }) => field === "metadata.uid");

@@ -22,7 +22,6 @@ export {
   type ChaosKind,
   type ObjectRef,
   type Resource,
-  type Scope,
 } from "./api.ts";
 export type { CpuAmounts, KubernetesClient, KubernetesObject, PodRef } from "./client.ts";
 export type { LoadedKubeconfig } from "./config.ts";
@@ -31,6 +30,7 @@ export {
   hasTwoBudgets,
   inFewWords,
   isConflict,
+  isForbidden,
   isGone,
   isNotStarted,
   isPassing,

@@ -9,6 +9,7 @@ import { z } from "zod";
 import { quoted } from "../../../scenarios/shell.ts";
 import {
   ExpectedError,
+  hasCode,
   isProcessAlive,
   maskForProgram,
   messageOf,
@@ -195,7 +196,7 @@ export function connectCommands({
       try {
         names = await readdir(folder());
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+        if (hasCode(error, "ENOENT")) return [];
         throw error;
       }
       const found = await Promise.all(

@@ -1,10 +1,9 @@
 import https from "node:https";
 import { z } from "zod";
-import type { Clock } from "../../core/index.ts";
+import { jsonOf, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { getText } from "./get-text.ts";
 import { QueryRefused, type Point, type TimeRange } from "./query.ts";
-import { parseJson } from "../network.ts";
 import http from "../node-http.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
 
@@ -93,7 +92,7 @@ export function connectDatadog(
         `Datadog rejects the keys (${status}); check datadog.apiKey, that datadog.appKey has the scope ${scope}, and that datadog.url is your site's`,
       );
     }
-    const body = parseJson(answer.text);
+    const body = jsonOf(answer.text);
     if (status === 400 || status === 404)
       throw new QueryRefused(
         `Datadog rejects ${about}: ${errorsSchema.safeParse(body).data?.errors.join("; ") ?? `HTTP ${status}; check datadog.url`}`,

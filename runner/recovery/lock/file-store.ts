@@ -4,6 +4,7 @@ import { readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   ExpectedError,
+  hasCode,
   messageOf,
   notOurs,
   ownFolder,
@@ -116,7 +117,7 @@ async function begin(path: string, clock: Clock): Promise<string> {
       await writeFile(guard, token, { flag: "wx", ...privateFile });
       return token;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "EEXIST")
+      if (!hasCode(error, "EEXIST"))
         throw new ExpectedError(`the lock ${path} can't be taken: ${messageOf(error)}`, undefined, { cause: error });
     }
     if (clock.now() > untilMs)
@@ -154,7 +155,7 @@ async function textOf(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    if (hasCode(error, "ENOENT")) return undefined;
     throw new ExpectedError(`the lock ${path} can't be read: ${messageOf(error)}`, undefined, { cause: error });
   }
 }
@@ -164,7 +165,7 @@ async function changedAt(path: string): Promise<number> {
   try {
     return (await stat(path)).mtimeMs;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return Number.POSITIVE_INFINITY;
+    if (hasCode(error, "ENOENT")) return Number.POSITIVE_INFINITY;
     throw error;
   }
 }

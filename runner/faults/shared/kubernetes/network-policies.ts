@@ -3,8 +3,8 @@ import { quoted } from "../../../../scenarios/shell.ts";
 import { messageOf, shortName, type Inventory, type Labels, type Pod } from "../../../core/index.ts";
 import { isOwnPod, type ObserveContext, type Sighting } from "../../../kinds/index.ts";
 import {
+  isForbidden,
   isGone,
-  KubernetesFailure,
   resources,
   type KubernetesClient,
   type MachineRef,
@@ -129,7 +129,7 @@ export async function connects(
     return exitCode === 0;
   } catch (error) {
     signal?.throwIfAborted();
-    if (error instanceof KubernetesFailure && error.status === 403) return "these credentials may not create pods/exec";
+    if (isForbidden(error)) return "these credentials may not create pods/exec";
     if (isGone(error)) return `${from.pod} is gone`;
     return messageOf(error);
   }

@@ -1,3 +1,4 @@
+import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { ExpectedError, listed, type Pod, type Target } from "../../../core/index.ts";
 import {
@@ -25,6 +26,13 @@ import { patiently } from "../../../undoing/index.ts";
 
 /** Shared by the faults that delete pods. There is no undo: their controllers create new ones. */
 export const podKilling = {
+  schema: z.strictObject({
+    graceSeconds: z
+      .int()
+      .min(0)
+      .optional()
+      .describe("Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod's grace period"),
+  }),
   permissions: { iam: [], rbac: [...inventoryRules, inNamespaces("", ["pods"], ["delete"])] },
 
   says(pods: readonly Pod[], graceSeconds: number | undefined): string {

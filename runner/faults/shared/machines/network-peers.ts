@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import { selectSchema, type Select } from "../../../../scenarios/select.ts";
+import { selectSchema, zoneKeys, type Select } from "../../../../scenarios/select.ts";
 import { ExpectedError, shortName, type Instance, type Target } from "../../../core/index.ts";
 import {
   describeSelect,
@@ -14,18 +14,12 @@ import { listedMachines, MachineUnreachable } from "../../../platform/index.ts";
 import { machineNames, type Looked } from "./targets.ts";
 import { refOfMachine } from "../undo-records.ts";
 
-const zoneName = z
-  .string()
-  .min(1)
-  .refine((zone) => zone !== "any", { error: "give the name of a zone: any is only allowed in select" });
-
 const { role, tags, names, leader, follower, pick } = selectSchema.shape;
 
 /** The other end of the connections, with the keys of `select`. */
 export const peersSchema = z.strictObject({
   role,
-  zone: zoneName.optional().describe("A zone such as `eu-west-1a`"),
-  notZone: zoneName.optional().describe("All zones but this one"),
+  ...zoneKeys,
   tags,
   names,
   leader,

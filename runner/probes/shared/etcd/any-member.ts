@@ -1,4 +1,4 @@
-import { messageOf, slackMs, type Answer, type Clock } from "../../../core/index.ts";
+import { messageOf, mostFrequent, slackMs, type Answer, type Clock } from "../../../core/index.ts";
 import type { ProbeContext, ProbeStream } from "../../../kinds/index.ts";
 import type { EtcdMemberClient } from "../../../platform/index.ts";
 import type { OwnKeys } from "./keys.ts";
@@ -107,7 +107,7 @@ export function throughAnyMember(
       if (!open.has(question)) return;
       question.whys.push(messageOf(error));
       if (question.whys.length === members.length)
-        finish(question, { value: "bad", why: mostFrequent(question.whys), detail: { tries: question.tries } });
+        finish(question, { value: "bad", why: mostFrequent(question.whys), detail: { tries: question.tries } }) ?? "";
       // If the next member has already been asked, its own timer keeps running.
       else if (attempt === question.tries) askOn();
     };
@@ -172,12 +172,6 @@ export function throughAnyMember(
 
 /** A failed retry adds nothing: the member has already failed or timed out. */
 function ignore(): void {}
-
-function mostFrequent(whys: readonly string[]): string {
-  const counts = new Map<string, number>();
-  for (const why of whys) counts.set(why, (counts.get(why) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0] ?? "";
-}
 
 const leastMs = 3;
 const mostMs = 200;

@@ -1,4 +1,4 @@
-import { ExpectedError, messageOf, type Clock } from "../../../core/index.ts";
+import { byName, ExpectedError, messageOf, type Clock } from "../../../core/index.ts";
 import type { ProbeContext } from "../../../kinds/index.ts";
 import {
   askMembership,
@@ -86,7 +86,7 @@ export class EtcdVoters {
         const client = clientOf(member);
         return { id: member.id, name: client?.name ?? (member.name || member.id), client };
       })
-      .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+      .sort(byName);
   }
 
   /** Asks one voter. Never throws: no answer is a result too. */

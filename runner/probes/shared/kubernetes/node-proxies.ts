@@ -1,5 +1,5 @@
 import type { Select } from "../../../../scenarios/select.ts";
-import { ExpectedError, shortName, type WatchedNode } from "../../../core/index.ts";
+import { byName, ExpectedError, shortName, type WatchedNode } from "../../../core/index.ts";
 import { matchesNode, type ProbeContext } from "../../../kinds/index.ts";
 import type { Sender } from "../../../platform/index.ts";
 import { Standings } from "./standing.ts";
@@ -75,7 +75,7 @@ export async function nodeSenders(
 }
 
 function inOrder(nodes: readonly WatchedNode[]): WatchedNode[] {
-  return nodes.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  return nodes.toSorted(byName);
 }
 
 function addressOf({ name, address }: WatchedNode, probe: string): string {
