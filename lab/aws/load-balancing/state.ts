@@ -92,7 +92,7 @@ export function copyOfBalancing({ balancers, listeners, groups, shifts }: Balanc
     new Map([...things].map(([key, thing]) => [key, copy(thing)]));
   return {
     balancers: each(balancers, (one) => ({ ...one, attributes: new Map(one.attributes), tags: new Map(one.tags) })),
-    listeners: each(listeners, (one) => ({ ...one, tags: new Map(one.tags) })),
+    listeners: new Map(listeners),
     groups: each(groups, (one) => ({
       ...one,
       attributes: new Map(one.attributes),

@@ -179,14 +179,8 @@ describe("the node of a load balancer", () => {
     assert.deepEqual(webs.flatMap(({ asked }) => asked).toSorted(), ["GET /1", "GET /2", "GET /3"]);
   });
 
-  it("answers by itself without targets, and for a fixed response", async () => {
+  it("answers by itself without targets", async () => {
     await node.apply(settings({ targets: [] }));
     assert.equal(await ask(), "503");
-    await node.apply({
-      ...settings(),
-      listeners: [{ port, action: { status: 418, contentType: "text/plain", body: "no coffee" } }],
-    });
-    const answer = await fetch(`http://${host}:${port}/`);
-    assert.deepEqual([answer.status, await answer.text()], [418, "no coffee"]);
   });
 });

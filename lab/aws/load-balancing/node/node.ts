@@ -7,7 +7,6 @@ import { Firewall } from "./firewall.ts";
 import {
   targetKey,
   type CheckSettings,
-  type FixedAnswer,
   type GroupSettings,
   type ListenerSettings,
   type NodeHealth,
@@ -74,7 +73,7 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
 
   function forward(group: string, port: number, incoming: IncomingMessage, response: ServerResponse): void {
     const target = pick(group);
-    if (!target) return answer(response, own(503, "Service Temporarily Unavailable"));
+    if (!target) return answer(response, "503 Service Temporarily Unavailable");
     const { method = "GET", url = "/", headers, rawHeaders } = incoming;
     const isChunked = headers["transfer-encoding"] !== undefined;
     const added = {
@@ -106,7 +105,7 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
       // A truncated response closes the client's connection: half a response must not look complete.
       pipeline(told, response, () => {});
     });
-    outgoing.on("error", () => answer(response, isLate ? own(504, "Gateway Time-out") : own(502, "Bad Gateway")));
+    outgoing.on("error", () => answer(response, isLate ? "504 Gateway Time-out" : "502 Bad Gateway"));
     outgoing.on("close", () => clearTimeout(late));
     response.on("close", () => void (response.writableFinished || outgoing.destroy()));
     incoming.pipe(outgoing);
@@ -116,12 +115,12 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
     const { method = "GET", url = "/", headers, socket } = incoming;
     if (firewall.blocks({ method, url, headers, address: socket.remoteAddress ?? "" })) {
       incoming.resume();
-      return answer(response, own(403, "Forbidden"));
+      return answer(response, "403 Forbidden");
     }
     const group = settings.listeners.find((one) => one.port === port)?.group;
     if (group !== undefined) return forward(group, port, incoming, response);
     incoming.resume();
-    answer(response, own(503, "Service Temporarily Unavailable"));
+    answer(response, "503 Service Temporarily Unavailable");
   }
 
   return {
@@ -169,20 +168,12 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
   };
 }
 
-function own(status: number, words: string): FixedAnswer {
-  const said = `${status} ${words}`;
-  return {
-    status,
-    contentType: "text/html",
-    body: `<html>\r\n<head><title>${said}</title></head>\r\n<body>\r\n<center><h1>${said}</h1></center>\r\n</body>\r\n</html>\r\n`,
-  };
-}
-
-function answer(response: ServerResponse, { status, contentType, body }: FixedAnswer): void {
+function answer(response: ServerResponse, status: `${number} ${string}`): void {
   if (response.headersSent || response.destroyed) return void response.destroy();
-  response.writeHead(status, {
+  const body = `<html>\r\n<head><title>${status}</title></head>\r\n<body>\r\n<center><h1>${status}</h1></center>\r\n</body>\r\n</html>\r\n`;
+  response.writeHead(Number.parseInt(status, 10), {
     server: "awselb/2.0",
-    "content-type": contentType,
+    "content-type": "text/html",
     "content-length": Buffer.byteLength(body),
   });
   response.end(body);

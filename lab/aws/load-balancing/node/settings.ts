@@ -34,12 +34,6 @@ export interface GroupSettings {
   readonly targets: readonly TargetSettings[];
 }
 
-export interface FixedAnswer {
-  readonly status: number;
-  readonly contentType: string;
-  readonly body: string;
-}
-
 export interface ListenerSettings {
   readonly port: number;
   readonly group: string;

@@ -107,7 +107,7 @@ export function throughAnyMember(
       if (!open.has(question)) return;
       question.whys.push(messageOf(error));
       if (question.whys.length === members.length)
-        finish(question, { value: "bad", why: mostFrequent(question.whys), detail: { tries: question.tries } }) ?? "";
+        finish(question, { value: "bad", why: mostFrequent(question.whys) ?? "", detail: { tries: question.tries } });
       // If the next member has already been asked, its own timer keeps running.
       else if (attempt === question.tries) askOn();
     };
