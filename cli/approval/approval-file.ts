@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { ExpectedError } from "../../runner/core/index.ts";
+import { asBadFile, ExpectedError } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
-import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { readText } from "../../scenarios/read-file.ts";
 
 const title = "firedrill approval";
 const signatureBegins = "-----BEGIN SSH SIGNATURE-----";
@@ -45,15 +45,10 @@ export function approvalText({ approves, drill, environment, by, at }: ApprovalW
  * @throws ExpectedError if it is unreadable or holds anything else
  */
 export async function readApprovals(path: string): Promise<ApprovalFile[]> {
-  try {
-    // Mail and some editors change line endings.
-    const whole = (await readText(path, mostBytes)).replaceAll("\r\n", "\n");
-    return whole.split(new RegExp(`^(?=${title}$)`, "m")).map((one) => parseApproval(one, path));
-  } catch (error) {
-    if (error instanceof FileRefused)
-      throw new ExpectedError(`the approval ${path} ${error.message}`, undefined, { cause: error });
-    throw error;
-  }
+  const text = await readText(path, mostBytes).catch(asBadFile(`the approval ${path}`));
+  // Mail and some editors change line endings.
+  const whole = text.replaceAll("\r\n", "\n");
+  return whole.split(new RegExp(`^(?=${title}$)`, "m")).map((one) => parseApproval(one, path));
 }
 
 function parseApproval(whole: string, path: string): ApprovalFile {

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { commandWords } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, randomSeed, realClock, type Group } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
@@ -125,7 +125,7 @@ async function watchedRun(work: Work, options: WatchOptions, environment: Enviro
     : scenarioFor({ work, name, probes, objectives, groups }, environment, kinds);
   const drillFile = chosen
     ? await drillOrigin(chosen.read)
-    : { path: source, sha256: createHash("sha256").update(JSON.stringify(scenario)).digest("hex") };
+    : { path: source, sha256: hash("sha256", JSON.stringify(scenario)) };
   comeFirst();
   const [seed, id, by] = [randomSeed(), runId(scenario.name, realClock.wall()), whoRuns(environment, process.env)];
   return { scenario, drillFile, source, kinds, environment, seed, id, out, by, host: thisHost(), allowProtected };

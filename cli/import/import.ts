@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import { asBadFile, exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
-import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { readText } from "../../scenarios/read-file.ts";
 import { print, writing } from "../terminal/output.ts";
 import { fromChaosMesh, fromWorkflow } from "./chaos-mesh.ts";
 import { fromChaosToolkit } from "./chaos-toolkit.ts";
@@ -23,7 +23,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
   const used = new Set<string>();
   let isWhole = true;
   for (const file of files) {
-    const { experiments, left } = convert(await textOf(file), file);
+    const { experiments, left } = convert(await readText(file, mostBytes).catch(asBadFile(file)), file);
     if (experiments.length === 0)
       throw new ExpectedError(
         `${file} has no Chaos Toolkit, LitmusChaos (ChaosEngine), Chaos Mesh or AWS FIS experiment`,
@@ -73,15 +73,6 @@ function summary({ faults, probes }: Experiment): string {
       ? "a default probe and SLO were added: check that they suit you"
       : `${probes.length} of its probes`;
   return `${faults.map(({ piece }) => piece.kind).join(", ")}; ${watched}`;
-}
-
-async function textOf(file: string): Promise<string> {
-  try {
-    return await readText(file, mostBytes);
-  } catch (error) {
-    if (error instanceof FileRefused) throw new ExpectedError(`${file} ${error.message}`, undefined, { cause: error });
-    throw error;
-  }
 }
 
 function freeName(name: string, used: Set<string>): string {

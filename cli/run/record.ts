@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { appendFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { loadFormats } from "../../reports/format.ts";
@@ -78,7 +78,7 @@ function foldedForGitLab({ run, verdict }: JudgedRun, text: string): string {
 }
 
 export async function drillOrigin({ file, bytes, catalogueName }: DrillFile): Promise<DrillOrigin> {
-  const sha256 = createHash("sha256").update(bytes).digest("hex");
+  const sha256 = hash("sha256", bytes);
   if (catalogueName !== undefined) return { path: catalogueName, sha256, commit: `firedrill ${version()}` };
   const { commitOf } = await import("../git.ts");
   return { path: file, sha256, ...(await commitOf(file, bytes)) };

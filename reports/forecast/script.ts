@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { Markup } from "../page/markup.ts";
 
 /**
@@ -100,5 +100,5 @@ document.addEventListener('DOMContentLoaded', () => {
 
 export const forecastScript = {
   element: new Markup(`<script>${text}</script>`),
-  hash: `sha256-${createHash("sha256").update(text).digest("base64")}`,
+  hash: `sha256-${hash("sha256", text, "base64")}`,
 };

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { html, Markup, type Content } from "./markup.ts";
 
 /** So that nothing is conveyed by colour alone. The last ones are the failure kinds of `requests.ts`. */
@@ -358,7 +358,7 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
 `;
 
 /** For the security policy, which allows only the style sheet and the script, by hash. */
-export const hashOf = (text: string): string => `sha256-${createHash("sha256").update(text).digest("base64")}`;
+export const hashOf = (text: string): string => `sha256-${hash("sha256", text, "base64")}`;
 const policyFor = (sheet: string): string =>
   `default-src 'none'; style-src '${hashOf(sheet)}'; base-uri 'none'; form-action 'none'`;
 const usualPolicy = policyFor(style);

@@ -1,3 +1,5 @@
+import { FileRefused } from "../../scenarios/read-file.ts";
+
 /** The exit codes of commands; the table is in the README. */
 export const exitCodes = {
   held: 0,
@@ -98,3 +100,11 @@ export function jsonOf(text: string | undefined): unknown {
 export function hasCode(thrown: unknown, ...codes: readonly string[]): boolean {
   return codes.includes((thrown as NodeJS.ErrnoException | undefined)?.code ?? "");
 }
+
+/** For `catch`: turns a refused file into bad input. @param what precedes the reason: `the approval a.txt` */
+export const asBadFile =
+  (what: string, remedy = "") =>
+  (error: unknown): never => {
+    if (!(error instanceof FileRefused)) throw error;
+    throw new ExpectedError(`${what} ${error.message}${remedy}`, undefined, { cause: error });
+  };

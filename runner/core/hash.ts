@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 
 /** The same value with its keys sorted, so that it always serialises the same way. */
 export function inKeyOrder(value: unknown): unknown {
@@ -13,7 +13,5 @@ export function inKeyOrder(value: unknown): unknown {
 
 /** A hash of plain data that ignores key order: its SHA-256 in hexadecimal. */
 export function hashOf(value: unknown): string {
-  return createHash("sha256")
-    .update(JSON.stringify(inKeyOrder(value)))
-    .digest("hex");
+  return hash("sha256", JSON.stringify(inKeyOrder(value)));
 }

@@ -54,6 +54,7 @@ export type {
 export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
 export { roughTime, time } from "./durations.ts";
 export {
+  asBadFile,
   BadSetting,
   exitCodes,
   ExpectedError,

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { dirname, isAbsolute, resolve } from "node:path";
@@ -168,9 +168,7 @@ async function digestOf(word: string, folder: string): Promise<ScriptDigest> {
   const found = await stat(path).catch(asMissing);
   if (!found || found.isDirectory()) return null;
   try {
-    return createHash("sha256")
-      .update(await readWhole(path, limitBytes))
-      .digest("hex");
+    return hash("sha256", await readWhole(path, limitBytes));
   } catch (error) {
     if (error instanceof FileRefused)
       return { unhashed: `${word} can't be hashed, so changes to it would go unnoticed: it ${error.message}` };

@@ -1,9 +1,9 @@
 import { check, refusalOf } from "../../scenarios/problem.ts";
 import { isMapping, pathText, readYaml, type Finding, type Path, type Report } from "../../scenarios/yaml-tree.ts";
 import { withoutPasswords } from "../../scenarios/passwords.ts";
-import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { readText } from "../../scenarios/read-file.ts";
 import { rememberFile } from "../../scenarios/schema.ts";
-import { branchCopyAround, ExpectedError } from "../core/index.ts";
+import { asBadFile, branchCopyAround } from "../core/index.ts";
 import { inOwnFolder } from "./command-settings.ts";
 import { eachValue, isSecret, isSecretPlace, lacking, resolveValues, type ValueSources } from "./environment-values.ts";
 import { environmentSchema, type Environment } from "./environment.ts";
@@ -17,14 +17,7 @@ export const environmentLimitBytes = 1024 * 1024;
  * @throws ExpectedError when it can't be read; ScenarioError with all problems in it, each with line and column
  */
 export async function readEnvironment(file: string, sources: ValueSources): Promise<Environment> {
-  let text: string;
-  try {
-    text = await readText(file, environmentLimitBytes);
-  } catch (error) {
-    if (error instanceof FileRefused)
-      throw new ExpectedError(`the environment file ${file} ${error.message}`, undefined, { cause: error });
-    throw error;
-  }
+  const text = await readText(file, environmentLimitBytes).catch(asBadFile(`the environment file ${file}`));
   return parseEnvironment(text, file, sources);
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { z } from "zod";
 import { calendarShape } from "../../scenarios/calendar.ts";
 import { limitsSchema, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
@@ -284,10 +284,7 @@ export function platformIdentity(environment: Environment): unknown[] {
 
 /** A short name for that, for locks and stored runs. Too short to base a permission on. */
 export function platformKey(environment: Environment): string {
-  return createHash("sha256")
-    .update(JSON.stringify(platformIdentity(environment)))
-    .digest("hex")
-    .slice(0, 16);
+  return hash("sha256", JSON.stringify(platformIdentity(environment))).slice(0, 16);
 }
 
 /** How two platforms differ, in words: `etcd.clusterId is cafe, not beef`; undefined if they are the same. */

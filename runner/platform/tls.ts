@@ -8,8 +8,8 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from "node:tls";
-import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
-import { ExpectedError, messageOf } from "../core/index.ts";
+import { readWhole } from "../../scenarios/read-file.ts";
+import { asBadFile, ExpectedError, messageOf } from "../core/index.ts";
 
 /** The names used in messages for the two ends of a connection and their certificates. */
 export interface TlsEnds {
@@ -34,12 +34,7 @@ export function isOfTls(error: unknown): boolean {
 export const pemLimitBytes = 4 * 1024 * 1024;
 
 export async function readPem(path: string, setting: string, remedy = ""): Promise<Buffer> {
-  try {
-    return await readWhole(path, pemLimitBytes);
-  } catch (error) {
-    if (!(error instanceof FileRefused)) throw error;
-    throw new ExpectedError(`${setting} is ${path}, which ${error.message}${remedy}`, undefined, { cause: error });
-  }
+  return readWhole(path, pemLimitBytes).catch(asBadFile(`${setting} is ${path}, which`, remedy));
 }
 
 /** Why certificates and a key can't be used with any server; undefined if they can. */

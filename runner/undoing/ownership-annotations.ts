@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { messageOf, type Labels, type Workload } from "../core/index.ts";
 import type { FaultContext, InjectContext } from "../kinds/index.ts";
 import {
@@ -43,7 +43,7 @@ export function hitLabelOf(
   fault: string,
   { run }: Pick<FaultContext, "run">,
 ): { readonly value: string; readonly labels: Labels } {
-  const value = createHash("sha256").update(`${run.id}\n${fault}`).digest("hex").slice(0, 16);
+  const value = hash("sha256", `${run.id}\n${fault}`).slice(0, 16);
   return { value, labels: { [hitLabel]: value } };
 }
 

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { z } from "zod";
 import { exitCodes, ExpectedError, listed, messageOf, shortName, type Volume } from "../../core/index.ts";
 import type { FaultContext } from "../../kinds/index.ts";
@@ -20,7 +20,7 @@ export function hasNotBegun({ marks }: { readonly marks?: object | undefined }):
  * call was never answered.
  */
 export function objectName(fault: string, { run }: Pick<FaultContext, "run">): string {
-  return `firedrill-${createHash("sha256").update(`${run.id}\n${fault}`).digest("hex").slice(0, 16)}`;
+  return `firedrill-${hash("sha256", `${run.id}\n${fault}`).slice(0, 16)}`;
 }
 
 /**

@@ -13,8 +13,8 @@ import {
 } from "@opentelemetry/otlp-transformer";
 import type { ResourceMetrics } from "@opentelemetry/sdk-metrics";
 import type { ReadableSpan } from "@opentelemetry/sdk-trace";
-import { FileRefused, readWhole } from "../../../scenarios/read-file.ts";
-import { ExpectedError, realClock } from "../../core/index.ts";
+import { readWhole } from "../../../scenarios/read-file.ts";
+import { asBadFile, ExpectedError, realClock } from "../../core/index.ts";
 import type { TelemetrySettings } from "../../environment/index.ts";
 
 export interface OtlpReceiver {
@@ -162,14 +162,7 @@ async function secured(variable: (name: string) => string | undefined): Promise<
 
 async function fileOf(name: string, path: string | undefined): Promise<Buffer | null> {
   if (path === undefined) return null;
-  try {
-    return await readWhole(path, fileLimitBytes);
-  } catch (error) {
-    if (!(error instanceof FileRefused)) throw error;
-    throw new ExpectedError(`the variable OTEL_EXPORTER_OTLP_${name} is ${path}, which ${error.message}`, undefined, {
-      cause: error,
-    });
-  }
+  return readWhole(path, fileLimitBytes).catch(asBadFile(`the variable OTEL_EXPORTER_OTLP_${name} is ${path}, which`));
 }
 
 /** `name=value,name=value`, percent-encoded. */

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import {
   messageOf,
   shortName,
@@ -88,7 +88,7 @@ const own = "66697265";
  * can't clear one that a member raised itself.
  */
 export function ownAlarmId(run: string, fault: string): string {
-  return `${own}${createHash("sha256").update(`${run} ${fault}`).digest("hex").slice(0, 8)}`;
+  return `${own}${hash("sha256", `${run} ${fault}`).slice(0, 8)}`;
 }
 
 /** No fault uses these last digits, so this id can be used to test whether we may clear alarms. */

@@ -7,8 +7,8 @@ import {
   type TcpNetConnectOpts,
 } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
-import { FileRefused, readText } from "../../../scenarios/read-file.ts";
-import { ExpectedError, type Clock } from "../../core/index.ts";
+import { readText } from "../../../scenarios/read-file.ts";
+import { asBadFile, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { hostOf, lookupBy, portOf, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
@@ -49,12 +49,7 @@ export async function connectHttp(
 }
 
 async function readCertificates(file: string): Promise<string> {
-  try {
-    return await readText(file, pemLimitBytes);
-  } catch (error) {
-    if (!(error instanceof FileRefused)) throw error;
-    throw new ExpectedError(`environment: traffic.ca is ${file}, which ${error.message}`, undefined, { cause: error });
-  }
+  return readText(file, pemLimitBytes).catch(asBadFile(`environment: traffic.ca is ${file}, which`));
 }
 
 export interface SenderOptions {

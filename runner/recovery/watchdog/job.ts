@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { quoted } from "../../../scenarios/shell.ts";
 import {
   exitCodes,
@@ -67,7 +67,7 @@ export async function startWatchdogJob(
   const { connection } = await world.kubernetes();
   const secret = {
     namespace: settings.namespace,
-    name: `${secretPrefix}${createHash("sha256").update(run.id).digest("hex").slice(0, 12)}`,
+    name: `${secretPrefix}${hash("sha256", run.id).slice(0, 12)}`,
   };
   const annotations = {
     [annotationOf(ownershipTagKeys.run)]: run.id,
