@@ -1,8 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { quoted } from "../../../scenarios/shell.ts";
-import { ExpectedError, type ObserverGroup } from "../../core/index.ts";
+import { ExpectedError, jsonOf, type ObserverGroup } from "../../core/index.ts";
 import type { MachineRef, MachinesClient } from "../machines/index.ts";
-import { parseJson } from "../network.ts";
 import { keyOf, programFile, type Delivery, type ObserverLine } from "./way.ts";
 
 /** Systems Manager limits the size of a command, and returns 24,000 characters of its output. */
@@ -50,7 +49,7 @@ while [ ! -S socket ]; do kill -0 $! 2> /dev/null || { tail -n 5 log; exit 1; };
   return {
     async call(request, late) {
       const script = `${inFolder(run)}\nCALL=${quoted(JSON.stringify(request))} ${quoted(node)} -e ${quoted(caller)}`;
-      return parseJson(await client.act(machine, script, { signal: late }));
+      return jsonOf(await client.act(machine, script, { signal: late }));
     },
     place: () => ({ zone, machine: machine.id }),
     deadlineMs: 8_000,
