@@ -25,7 +25,7 @@ export function installation() {
   const address = repository();
   return {
     firedrill: version(),
-    from: import.meta.url.endsWith("/dist/cli/version.js") ? "package" : "checkout",
+    from: import.meta.resolve("#own/cli/version.js").endsWith("/dist/cli/version.js") ? "package" : "checkout",
     node: process.versions.node,
     os: `${os.type()} ${os.release()}`,
     arch: process.arch,
