@@ -138,9 +138,9 @@ for (const { outputFiles, metafile } of [check, validate, together])
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // Bundled code can be in any file, so the source names its own files as `#own/<path in the checkout>`.
-const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+const { version, repository } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Record<string, unknown>;
 const imports = { "#own/*.ts": "./*.js", "#own/*": "./*" };
-write("package.json", `${JSON.stringify({ version, type: "module", imports }, null, 2)}\n`);
+write("package.json", `${JSON.stringify({ version, repository, type: "module", imports }, null, 2)}\n`);
 writeFileSync(join(dist, "observer.cjs.gz"), gzipSync(observer.outputFiles[0]!.contents, { level: 9 }));
 // npm makes the command executable when it links it, not when an existing link gets a new build.
 chmodSync(join(dist, "cli/main.js"), 0o755);
