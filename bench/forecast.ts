@@ -35,7 +35,7 @@ async function cost(): Promise<Figure[]> {
     await fillCluster(server.store, size);
     const file = join(scratch, "forecast.json");
     const words = ["--kubeconfig", server.kubeconfig, "--context", "local", "--out", "none", "--save", file];
-    const of = await byTurns(5, { forecast: () => node([main, "forecast", ...words]) });
+    const of = await byTurns(3, { forecast: () => node([main, "forecast", ...words]) });
     const { pods, unread } = JSON.parse(readFileSync(file, "utf8")) as { pods: unknown[]; unread: object };
     if (pods.length !== size.deployments * size.podsOfEach || Object.keys(unread).length > 0)
       throw new Error(`the forecast read ${pods.length} pods, and not ${JSON.stringify(unread)}`);

@@ -130,8 +130,7 @@ export async function probing(environment: object, probe: object, seconds: numbe
   const journals = (): string[] => globSync(join(out, "*/journal.ndjson"));
   const hasBegun = (): boolean => journals().some((path) => readFileSync(path, "utf8").includes('"observations"'));
   while (!hasBegun() && child.exitCode === null) await Promise.race([sleep(200), ended]);
-  await sleep(settleSeconds * 1e3);
-  const cost = await costOf(child.pid!, seconds);
-  await ended;
+  await Promise.race([sleep(settleSeconds * 1e3), ended]);
+  const [cost] = await Promise.all([costOf(child.pid!, seconds), ended]);
   return { ...cost, run: join(journals()[0]!, "..") };
 }

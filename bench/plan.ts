@@ -13,7 +13,7 @@ try {
   const environment = await environmentOf(server);
   const drill = drillIn(environment, podKills);
   const fetches = 'kubectl --kubeconfig "$0" get --raw /api/v1/pods > /dev/null';
-  const of = await byTurns<"plan" | "kubectl", "seconds" | "megabytes">(7, {
+  const of = await byTurns<"plan" | "kubectl", "seconds" | "megabytes">(3, {
     plan: () => node([main, "plan", ...drill, "--seed", "1"]),
     kubectl: async () => ({
       seconds: (await start("sh", ["-c", fetches, server.kubeconfig]).ended).seconds,

@@ -61,6 +61,8 @@ try {
   idle.child.kill();
   await server.close();
 }
+// The closed watches of etcd3 would keep this process alive for a minute.
+process.exit();
 
 /** Plays controller and kubelet: each deleted pod is replaced at once, and its replacement is ready a second later. */
 async function replacePods(etcd: Etcd3, firstPod: number) {

@@ -17,10 +17,12 @@ await lab("up", "--kubernetes");
 try {
   const inside = join(import.meta.dirname, "ssh/inside.ts");
   const { stdout } = await lab("exec", "--", process.execPath, inside, await labEnvironmentFile(name));
-  const of = (key: keyof Reached): number => median((JSON.parse(stdout) as Reached[]).map((one) => one[key]));
+  const rounds = JSON.parse(stdout) as Reached[];
+  const of = (key: keyof Reached): number => median(rounds.map((one) => one[key]));
   const beside = { what: "one command on each", measured: of("commandMs") };
   printFigures([
     { what: "a fault applied to ten machines", measured: of("forceMs"), unit: "ms", goal: 200, limit: 600, beside },
+    { what: "… the first time, as the lab is still starting up", measured: rounds[0]!.forceMs, unit: "ms", limit: 600 },
     { what: "… to one", measured: of("oneForceMs"), unit: "ms", limit: 300 },
   ]);
 } finally {

@@ -16,5 +16,9 @@ export const plan = command({
     allowProtected,
   },
   platform: () => ({}),
-  action: async (options, drill: string): Promise<number> => (await import("./plan.ts")).planCommand(drill, options),
+  async action(options, drill: string): Promise<number> {
+    // Before the rest is loaded, which would grow the heap for good.
+    (await import("../../runner/core/index.ts")).keepHeapSmall();
+    return (await import("./plan.ts")).planCommand(drill, options);
+  },
 });

@@ -3,7 +3,6 @@ import { expectationText } from "../../reports/words/slos.ts";
 import {
   count,
   exitCodes,
-  keepHeapSmall,
   randomSeed,
   realClock,
   type BlastRadius,
@@ -44,7 +43,6 @@ import { withWorld } from "../platform/connect.ts";
 
 /** @returns 3 if the guard would refuse the drill */
 export async function planCommand(name: string, options: OptionsOf<typeof declared>): Promise<number> {
-  keepHeapSmall();
   const kinds = await loadKinds();
   const { scenario } = await chooseDrill(name, kinds, options);
   const chosen = await chooseEnvironment(options);
