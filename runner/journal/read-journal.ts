@@ -120,18 +120,20 @@ function toldOf(problems: string[], rest: (count: number) => string): { tell(pro
 export function* linesOf(path: string): Generator<{ line: string; torn: boolean }> {
   const file = reading(path, () => openSync(path, "r"));
   try {
-    const chunk = Buffer.allocUnsafe(chunkBytes);
+    // Larger strings are only freed by full garbage collections.
+    const chunk = Buffer.allocUnsafe(1 << 16);
     const decoder = new StringDecoder("utf8");
     let rest = "";
     const next = (): number => reading(path, () => readSync(file, chunk));
     for (let read = next(); read > 0; read = next()) {
-      const text = rest + decoder.write(chunk.subarray(0, read));
+      const text = decoder.write(chunk.subarray(0, read));
       let from = 0;
       for (let end = text.indexOf("\n"); end >= 0; end = text.indexOf("\n", from)) {
-        yield { line: text.slice(from, end), torn: false };
+        yield { line: rest + text.slice(from, end), torn: false };
+        rest = "";
         from = end + 1;
       }
-      rest = text.slice(from);
+      rest += text.slice(from);
     }
     rest += decoder.end();
     if (rest !== "") yield { line: rest, torn: true };
