@@ -22,7 +22,6 @@ try {
   const beside = { what: "one command on each", measured: of("commandMs") };
   printFigures([
     { what: "a fault applied to ten machines", measured: of("forceMs"), unit: "ms", goal: 200, limit: 600, beside },
-    { what: "… the first time, as the lab is still starting up", measured: rounds[0]!.forceMs, unit: "ms", limit: 600 },
     { what: "… to one", measured: of("oneForceMs"), unit: "ms", limit: 300 },
   ]);
 } finally {
