@@ -160,6 +160,7 @@ interface LookInput {
   readonly environment: Environment;
   readonly seed: number;
   readonly allowProtected: string | undefined;
+  readonly extraMs?: number;
 }
 
 /**
@@ -167,7 +168,7 @@ interface LookInput {
  * @param then runs while the platform is still connected
  */
 export async function lookOnly<T>(
-  { scenario, kinds, environment, seed, allowProtected }: LookInput,
+  { scenario, kinds, environment, seed, allowProtected, extraMs }: LookInput,
   then: (prepared: Prepared, world: World) => Promise<T>,
 ): Promise<T> {
   return withWorld(environment, async (world) => {
@@ -182,6 +183,7 @@ export async function lookOnly<T>(
       seed,
       clock: realClock,
       shortcomings: lacking,
+      extraMs,
       allowProtected,
       unverified,
       approval: "later",

@@ -101,6 +101,8 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
       return told(
         troubleInWords(ending.trouble, "failed", ending.badForMs <= 1 ? "" : ` for ${time(ending.badForMs)}`),
       );
+    case "slo-broken":
+      return told(`“${ending.slo}” was already broken, so the faults were ended early`);
     case "halted": {
       const why = {
         timeout: `the platform hadn't recovered after ${time(ending.timeoutMs)}`,
@@ -178,6 +180,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "waiting":
       return `the probes are good, but not everything that was hit is back: ${firstClauses(note.absent.map(absenceInWords))}`;
+    case "load-step":
+      return `${note.isBack ? "recovered" : "still not recovered"} after ${roughTime(note.forMs)}${note.share === 1 ? "" : note.share === 0 ? " without load" : ` at ${note.share * 100}% of the load`}`;
     case "slept":
       return `firedrill's machine slept for ${roughTime(note.forMs)}: nothing is known about that time, and it counts towards every deadline`;
     case "clock-set":

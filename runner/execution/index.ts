@@ -1,2 +1,3 @@
 /** Runs a drill: asks the probes, injects the faults, waits for recovery, and records it all. */
 export { runDrill, type Host } from "./run-drill.ts";
+export type { Afterwards, Beyond } from "./run.ts";

@@ -55,7 +55,7 @@ import {
   takeLock,
   type Lock,
 } from "../recovery/index.ts";
-import { run } from "./run.ts";
+import { run, type Beyond } from "./run.ts";
 
 export interface DrillInput {
   readonly scenario: Scenario;
@@ -82,6 +82,7 @@ export interface DrillInput {
   readonly watchdog?: readonly string[] | undefined;
   /** Aborting it ends the run and undoes everything. */
   readonly interrupt: AbortSignal;
+  readonly beyond?: Beyond | undefined;
   /** The expected results of the drill's SLOs, based on this plan and on earlier runs. */
   expect?(prepared: Prepared): Promise<readonly Expectation[]>;
   /**
@@ -265,6 +266,7 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Holding):
     seed,
     clock: realClock,
     shortcomings: lacking,
+    extraMs: input.beyond?.longestMs,
     allowProtected,
     approval,
     unverified,

@@ -106,7 +106,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     }
     let stalledMs = 0;
     const blind = recordBlindness(journal, (ms) => (stalledMs += ms));
-    stoppers.push(await startLoads({ scenario: input.scenario, world, journal, words: input.words, clock, blind }));
+    stoppers.push(await startLoads({ ...input, blind }));
     const ask = asker({ ...input, blind });
     for (const one of opened) {
       for (const { name, delayMs } of one.probe.streams) if (delayMs) tell({ code: "lagging", stream: name, delayMs });

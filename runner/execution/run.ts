@@ -14,6 +14,7 @@ import {
   type Outcome,
   type PhaseName,
   type RunBy,
+  type RunNote,
   type Trouble,
 } from "../journal/index.ts";
 import type { Kinds } from "../kinds/index.ts";
@@ -50,6 +51,27 @@ export interface RunInput extends Prepared {
   readonly drillFile?: DrillOrigin | undefined;
   readonly previous?: string | undefined;
   readonly interrupt: AbortSignal;
+  readonly beyond?: Beyond | undefined;
+}
+
+/** For a run that may go beyond what the platform can take, on purpose. */
+export interface Beyond {
+  /** Aborts with the name of an SLO that is already broken: the faults are undone at once then. */
+  readonly broken: AbortSignal;
+  /** How long `afterwards` may take. The guard adds it to the drill's own time. */
+  readonly longestMs: number;
+  /** Called once the faults are undone, while the probes and the load still run. */
+  afterwards(ending: Ending, platform: Afterwards): Promise<void>;
+}
+
+/** All of these throw when the run is interrupted. */
+export interface Afterwards {
+  /** Sends only this share of the drill's HTTP requests from now on. */
+  setLoad(share: number): void;
+  sleep(forMs: number): Promise<void>;
+  /** Waits as in the recovery phase. */
+  recovers(withinMs: number): Promise<boolean>;
+  note(fact: RunNote): void;
 }
 
 interface End {
@@ -74,6 +96,11 @@ export async function run(input: RunInput): Promise<Outcome> {
   interrupt.addEventListener("abort", onInterrupt, { once: true });
   journal.failed.addEventListener("abort", onJournalFailed, { once: true });
   if (interrupt.aborted) onInterrupt();
+  const { beyond } = input;
+  beyond?.broken.addEventListener("abort", () =>
+    stopping.abort(new Stop("aborted", { code: "slo-broken", slo: String(beyond.broken.reason) }, words)),
+  );
+  let share = 1;
 
   recordStart(input);
   if (input.world.environment.aws || input.world.environment.traffic)
@@ -103,6 +130,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       run: names,
       hit: () => injector.hit(),
       changes: () => changes,
+      share: () => share,
       inForce: (kind) => injector.inForce(kind),
       stopping: stopping.signal,
     });
@@ -116,6 +144,22 @@ export async function run(input: RunInput): Promise<Outcome> {
   }
   await injector.stopLooking();
   enter(journal, "done");
+  if (beyond && watching && injector.leftBroken().length === 0 && !interrupt.aborted) {
+    // Probes that lag would show what an earlier load did.
+    const streams = watching.streams.filter(({ delayMs }) => delayMs === 0);
+    const within = (timeout: number) => ({ ...scenario, recovery: { ...scenario.recovery, timeout } });
+    try {
+      await beyond.afterwards(end.because, {
+        setLoad: (lower) => (share = lower),
+        sleep: (forMs) => input.clock.sleep(forMs, interrupt),
+        recovers: (withinMs) =>
+          becomesHealthy({ ...input, scenario: within(withinMs) }, streams, { injector, back }, interrupt),
+        note: (fact) => noteFact(input, fact),
+      });
+    } catch (error) {
+      end = { outcome: interrupt.aborted ? "interrupted" : "failed", because: quoting(error) };
+    }
+  }
   await stopWatching(watching, input);
   endNotes();
   const left = injector.leftBroken();

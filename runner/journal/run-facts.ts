@@ -48,6 +48,7 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
     unsteady,
   ),
   fact("stop-condition", "A stream was bad for as long as a stop condition allows", { trouble, badForMs: number }),
+  fact("slo-broken", "firedrill margin undid the faults early, because this SLO was already broken", { slo: text }),
   fact("halted", "A rolling fault stopped before its next target", {
     at: z.enum(["timeout", "loss", "open-wall"]),
     timeoutMs: number,
@@ -73,6 +74,11 @@ export const runNotes = [
     lastedMs: number,
   }),
   fact("waiting", "The probes are good, and the run waits for what was hit", { absent }),
+  fact("load-step", "After the run proper, firedrill margin waited for recovery at this share of the load", {
+    share: number,
+    forMs: number,
+    isBack: z.boolean(),
+  }),
   fact("slept", "firedrill's machine was asleep", { forMs: number }),
   fact("clock-set", "The clock of firedrill's machine was set ahead, or back if negative", { byMs: number }),
   fact("not-watched", "Something couldn't be watched; the verdict doesn't depend on it", {

@@ -94,6 +94,8 @@ export async function prepare(input: {
   unverified?: readonly UnverifiedLink[];
   /** `later` where the plan is only shown. */
   approval?: GivenApproval | "later" | undefined;
+  /** How much longer than the drill itself the run may take. */
+  extraMs?: number | undefined;
   /** For a platform that is only described: it is not discovered, and neither probes nor etcd are tried. */
   described?: Pick<Prepared, "identity" | "inventory">;
 }): Promise<Prepared> {
@@ -119,7 +121,7 @@ export async function prepare(input: {
   if (!input.described && absent.length + lacks.says.length === 0)
     await patiently(world, clock, () => suitAll(input, plan, inventory));
   const atEtcd = await lacksAtEtcd(input.described ? [] : [scenario], world);
-  const span = { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, plan.faults) };
+  const span = { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, plan.faults) + (input.extraMs ?? 0) };
   const ofCredentials = await endOfCredentials(world, span, inventory);
   const ofResponses = responseRefusals({
     scenario,

@@ -28,6 +28,7 @@ export interface ObserversInput {
   readonly opened: readonly OpenedProbe[];
   readonly share?: () => number;
   readonly stopping?: AbortSignal;
+  readonly beyond?: { readonly longestMs: number } | undefined;
 }
 
 /** Time to start, on top of the drill's own. */
@@ -48,7 +49,8 @@ export async function startObservers(input: ObserversInput, stoppers: (() => Pro
   // At most 333 calls a second, and several within the time after which an observer is alone.
   const everyMs = Math.max(500, 3 * count);
   const { startWithin = startsWithinMs } = world.environment.observers!;
-  const lastsMs = startWithin + longestDrillMs(scenario, plan.faults) + (scenario.recovery.undoTimeout ?? undoWithinMs);
+  const drillMs = longestDrillMs(scenario, plan.faults) + (input.beyond?.longestMs ?? 0);
+  const lastsMs = startWithin + drillMs + (scenario.recovery.undoTimeout ?? undoWithinMs);
   const untilMs = journal.runTime(clock.now() + lastsMs);
   const token = randomBytes(32).toString("hex");
   const merged = merging(journal, clock);

@@ -16,6 +16,7 @@ export interface LoadsInput {
   readonly journal: Journal;
   readonly words: JournalWords;
   readonly clock: Clock;
+  readonly share?: OpenLoopOptions["share"];
   blind(fromMs: number, toMs: number): void;
 }
 
@@ -68,11 +69,12 @@ function startPart(
   own: Pick<OpenLoopOptions, "sender" | "startAtMs" | "settled">,
   comparison?: Comparison,
 ): RunningStream {
-  const { journal, clock, blind } = input;
+  const { journal, clock, blind, share } = input;
   const { load, endpoint, perSecond, rampMs, timeoutMs } = part;
   return startOpenLoop({
     ...own,
     arrivals: arrivalsAt(perSecond, rampMs),
+    share,
     // Every window must have a request.
     windowMs: Math.max(windowMs, 1_000 / perSecond),
     timeoutMs,
