@@ -7,6 +7,7 @@ export const specimenSabotages = {
   "mesh-needs-dns": "linkerd does a DNS lookup before each request, which fails when the name server doesn't answer",
   "mesh-one-line": "requests queue behind those that linkerd delays",
   "gateway-single-replica": "the API gateway has one replica",
+  "no-retry-budget": "clients of statements ignore their retry budget",
   "consumer-acks-early": "consumers acknowledge events before they have processed them",
   "consumer-retries-forever": "consumers endlessly retry an event that they cannot process, and all other events wait",
   "broker-unreplicated": "each stream of events is stored on only one broker",

@@ -125,8 +125,10 @@ const env = (name: string) => [
           name: brokersKey.key,
           valueFrom: { configMapKeyRef: { name: brokersKey.name, key: brokersKey.key, optional: true } },
         },
-        fromField("WRONG", `metadata.annotations['${wrongAnnotation}']`),
       ]
+    : []),
+  ...(dealsWithEvents.includes(name) || name === bank.gateway
+    ? [fromField("WRONG", `metadata.annotations['${wrongAnnotation}']`)]
     : []),
   ...(name === bank.gateway
     ? [{ name: shift.key, valueFrom: { configMapKeyRef: { name: shift.name, key: shift.key, optional: true } } }]

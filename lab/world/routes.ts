@@ -79,7 +79,7 @@ async function switchSabotage(lab: Lab, text: string, on: boolean): Promise<Sabo
     await lab.etcdLies?.settled();
     if (lab.kubernetes) await untilInForce(lab.kubernetes, name, on);
     await lab.kubernetes?.specimenSabotage?.applied(appliedWithinMs);
-    if (Object.hasOwn(wrongs, name)) await lab.kubernetes?.specimenSabotage?.rolledOut(rolledOutWithinMs);
+    await lab.kubernetes?.specimenSabotage?.rolledOut(name, rolledOutWithinMs);
   } catch (error) {
     if (error instanceof SabotageError) throw new ControlError("unknown-sabotage", error.message);
     throw error;

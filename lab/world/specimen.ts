@@ -5,7 +5,7 @@ import { deployments } from "../kubernetes/workloads.ts";
 import type { SabotageRegistry } from "../sabotage.ts";
 import { configKeys } from "../specimen/linkerd/config.ts";
 import { dealsWithEvents, proxyConfig } from "../specimen/manifests.ts";
-import { wrongAnnotation, wrongs } from "../specimen/services/event-settings.ts";
+import { noRetryBudget, wrongAnnotation, wrongs } from "../specimen/services/event-settings.ts";
 import { messageOf } from "../errors.ts";
 
 export const specimenPrograms = (): string[][] => [linkerd, services].map((image) => [...programOf(image), "--check"]);
@@ -15,8 +15,8 @@ export interface SpecimenSabotage {
    * Resolves when all switches so far are in the cluster, or on timeout; then they follow as soon as the API lets them.
    */
   applied(withinMs: number): Promise<void>;
-  /** Resolves when every pod that handles events has been replaced since the last switch, or on timeout. */
-  rolledOut(withinMs: number): Promise<void>;
+  /** Resolves when the pods that this sabotage replaces have been replaced, or on timeout. */
+  rolledOut(of: string, withinMs: number): Promise<void>;
 }
 
 interface Switched {
@@ -24,6 +24,8 @@ interface Switched {
   readonly replicas: number;
   /** On the pods that deal with events; they are replaced when it changes. */
   readonly wrong: string;
+  /** The same on the gateway's pods. */
+  readonly gatewayWrong: string;
 }
 
 const retryMs = 500;
@@ -50,12 +52,14 @@ export function followSpecimenSabotage(
     wrong: Object.entries(wrongs)
       .flatMap(([name, wrong]) => (hasEvents && sabotage.isOn(name as keyof typeof wrongs) ? [wrong] : []))
       .join(","),
+    gatewayWrong: sabotage.isOn(noRetryBudget) ? noRetryBudget : "",
   });
   // The initial state; a switch may already be on.
   let now: Switched = {
     data: proxyConfig.object.data as Record<string, string>,
     replicas: bank.replicas[bank.gateway],
     wrong: "",
+    gatewayWrong: "",
   };
   let work: Promise<void> | undefined;
 
@@ -72,12 +76,15 @@ export function followSpecimenSabotage(
     }
     if (next.replicas !== now.replicas)
       await client.patch(deployments, gateway, "merge", { spec: { replicas: next.replicas } });
-    if (next.wrong !== now.wrong) {
-      const template = { metadata: { annotations: { [wrongAnnotation]: next.wrong } } };
-      for (const name of dealsWithEvents)
-        await client.patch(deployments, { namespace: bank.namespace, name }, "merge", { spec: { template } });
-    }
+    if (next.wrong !== now.wrong) await annotate(dealsWithEvents, next.wrong);
+    if (next.gatewayWrong !== now.gatewayWrong) await annotate([bank.gateway], next.gatewayWrong);
     now = next;
+  }
+
+  async function annotate(names: readonly string[], wrong: string): Promise<void> {
+    const template = { metadata: { annotations: { [wrongAnnotation]: wrong } } };
+    for (const name of names)
+      await client.patch(deployments, { namespace: bank.namespace, name }, "merge", { spec: { template } });
   }
 
   async function run(): Promise<void> {
@@ -96,7 +103,8 @@ export function followSpecimenSabotage(
   };
   sabotage.onChange(begin);
   begin();
-  async function rolledOut(withinMs: number): Promise<void> {
+  async function rolledOut(of: string, withinMs: number): Promise<void> {
+    const names = of === noRetryBudget ? [bank.gateway] : Object.hasOwn(wrongs, of) ? dealsWithEvents : [];
     const untilMs = performance.now() + withinMs;
     const isDone = async (name: string): Promise<boolean> => {
       const { metadata, spec, status = {} } = await client.get(deployments, { namespace: bank.namespace, name });
@@ -107,7 +115,7 @@ export function followSpecimenSabotage(
     };
     while (performance.now() < untilMs) {
       try {
-        if ((await Promise.all(dealsWithEvents.map(isDone))).every(Boolean)) return;
+        if ((await Promise.all(names.map(isDone))).every(Boolean)) return;
       } catch (error) {
         log(`sabotage: ${messageOf(error)}`);
       }

@@ -83,6 +83,8 @@ function drawFromCatalogue(chance: Chance, cluster: DrawnCluster | undefined): D
       [...catalogue.values()].filter(
         (drill) =>
           !isRare(drill) &&
+          // Nobody knows to the moment when their requests fail, so there would be nothing to compare with.
+          !String(drill.name).startsWith("retry-") &&
           (cluster?.hasMesh || drill.lab !== "specimen") &&
           (cluster || !drill.tags.includes("kubernetes")),
       ),

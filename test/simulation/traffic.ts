@@ -1,3 +1,4 @@
+import { createStatements, type Statements } from "../../lab/specimen/services/statements.ts";
 import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
@@ -77,6 +78,9 @@ const littleProcessor = 100;
 const manyWaiting = 20;
 const meshNamespace = "bank";
 
+/** The gateway serves these itself, and they may fail long after their cause is gone. */
+const isStatement = ({ path }: Request): boolean => path.startsWith("/statements/");
+
 /** The services that a service calls. */
 function askedBy(service: string, path: string): readonly string[] {
   if (service === "api-gateway.bank") return [`${path.split("/")[1]}.bank`];
@@ -97,6 +101,8 @@ export class SimulatedTraffic {
   /** Including dead ones, which a sabotaged load balancer keeps using. */
   readonly #everEndpoints = new Map<string, Map<string, Endpoint>>();
   #turn = 0;
+  /** By the container that they run in. */
+  readonly #statements = new Map<string, Statements>();
   /** Work that waits for paused processes. */
   #held: (() => void)[] = [];
   /** Each pod's work queue, by uid. */
@@ -150,7 +156,8 @@ export class SimulatedTraffic {
   clientFor(process: SimulatedProcess): HttpClient {
     return {
       sender: ({ url, proxy, method, headers, expect }) => {
-        const request = { service: serviceAt(url), path: new URL(url).pathname, isRead: method === "GET" };
+        const { pathname, search } = new URL(url);
+        const request = { service: serviceAt(url), path: `${pathname}${search}`, isRead: method === "GET" };
         const node = proxy === undefined ? undefined : this.#nodeAt(proxy.split(":")[0]!);
         // Also for nodes that should have been probed but aren't.
         for (const from of node === undefined
@@ -210,7 +217,7 @@ export class SimulatedTraffic {
       isOver = true;
       proxy.underWay.set(endpoint.uid, load(endpoint) - 1);
       const mayRepeat =
-        (request.isRead || !sent) &&
+        ((request.isRead && !isStatement(request)) || !sent) &&
         !sabotage.has("mesh-no-retries") &&
         !this.#keepsDead(proxy) &&
         tried.size < this.#known(proxy, request.service).length;
@@ -229,6 +236,12 @@ export class SimulatedTraffic {
     if (!pod || !this.#isReached(pod)) return this.#later(connectMs, () => told("unreachable", false));
     if (!isRunning(pod)) return this.#later(legMs, () => told("refused", false));
     const lost = (): void => told("reset", true);
+    if (isStatement(request)) {
+      const hasBudget = request.path.endsWith("?budget") && !this.#input.sabotage.has("no-retry-budget");
+      return void this.#statementsOf(pod)("acc_1", hasBudget).then((isOk) =>
+        this.#within(pod, 0, () => told(isOk ? "ok" : "5xx"), lost),
+      );
+    }
     const calls = [...askedBy(request.service, request.path)];
     const next = (): void => {
       const service = calls.shift();
@@ -238,6 +251,26 @@ export class SimulatedTraffic {
       );
     };
     this.#work(pod, next, lost);
+  }
+
+  /** The lab's own service, in simulated time. */
+  #statementsOf(pod: Raw): Statements {
+    const { clock } = this.#input;
+    const key = `${pod.metadata.uid} ${containerOf(pod)}`;
+    const accounts = { service: "accounts.bank", path: "/accounts/acc_1", isRead: true };
+    const statements =
+      this.#statements.get(key) ??
+      createStatements({
+        now: () => clock.now(),
+        sleep: (ms) => clock.sleep(ms),
+        readAccount: () =>
+          new Promise((done) => {
+            this.#later(attemptMs, () => done(false));
+            this.#ask(pod.spec.nodeName, accounts, (outcome) => done(outcome === "ok"));
+          }),
+      });
+    this.#statements.set(key, statements);
+    return statements;
   }
 
   /** A pod works sequentially, as fast as its CPU limit allows. */
@@ -371,6 +404,7 @@ export class SimulatedTraffic {
 
   /** Whether a request sent now succeeds; `maybe` if only some routes work. */
   #worksFrom(node: string | undefined, request: Request): "yes" | "no" | "maybe" {
+    if (isStatement(request)) return "maybe";
     // The client may go elsewhere.
     if (node !== undefined && !this.#input.isUp(node)) return "maybe";
     const proxy = this.#proxyOf(node);

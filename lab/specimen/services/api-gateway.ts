@@ -1,4 +1,7 @@
-import { notFound, type Service, type Surroundings } from "./service.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { noRetryBudget } from "./event-settings.ts";
+import { isAccount, NoAnswer, notFound, ok, refused, type Service, type Surroundings } from "./service.ts";
+import { createStatements } from "./statements.ts";
 
 /** What can be reached from outside, by the first part of the path. */
 const routes = ["accounts", "cards", "pots", "feed", "payments"];
@@ -11,15 +14,39 @@ const passed = {
 /** Sends each request to the service of its path; a part of it, as SHIFT says, to a new version. */
 export const apiGateway = ({ mesh, env }: Surroundings): Service => {
   const shifts = shiftsIn(env.SHIFT ?? "");
+  const statements = statementsIn({ mesh, env });
   return async (asked) => {
     const { method, path, segments, headers: context, body } = asked;
     const [route = ""] = segments;
+    if (route === "statements") return statements(asked);
     if (!routes.includes(route)) return notFound(asked);
     const service = shifted(route, shifts, Math.random());
     const answer = await mesh.call(service, { method, path, context, headers: only(passed.up, context), body });
     return { status: answer.status, body: answer.body, headers: only(passed.down, answer.headers) };
   };
 };
+
+/** `GET /statements/:account`, with `?budget` for a client that has a retry budget. It runs in the gateway's pods. */
+function statementsIn({ mesh, env }: Surroundings): Service {
+  const order = createStatements({
+    now: () => performance.now(),
+    sleep,
+    async readAccount(account) {
+      try {
+        return (await mesh.call("accounts", { path: `/accounts/${account}`, context: {} })).status === 200;
+      } catch (error) {
+        if (error instanceof NoAnswer) return false;
+        throw error;
+      }
+    },
+  });
+  return async (asked) => {
+    const [, account] = asked.segments;
+    if (!isAccount(account)) return notFound(asked);
+    const hasBudget = asked.path.endsWith("?budget") && env.WRONG !== noRetryBudget;
+    return (await order(account, hasBudget)) ? ok({ account }) : refused(503, "the statement was not ready in time");
+  };
+}
 
 const only = (
   names: readonly string[],

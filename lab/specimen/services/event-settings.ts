@@ -10,3 +10,6 @@ export const wrongs = {
   "broker-unreplicated": "unreplicated",
 } as const;
 export type Wrong = (typeof wrongs)[keyof typeof wrongs];
+
+/** The gateway's sabotage, in the same annotation on its pods. */
+export const noRetryBudget = "no-retry-budget";

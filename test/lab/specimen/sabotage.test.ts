@@ -101,7 +101,7 @@ describe("the sabotage of the specimen", () => {
     };
     await told(1);
     let isOver = false;
-    const waiting = rolledOut(600_000).then(() => (isOver = true));
+    const waiting = rolledOut("consumer-acks-early", 600_000).then(() => (isOver = true));
     await Promise.race([waiting, new Promise((resolve) => setTimeout(resolve, 700))]);
     assert.equal(isOver, false);
     await told(0);
