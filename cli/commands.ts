@@ -35,6 +35,7 @@ const groups: readonly { readonly title: string; readonly first: readonly Line[]
       ["report", "report", "show the result of a run, and write its reports again"],
     ],
     more: [
+      ["margin", "margin", "find how much more load or damage it takes to break a drill"],
       ["watch", "watch", "follow a run live, in a terminal or on a wall display"],
       ["approve", "approval", "approve a plan for someone else to run"],
       ["baseline", "gate", "show or update the recovery times that gates compare with"],

@@ -89,7 +89,7 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
     report(["name"], "value", `name is ${describe(drill.name)}; give ${catalogueName}, the name of its file`);
   }
   if (findings.length > 0) return fail();
-  const { respond, ...read } = checked as z.output<typeof frame>;
+  const { respond, margin: _margin, ...read } = checked as z.output<typeof frame>;
   rememberFile(read.limits, file);
   return {
     ...read,

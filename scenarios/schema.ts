@@ -277,6 +277,13 @@ export const scenarioSchema = z.strictObject({
       .optional()
       .describe("How long to retry the undo of a fault before calling for a human; by default 60s, or 6m on AWS"),
   }),
+  margin: z
+    .strictObject({
+      probes: z.record(identifier, probeBase.loose()).default({}).describe("Added to the drill's probes"),
+      slos: z.array(sloSchema).min(1).describe("Added to the drill's SLOs"),
+    })
+    .optional()
+    .describe("What marks the edge in a drill that is meant to go beyond it. Only `firedrill margin` uses this"),
   failsWhen: z
     .array(failureSchema)
     .optional()
@@ -291,7 +298,7 @@ export interface Parameter {
 }
 
 type Checked = z.output<typeof scenarioSchema>;
-export type Scenario = Omit<Checked, "parameters"> & { parameters: Readonly<Record<string, Parameter>> };
+export type Scenario = Omit<Checked, "parameters" | "margin"> & { parameters: Readonly<Record<string, Parameter>> };
 export type FaultSpec = Scenario["faults"][number];
 export type ProbeSpec = Scenario["probes"][string];
 export type Slo = z.output<typeof sloSchema>;

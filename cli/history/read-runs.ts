@@ -72,6 +72,8 @@ function readCampaign(out: string, folder: string): ListedCampaign | undefined {
       says: page ? "the minutes are in its report" : "under way, or killed before its report was written",
       page,
     };
+  if (/^\d{8}T\d{6}Z-margin-[0-9a-f]{4}$/.test(folder))
+    return { kind: "margin", folder, says: page ? "the edge is in its report" : "under way, or killed", page };
   if (has("gate.json")) return { kind: "gate", folder, says: saysGate(out, folder), page };
   // A gate writes its record at its end.
   return /^\d{8}T\d{6}Z-gate-[0-9a-f]{4}$/.test(folder)

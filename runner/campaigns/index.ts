@@ -1,4 +1,4 @@
-/** Many runs together: gates and their baselines, game days, schedules, and how runs compare. */
+/** Many runs together: gates and their baselines, game days, schedules, margins, and how runs compare. */
 export {
   evidenceOf,
   heldDay,
@@ -95,3 +95,11 @@ export { openStateFile, readRecords, type StateFile } from "./schedule/state-fil
 export { stateOf, type OpenSlot } from "./schedule/state.ts";
 export { lastRun, nextSlots, type Breaking, type Broken, type LastRun, type Status } from "./schedule/status.ts";
 export { median, type Difference, type GrownStep } from "./statistics.ts";
+export type { MarginEvent, MarginFacts, MarginRunner, MarginStop, Question } from "./margin/drive.ts";
+export type { PlanAt, Planned, Proposal } from "./margin/propose.ts";
+export type { Range, Unit } from "./margin/range.ts";
+export type { MarginState } from "./margin/state.ts";
+export type { Trial } from "./margin/trial.ts";
+
+/** The search for a drill's edge. Runs use this room too, and never load it. */
+export const loadMargin = (): Promise<typeof import("./margin/margin.ts")> => import("./margin/margin.ts");

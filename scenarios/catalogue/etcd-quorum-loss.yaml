@@ -43,5 +43,12 @@ abort:
 limits: { zones: 2, instances: 5, etcdMembersDown: 5, quorumLoss: expected }
 recovery: { timeout: 10m, stableFor: 3s }
 
+# This drill expects the loss of quorum, so none of its SLOs marks where that begins.
+margin:
+  probes:
+    majority: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
+  slos:
+    - { name: quorum is never lost, probe: majority, always: true }
+
 failsWhen:
   - { sabotage: no-volume, slo: writes recover on their own, because: not attached }

@@ -1,6 +1,7 @@
 import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
+import type { Watch } from "../../runner/campaigns/margin/beyond.ts";
 import type { Answer } from "../../runner/core/answer.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { run } from "../../runner/execution/run.ts";
@@ -150,6 +151,7 @@ export async function runDrill(
     faults?: Kinds["faults"];
     probes?: Kinds["probes"];
     world?: (clock: SimulatedClock) => Partial<World>;
+    beyond?: (scenario: Scenario, clock: SimulatedClock) => Watch;
   } = {},
 ): Promise<Ran> {
   const clock = simulatedClock();
@@ -175,7 +177,9 @@ export async function runDrill(
     sync: async () => {},
     close: async () => {},
   });
+  const beyond = options.beyond?.(scenario, clock);
   const journal = await openJournal({
+    onEntry: beyond?.onEntry,
     folder: tmpdir(),
     clock,
     mask: createMask(),
@@ -197,6 +201,7 @@ export async function runDrill(
       versions: { firedrill: "0", node: "0" },
       command: "firedrill run drill",
       interrupt: interrupt.signal,
+      beyond,
     }),
   );
   await journal.close();

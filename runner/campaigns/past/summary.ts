@@ -139,7 +139,7 @@ export interface ListedRun {
 
 /** A gate or a game day, whose runs have folders of their own. */
 export interface ListedCampaign {
-  readonly kind: "gate" | "game day";
+  readonly kind: "gate" | "game day" | "margin";
   readonly folder: string;
   readonly says: string;
   /** The file name of its report, if any. */

@@ -1,0 +1,202 @@
+import { join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { marginPage } from "../../reports/margin/page.ts";
+import { eventInWords, introOf, marginInWords, marginText, resumedText } from "../../reports/words/margin.ts";
+import { loadMargin, type MarginState, type PlanAt, type Question, type Range } from "../../runner/campaigns/index.ts";
+import { ExpectedError, hashOf, randomSeed, realClock, Refused, replaceFile } from "../../runner/core/index.ts";
+import { approvalRule, platformKey, type Environment } from "../../runner/environment/index.ts";
+import { runId } from "../../runner/journal/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { foresee } from "../../runner/planning/index.ts";
+import type { Limits } from "../../scenarios/schema.ts";
+import type { OptionsOf } from "../options.ts";
+import { lookOnly, planText } from "../plan/plan.ts";
+import { chooseEnvironment, needsConfirming, ownLab } from "../platform/environment-file.ts";
+import { inOwnLab, labFor } from "../platform/own-lab.ts";
+import { judgedRun } from "../report/judged-run.ts";
+import { drillWords, givenDuration, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
+import { confirmBreaking } from "../terminal/confirm.ts";
+import { mask, print, printJson, terminalColumns, warn, writing } from "../terminal/output.ts";
+import { comeFirst, interruptSignal } from "../terminal/processes.ts";
+import type { margin as declared } from "./command.ts";
+import { marginRunner, untilUndone } from "./runner.ts";
+import { lifted, raised, variedDrill, type VariedDrill } from "./varied-drill.ts";
+
+type MarginOptions = OptionsOf<typeof declared>;
+
+const engine = await loadMargin();
+const usualRuns = 12;
+/** After this long, the platform may no longer be the one that the earlier runs measured. */
+const continuesForMs = 24 * 3_600_000;
+
+/**
+ * `firedrill margin`: runs a drill at different values until its edge is known.
+ *
+ * @throws ExpectedError, ScenarioError for bad input and refusals: nothing was touched then
+ */
+export async function marginCommand(source: string, options: MarginOptions): Promise<number> {
+  const { out, vary, runs: mostRuns = usualRuns } = options;
+  if (vary === undefined)
+    throw new ExpectedError("say what to vary, such as --vary probes.requests.rate=100/s..5000/s");
+  const range = engine.parseRange(vary);
+  const peak = options.peak === undefined ? null : engine.parseValue("--peak", options.peak, range);
+  const withinMs = options.within === undefined ? undefined : givenDuration("--within", options.within);
+  const kinds = await loadKinds();
+  const drill = await variedDrill(source, range, kinds, options.set);
+  const { scenario } = drill.at(range.from);
+  const chosen = await chooseEnvironment(options);
+  if (!chosen) return inOwnLab({ quiet: options.json === true, ...labFor(scenario, kinds) });
+  const { environment } = chosen;
+  requireUnprotected(environment);
+  comeFirst();
+  const say = options.json ? warn : print;
+
+  const key = hashOf([drill.read.text, options.set, range, ownLab() ? "lab" : platformKey(environment)]);
+  const before = await engine.marginsWith(out, key);
+  let state = (options.fresh ? undefined : await continued(before[0], environment, out)) ?? newState(key, options);
+  if (state.trials.length > 0) say(resumedText(state));
+
+  const { values, refusals, limits, planAt } = await planRange(drill, range, { kinds, environment, seed: state.seed });
+  const earlier = before.find(({ found }) => found && found.holdsUpTo !== null && found.breaksFrom !== null);
+  const question: Question = {
+    margin: state.margin,
+    drill: scenario.name,
+    title: scenario.title,
+    environment: environment.name,
+    command: commandAgain(source, options),
+    startedAt: state.startedAt,
+    range,
+    loads: drill.loads,
+    allowed: { upTo: values.at(-1)!, refusals },
+    peak,
+    proposal:
+      (await engine.proposalOf(values, planAt)) ??
+      (earlier ? { ...earlier.found!, basis: { code: "earlier", margin: earlier.margin } } : null),
+  };
+  const highest = await planAt(question.allowed.upTo);
+  if (highest.prepared.refusals.length > 0) throw new Refused(highest.prepared.refusals);
+  const plan = planText(highest.scenario, environment, highest.prepared, { columns: terminalColumns(process.stdout) });
+  const intro = introOf(question, mostRuns, plan);
+  if (needsConfirming(environment, options)) await confirmBreaking(environment, `${intro}\n`);
+  else say(intro);
+
+  const [startMs, spentMs] = [realClock.now(), state.tookMs];
+  const keep = (change: Partial<MarginState>): void => {
+    state = { ...state, ...change, tookMs: spentMs + realClock.now() - startMs };
+    engine.writeState(out, state);
+  };
+  await writing(out, () => keep({}), "; specify where to keep runs with --out");
+  const folder = resolve(out, state.margin);
+  const driven = await engine.driveMargin({
+    values,
+    isLoad: drill.loads.length > 0,
+    proposal: question.proposal,
+    earlier: state.trials,
+    mostRuns,
+    withinMs: withinMs === undefined ? undefined : withinMs - spentMs,
+    healthyWithinMs: scenario.recovery.timeout,
+    runner: marginRunner({
+      drillAt: (value) => drill.at(value, limits),
+      kinds,
+      environment,
+      out,
+      folder,
+      platform: ownLab() ? undefined : platformWords(options),
+      begin(running) {
+        keep({ running });
+        return state;
+      },
+    }),
+    interrupt: interruptSignal("still undoing; firedrill will then exit"),
+    onEvent(event) {
+      if (event.type === "ended") keep({ trials: [...state.trials, event.trial], running: null });
+      say(eventInWords(event, question));
+    },
+  });
+  const { holdsUpTo, breaksFrom, stopped } = driven;
+  const goesOn = stopped.code === "interrupted" || stopped.code === "no-run";
+  keep({ running: null, found: goesOn ? null : { holdsUpTo, breaksFrom } });
+
+  const result = marginInWords(engine.concludeMargin(question, driven, state.tookMs));
+  const [page, record] = [join(folder, "report.html"), join(folder, "margin.json")];
+  if (options.json) printJson(result);
+  else print(`\n${marginText(result, terminalColumns(process.stdout))}\n\n${page}\n${record}`);
+  replaceFile(record, mask.text(`${JSON.stringify(result, null, 2)}\n`));
+  replaceFile(page, mask.text(marginPage(result)));
+  return result.exitCode;
+}
+
+/** There is no --allow-protected here, and nobody can approve runs whose values aren't known yet. */
+function requireUnprotected(environment: Environment): void {
+  const why = environment.protected ? "is protected" : approvalRule(environment) && "requires approvals";
+  if (why)
+    throw new Refused([
+      `environment ${environment.name} ${why}, and margin goes beyond what a platform can take, on purpose; run it where that does no harm`,
+    ]);
+}
+
+function newState(key: string, { seed = randomSeed() }: MarginOptions): MarginState {
+  const wallMs = realClock.wall();
+  const startedAt = new Date(wallMs).toISOString();
+  return { margin: runId("margin", wallMs), key, seed, startedAt, tookMs: 0, trials: [], running: null, found: null };
+}
+
+/** The state of a margin that didn't come to its end, with the run that it was killed in. */
+async function continued(
+  last: MarginState | undefined,
+  environment: Environment,
+  out: string,
+): Promise<MarginState | undefined> {
+  if (!last || last.found || realClock.wall() - Date.parse(last.startedAt) > continuesForMs) return undefined;
+  if (!last.running) return last;
+  await untilUndone(environment);
+  const judged = await judgedRun(join(out, last.running.run));
+  const killed = judged ? [engine.trialOf(judged, last.running.value, false)] : [];
+  return { ...last, trials: [...last.trials, ...killed], running: null };
+}
+
+/** The values that the environment allows, and the drill's limits for them; undefined where its own will do. */
+async function planRange(
+  drill: VariedDrill,
+  range: Range,
+  where: { readonly kinds: Kinds; readonly environment: Environment; readonly seed: number },
+) {
+  const planner = (limits: Limits | undefined): PlanAt => {
+    const plans = new Map<number, ReturnType<PlanAt>>();
+    return (value) => {
+      const { scenario } = drill.at(value, limits);
+      const input = { ...where, scenario, allowProtected: undefined, extraMs: engine.extraMsOf(scenario) };
+      const planned =
+        plans.get(value) ??
+        lookOnly(input, async (prepared) => ({
+          scenario,
+          prepared,
+          expects: foresee(scenario, where.kinds, prepared),
+        }));
+      plans.set(value, planned);
+      return planned;
+    };
+  };
+  const asWritten = planner(undefined);
+  const radiusAt = async (value: number) => (await asWritten(value)).prepared.plan.blastRadius;
+  const all = engine.valuesIn(range);
+  if (!drill.isInFault || isDeepStrictEqual(await radiusAt(range.to), await radiusAt(range.from)))
+    return { ...(await engine.allowedOf(all, asWritten)), limits: undefined, planAt: asWritten };
+  const unlimited = planner(lifted(drill.at(range.from).scenario.limits, where.environment));
+  const allowed = await engine.allowedOf(all, unlimited);
+  const upTo = allowed.values.at(-1)!;
+  const limits = raised(drill.at(upTo).scenario.limits, (await unlimited(upTo)).prepared.plan);
+  return { ...allowed, limits, planAt: planner(limits) };
+}
+
+function commandAgain(source: string, options: MarginOptions): string {
+  return shellWords([
+    "firedrill",
+    "margin",
+    ...drillWords({ drill: source, set: options.set }, ownLab() ? [] : platformWords(options), undefined),
+    ...optionWords("--vary", options.vary),
+    ...optionWords("--peak", options.peak),
+    ...optionWords("--runs", options.runs?.toString()),
+    ...optionWords("--within", options.within),
+  ]);
+}

@@ -1,0 +1,117 @@
+import { join, relative } from "node:path";
+import { lacksOf, loadMargin, type MarginRunner, type MarginState } from "../../runner/campaigns/index.ts";
+import { realClock, Refused, replaceFile, seedFor } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { runDrill } from "../../runner/execution/index.ts";
+import { runId } from "../../runner/journal/index.ts";
+import type { Kinds } from "../../runner/kinds/index.ts";
+import { discover } from "../../runner/planning/index.ts";
+import { lockStanding, lockStore } from "../../runner/recovery/index.ts";
+import { keepJudged } from "../history/summaries.ts";
+import { withWorld } from "../platform/connect.ts";
+import { isUnderWay } from "../platform/locks.ts";
+import { writeReports } from "../report/judged-run.ts";
+import { drillOrigin, thisHost } from "../run/record.ts";
+import { whoRuns } from "../run/who-runs.ts";
+import { drillWords, shellWords } from "../terminal/arguments.ts";
+import { warn } from "../terminal/output.ts";
+import { thisProgram } from "../terminal/processes.ts";
+import { noteOwnRecord } from "../trust/agreements.ts";
+import type { VariedDrill } from "./varied-drill.ts";
+
+interface RunnerInput {
+  readonly drillAt: VariedDrill["at"];
+  readonly kinds: Kinds;
+  readonly environment: Environment;
+  /** Where runs are kept. */
+  readonly out: string;
+  /** The margin's own folder, which gets the drill of each run. */
+  readonly folder: string;
+  /** `--env <file>` or `--lab <name>`; undefined in a temporary lab, which needs no watchdog. */
+  readonly platform: readonly string[] | undefined;
+  /** Records a run before it starts. */
+  begin(running: NonNullable<MarginState["running"]>): MarginState;
+}
+
+/** Runs in this process: if it is killed, no run goes on without somebody who ends its faults early. */
+export function marginRunner({ drillAt, kinds, environment, out, folder, platform, begin }: RunnerInput): MarginRunner {
+  return {
+    clock: realClock,
+    look: (signal) =>
+      withWorld(environment, async (world) => {
+        const needs = { kubernetes: environment.kubernetes !== undefined, namespaces: "readable" } as const;
+        return lacksOf((await discover(world, realClock, needs, signal)).inventory);
+      }),
+    async run(value, interrupt) {
+      const { text, scenario } = drillAt(value);
+      const id = runId(scenario.name, realClock.wall());
+      const state = begin({ run: id, value });
+      const number = state.trials.length + 1;
+      const seed = seedFor(state.seed, `run ${number}`);
+      const file = relative(".", join(folder, `drill-${number}.yaml`));
+      replaceFile(file, text);
+      noteOwnRecord(join(out, id), environment);
+      const hasLoad =
+        scenario.load !== undefined ||
+        Object.values(scenario.probes).some((spec) => kinds.probes[spec.kind]?.traffic?.(spec));
+      const beyond = (await loadMargin()).watchBeyond(scenario, hasLoad, realClock);
+      const judged = await runDrill({
+        scenario,
+        source: file,
+        kinds,
+        environment,
+        seed,
+        id,
+        out,
+        command: shellWords([
+          "firedrill",
+          "run",
+          ...drillWords({ drill: file, set: [], seed }, platform ?? [], undefined),
+        ]),
+        by: whoRuns(environment, process.env),
+        drillFile: await drillOrigin({ file, text, bytes: Buffer.from(text), catalogueName: undefined }),
+        watchdog: platform && [...thisProgram(), "watchdog", ...platform],
+        interrupt,
+        beyond,
+        // The highest value was confirmed for all of them.
+        confirm: async () => {},
+        onEntry: beyond.onEntry,
+        say: warnOnce,
+        host: thisHost(),
+      });
+      for (const failure of (await writeReports(join(out, id), judged)).failures) warn(failure);
+      await keepJudged(out, judged);
+      return judged;
+    },
+  };
+}
+
+const warned = new Set<string>();
+
+/** Every run has the same to say about the environment. */
+function warnOnce(line: string): void {
+  if (!warned.has(line)) warn(line);
+  warned.add(line);
+}
+
+const watchdogWithinMs = 120_000;
+
+/**
+ * Waits for the watchdog of a run that was killed.
+ *
+ * @throws Refused when that run is alive after all, or has left something broken
+ */
+export function untilUndone(environment: Environment): Promise<void> {
+  return withWorld(environment, async (world) => {
+    const store = lockStore(environment, world, realClock);
+    const untilMs = realClock.now() + watchdogWithinMs;
+    for (;;) {
+      const [holder, { busy, left }] = [await store.read(), await lockStanding(store, realClock)];
+      const reasons = busy === undefined ? left : [busy];
+      if (reasons.length === 0) return;
+      if ((holder && isUnderWay(holder)) || realClock.now() > untilMs) throw new Refused(reasons);
+      warnOnce("waiting for the watchdog to undo the run that was killed");
+      await realClock.sleep(250);
+    }
+  });
+}

@@ -1,0 +1,142 @@
+import { stringify } from "yaml";
+import { loadMargin, type Range } from "../../runner/campaigns/index.ts";
+import { ExpectedError, type Plan } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import type { Kinds } from "../../runner/kinds/index.ts";
+import { findDrill, type DrillFile } from "../../scenarios/find.ts";
+import { ScenarioError } from "../../scenarios/load.ts";
+import { suggest } from "../../scenarios/nearest.ts";
+import type { Limits, Scenario } from "../../scenarios/schema.ts";
+import { isMapping, pathText, readYaml } from "../../scenarios/yaml-tree.ts";
+import { drillIn } from "../drills/drill.ts";
+
+type Mapping = Record<string, unknown>;
+
+/** A drill with one value left open. */
+export interface VariedDrill {
+  readonly read: DrillFile;
+  /** The probes and loads whose request rate is the value. */
+  readonly loads: readonly string[];
+  /** Only then can the value change what is hit. */
+  readonly isInFault: boolean;
+  /**
+   * The drill at a value, as a file that `firedrill run` takes without any `--set`.
+   *
+   * @param limits in place of its own
+   * @throws ExpectedError when the drill can't have that value
+   */
+  at(value: number, limits?: Limits): { readonly text: string; readonly scenario: Scenario };
+}
+
+/** @throws ExpectedError, ScenarioError when the drill is wrong, or has nothing of the range's name */
+export async function variedDrill(
+  source: string,
+  range: Range,
+  kinds: Kinds,
+  set: readonly string[],
+): Promise<VariedDrill> {
+  const { written } = await loadMargin();
+  const { name, unit } = range;
+  const read = await findDrill(source);
+  const { value: original } = readYaml(read.text, { quiet: true });
+  const isParameter = isMapping(original) && isMapping(original.parameters) && Object.hasOwn(original.parameters, name);
+  if (set.some((one) => one.startsWith(`${name}=`)))
+    throw new ExpectedError(`--set and --vary both name ${name}; leave out the --set`);
+  const { parameters, faults } = drillIn(read, source, kinds, {
+    set: isParameter ? [...set, `${name}=${written(range.from, unit)}`] : set,
+  }).scenario;
+  if (faults.length === 0)
+    throw new ExpectedError(`${source} has no faults; margin needs a drill that breaks something`);
+  const path = isParameter ? ["parameters", name, "default"] : pathIn(original as Mapping, name);
+  const places = isParameter ? parameters[name]!.usedAt : [pathText(path)];
+
+  const at: VariedDrill["at"] = (value, limits) => {
+    const { margin, parameters: _declared, failsWhen: _tests, ...drill } = structuredClone(original) as Mapping;
+    if (isMapping(margin)) {
+      drill.probes = { ...(drill.probes as Mapping), ...(margin.probes as Mapping) };
+      drill.slos = [drill.slos, margin.slos].flat();
+    }
+    if (limits) drill.limits = limits;
+    const declared = Object.entries(parameters).map(([key, one]) => [
+      key,
+      { default: one.value, description: one.description },
+    ]);
+    const whole: Mapping = { ...drill, parameters: Object.fromEntries(declared) };
+    const parent = path.slice(0, -1).reduce((part, key) => part[key] as Mapping, whole);
+    parent[path.at(-1)!] = written(value, unit);
+    // The loader refuses a parameter whose only use has just been overwritten.
+    const rest = JSON.stringify({ ...whole, parameters: undefined });
+    whole.parameters = Object.fromEntries(
+      Object.entries(whole.parameters as Mapping).filter(([key]) => rest.includes(`"$${key}"`)),
+    );
+    const text = stringify(whole, { aliasDuplicateObjects: false });
+    try {
+      return { text, scenario: drillIn({ ...read, text }, source, kinds, {}).scenario };
+    } catch (error) {
+      if (!(error instanceof ScenarioError)) throw error;
+      // Its line numbers are those of a file that the user has never seen.
+      const problems = error.problems.map((problem) => problem.text).join("\n");
+      throw new ExpectedError(`--vary ${name} can't be ${written(value, unit)} in ${source}: ${problems}`);
+    }
+  };
+  for (const end of [range.from, range.to]) at(end);
+  return {
+    read,
+    at,
+    isInFault: places.some((place) => place.startsWith("faults")),
+    loads: places.flatMap((place) => /^(?:probes|load)\.([^.]+)\.rate$/.exec(place)?.[1] ?? []),
+  };
+}
+
+/** `faults.majority.select.pick`: an item of a list goes by its id or its index. The last key may be left to its default. */
+function pathIn(drill: Mapping, name: string): (string | number)[] {
+  const keys = name.replaceAll(/\[(\d+)\]/g, ".$1").split(".");
+  const wrong = (problem: string): ExpectedError => new ExpectedError(`--vary names ${name}, and ${problem}`);
+  if (keys.length === 1) {
+    const known = Object.keys(isMapping(drill.parameters) ? drill.parameters : {});
+    throw wrong(
+      `the drill has no such parameter; ${suggest(name, known, "parameters")}; or give a path, such as probes.requests.rate`,
+    );
+  }
+  if (["limits", "parameters", "margin", "failsWhen"].includes(keys[0]!))
+    throw wrong(
+      `nothing under ${keys[0]} can be varied; give a parameter's name, or a path into a fault, probe or load`,
+    );
+  let part: unknown = drill;
+  return keys.map((key, depth) => {
+    const known = Array.isArray(part)
+      ? part.map((item: Mapping, index) => String(item.id ?? index))
+      : Object.keys(isMapping(part) ? part : {});
+    const own = !Array.isArray(part) ? key : /^\d+$/.test(key) ? Number(key) : known.indexOf(key);
+    const isThere = typeof own === "number" ? own in known : known.includes(own);
+    if (!isThere && !(depth === keys.length - 1 && isMapping(part)))
+      throw wrong(`${keys.slice(0, depth).join(".") || "the drill"} has no ${key}; ${suggest(key, known, "keys")}`);
+    part = (part as Mapping)[own];
+    return own;
+  });
+}
+
+/** A drill's limits with nothing left of how much it may hit, so that only those of the environment apply. */
+export function lifted({ bystanders, namespaces, quorumLoss }: Limits, environment: Environment): Limits {
+  return {
+    ...(bystanders && { bystanders }),
+    ...(namespaces && { namespaces }),
+    podsOfWorkload: "all",
+    quorumLoss: environment.limits.quorumLoss === "never" ? quorumLoss : "expected",
+  };
+}
+
+/**
+ * A drill's limits, raised to what the plan of its highest value hits. Zones, shares of groups and the pods on lost
+ * nodes depend on which targets each run draws, and are left to the environment's limits.
+ */
+export function raised(own: Limits, { blastRadius, quorum }: Plan): Limits {
+  const { zones: _zones, groupPercent: _share, pods, ...kept } = own;
+  const hitsMachines = blastRadius.instances > 0 || (blastRadius.nodes ?? 0) > 0;
+  const limits: Limits = { ...kept, ...(!hitsMachines && pods !== undefined && { pods }) };
+  for (const key of ["instances", "etcdMembersDown", "nodes", "pods"] as const)
+    if (limits[key] !== undefined) limits[key] = Math.max(limits[key], blastRadius[key] ?? 0);
+  if (blastRadius.pods) limits.podsOfWorkload = "all";
+  if (quorum?.holds === false) limits.quorumLoss = "expected";
+  return limits;
+}

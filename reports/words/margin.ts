@@ -1,0 +1,306 @@
+import type { MarginEvent, MarginFacts, MarginState, Question, Trial, Unit } from "../../runner/campaigns/index.ts";
+import { count, listedInProse } from "../../runner/core/counts.ts";
+import { roughTime, rounded, time } from "../../runner/core/durations.ts";
+import { sentenceLines } from "./columns.ts";
+import { watchedByKind } from "./endings.ts";
+import { unhealthyInWords } from "./gate.ts";
+import { aside, clauses, sentence } from "./sentences.ts";
+
+/** What a margin found, with its words: the content of `margin.json`. Null where there is nothing to say. */
+export interface Margin extends MarginFacts {
+  readonly schemaVersion: 1;
+  readonly headline: string;
+  /** Why it ended, unless the edge was known. */
+  readonly ending: string | null;
+  readonly certainty: string;
+  readonly beyond: string | null;
+  readonly gaveOut: string | null;
+  readonly forecast: string;
+  readonly capacity: string | null;
+}
+
+export function marginInWords(facts: MarginFacts): Margin {
+  return {
+    schemaVersion: 1,
+    headline: sentence(findingOf(facts)),
+    ending: endingOf(facts),
+    certainty: certaintyOf(facts),
+    beyond: beyondOf(facts),
+    gaveOut: gaveOutOf(facts),
+    forecast: forecastOf(facts),
+    capacity: capacityOf(facts),
+    ...facts,
+  };
+}
+
+/** `2,100/s`, `2 min 10 s`, `5` */
+export function valueText(value: number, unit: Unit): string {
+  if (unit === "duration") return time(value);
+  const figure = value.toLocaleString("en-US", { maximumSignificantDigits: 6 });
+  return `${figure}${{ rate: "/s", percent: "%", count: "", number: "" }[unit]}`;
+}
+
+const textsFor =
+  ({ range }: Pick<Question, "range">) =>
+  (value: number): string =>
+    valueText(value, range.unit);
+
+function intervalText(
+  question: Question,
+  { holdsUpTo, breaksFrom }: Pick<MarginFacts, "holdsUpTo" | "breaksFrom">,
+): string {
+  const text = textsFor(question);
+  return [
+    ...(holdsUpTo === null ? [] : [`holds up to ${text(holdsUpTo)}`]),
+    ...(breaksFrom === null ? [] : [`breaks from ${text(breaksFrom)}`]),
+  ].join(", ");
+}
+
+function findingOf(facts: MarginFacts): string {
+  const { finding, range, allowed } = facts;
+  const text = textsFor(facts);
+  const none = `no edge between ${text(range.from)} and ${text(allowed.upTo)}`;
+  const interval = intervalText(facts, facts);
+  switch (finding) {
+    case "edge":
+      return interval;
+    case "holds-throughout":
+      return `${none}: it holds throughout${allowed.refusals.length > 0 ? `, and ${facts.environment} allows no more` : ""}`;
+    case "breaks-throughout":
+      return `${none}: it already breaks at ${text(range.from)}`;
+    case "unknown":
+      return `the edge was not found${interval && `; so far it ${interval}`}`;
+  }
+}
+
+function endingOf(facts: MarginFacts): string | null {
+  const { stopped, trials, finding } = facts;
+  const text = textsFor(facts);
+  const narrower = finding === "edge" ? "narrow the interval" : "find it";
+  switch (stopped.code) {
+    case "settled":
+      return null;
+    case "out-of-runs":
+      return `All ${count(trials.length, "run")} are used; more (--runs) may ${narrower}.`;
+    case "out-of-time":
+      return `The time is up; more (--within) may ${narrower}.`;
+    case "interrupted":
+      return "Interrupted, and all faults undone. The same command continues from here.";
+    case "inconclusive":
+      return `Further runs are unlikely to tell more. The last one: ${trials.at(-1)!.says}`;
+    case "stuck":
+      return `A human is needed: after the run at ${text(trials.at(-1)!.value)}, the platform stays down even without any load. All faults are undone; see ${stopped.run}.`;
+    case "not-undone":
+      return `A human is needed: ${stopped.run} left something that could not be undone. ${trials.at(-1)!.says}`;
+    case "unhealthy":
+      return sentence(
+        `${stopped.isOurs ? "a human is needed: the platform is not healthy after the last run" : "the platform was not healthy before anything was broken"}: ${clauses(...stopped.found.map(unhealthyInWords))}`,
+      );
+    case "no-run":
+      return `The run at ${text(stopped.value)} could not start: ${stopped.why}. The same command continues from here.`;
+  }
+}
+
+function certaintyOf({ trials, tookMs, finding, confidence, mostNoise }: MarginFacts): string {
+  const open = trials.filter(({ result }) => result === "inconclusive").length;
+  const runs = `${count(trials.length, "run")} in ${roughTime(tookMs)}${open > 0 ? `, ${open} of them inconclusive and not counted` : ""}.`;
+  return finding === "unknown"
+    ? runs
+    : `${runs} The edge is where half of all runs break. Confidence: ${confidence * 100}%, if it moves by no more than ${mostNoise * 100}% from run to run.`;
+}
+
+/** Runs that stayed down, lowest value first. */
+export function stayedDown({ trials }: Pick<MarginFacts, "trials">): Trial[] {
+  return trials.filter(({ after }) => after === "stays-down").toSorted((a, b) => a.value - b.value);
+}
+
+/** The load at which a run recovered; undefined if it didn't, or has no load. */
+export function backAtText({ backAt, value, answered }: Trial, question: Question): string | undefined {
+  if (backAt === null || !answered.some(({ areRequests }) => areRequests)) return undefined;
+  if (backAt === 0) return "no load";
+  return question.loads.length > 0
+    ? valueText(rounded(value * backAt, value < 100 ? 1 : 0, "down"), "rate")
+    : `${backAt * 100}% of the load`;
+}
+
+function comebackOf(trial: Trial, question: Question): string {
+  const load = backAtText(trial, question);
+  if (load !== undefined) return `comes back ${trial.backAt === 0 ? "only without any load" : `at ${load}`}`;
+  if (trial.backAt !== null) return "comes back only after the recovery timeout";
+  return trial.isStuck ? "does not come back, even without any load" : "was not seen to come back";
+}
+
+/** How a run went, without its value. */
+export function outcomeOf(trial: Trial, question: Question): string {
+  if (trial.result === "held") return "holds";
+  if (trial.result === "inconclusive") return "inconclusive";
+  if (trial.isOverloaded) return `breaks under its load alone, before any fault; ${comebackOf(trial, question)}`;
+  if (trial.after === "stays-down") return `stays down after the fault is gone; ${comebackOf(trial, question)}`;
+  return trial.after === "recovers"
+    ? "breaks, and is well again once the fault is over"
+    : "breaks; whether it recovers under that load was not seen";
+}
+
+function beyondOf(facts: MarginFacts): string | null {
+  const text = textsFor(facts);
+  const runsAt = (some: readonly Trial[], one: string, many: string): string[] => {
+    const values = some.map(({ value }) => value);
+    const [low, high] = [Math.min(...values), Math.max(...values)];
+    const at = `at ${text(low)}${high > low ? ` to ${text(high)}` : ""}`;
+    return some.length === 0 ? [] : [`${count(some.length, "run")} ${at} ${some.length === 1 ? one : many}.`];
+  };
+  const broken = facts.trials.filter(({ result }) => result === "broken");
+  const [down, stays, alone] = [stayedDown(facts), "stayed down after the fault was gone", "broke before any fault"];
+  return (
+    [
+      ...runsAt(
+        broken.filter(({ after }) => after === "recovers"),
+        "broke, and was well again once the fault was over",
+        "broke, and were well again once the fault was over",
+      ),
+      ...runsAt(down, stays, stays),
+      ...down.slice(0, 1).map((one) => `After ${text(one.value)}, it ${comebackOf(one, facts)}.`),
+      ...runsAt(
+        broken.filter(({ isOverloaded }) => isOverloaded),
+        alone,
+        alone,
+      ),
+    ].join(" ") || null
+  );
+}
+
+/** The lowest run that broke: the one closest to the edge. */
+export function firstBroken({ trials }: Pick<MarginFacts, "trials">): Trial | undefined {
+  return trials.filter(({ result }) => result === "broken").toSorted((a, b) => a.value - b.value)[0];
+}
+
+export function failureText({ kind }: Trial["gaveOut"][number]): string {
+  return watchedByKind(kind)?.failed ?? "checks failed";
+}
+
+function gaveOutOf(facts: MarginFacts): string | null {
+  const trial = firstBroken(facts);
+  if (!trial) return null;
+  const at = `at ${textsFor(facts)(trial.value)}`;
+  const [first] = trial.gaveOut.filter(
+    // What goes bad in runs that hold too is the fault itself.
+    ({ probe }) => !facts.trials.some((one) => one.result === "held" && one.gaveOut.some((its) => its.probe === probe)),
+  );
+  const seen = first ?? trial.gaveOut[0];
+  const slos = listedInProse(trial.brokenSlos.map((name) => `“${name}”`));
+  return [
+    seen
+      ? `${at}, the first to give out was probe ${seen.probe}, ${trial.isOverloaded ? "before any fault" : `${roughTime(seen.atMs)} into the fault`}: ${failureText(seen)}${aside(seen.why)}`
+      : `${at}, no probe failed`,
+    ...(trial.brokenSlos.length > 0 ? [`that run broke ${slos}`] : []),
+  ]
+    .map(sentence)
+    .join(" ");
+}
+
+function proposalText(question: Question): string {
+  const { proposal, loads } = question;
+  if (!proposal)
+    return `the forecast proposes no edge: ${loads.length > 0 ? "a plan can't tell how much load a service takes" : "the plan expects no SLO to break in this range"}`;
+  const { basis } = proposal;
+  const interval = intervalText(question, proposal);
+  return basis.code === "plan"
+    ? `the forecast was that it ${interval}${aside(`“${basis.slo}”: ${basis.says}`)}`
+    : `the forecast was that it ${interval}, as in ${basis.margin}`;
+}
+
+/** How far the forecast was off, in a few words; undefined where that can't be said. */
+export function missOf({ proposal, holdsUpTo, breaksFrom, finding, range }: MarginFacts): string | undefined {
+  if (!proposal || finding === "unknown") return undefined;
+  const [low, high] = [proposal.holdsUpTo ?? 0, proposal.breaksFrom!];
+  const by = (gap: number, edge: number): string =>
+    `by at least ${valueText(gap, range.unit)}${range.unit === "count" || edge === 0 ? "" : ` (${Math.round((100 * gap) / edge)}%)`}`;
+  if (breaksFrom !== null && low >= breaksFrom) return `too high, ${by(high - breaksFrom, breaksFrom)}`;
+  if (holdsUpTo !== null && high <= holdsUpTo) return `too low, ${by(holdsUpTo - low, holdsUpTo)}`;
+  return low === holdsUpTo && high === breaksFrom ? "exactly right" : "right, within the interval";
+}
+
+function forecastOf(facts: MarginFacts): string {
+  const miss = missOf(facts);
+  return `${sentence(proposalText(facts))}${miss ? ` That was ${miss}.` : ""}`;
+}
+
+/** Rounded down: 1.99 times is not twice. */
+export function timesPeak(value: number, peak: number): number {
+  return rounded(value / peak, value < peak ? 2 : 1, "down");
+}
+
+function capacityOf(facts: MarginFacts): string | null {
+  const { holdsUpTo, breaksFrom, peak, range, loads, title, environment, startedAt, confidence } = facts;
+  const text = textsFor(facts);
+  const what = (value: number): string => `${text(value)}${loads.length > 0 ? "" : ` (${range.name})`}`;
+  const ofPeak = (value: number): string =>
+    peak === null ? "" : `, ${timesPeak(value, peak)} times today's peak of ${text(peak)}`;
+  const [down] = stayedDown(facts);
+  const known = [
+    ...(holdsUpTo === null ? [] : [`survives “${title}” at up to ${what(holdsUpTo)}${ofPeak(holdsUpTo)}`]),
+    ...(breaksFrom === null
+      ? []
+      : [
+          holdsUpTo === null
+            ? `fails “${title}” from ${what(breaksFrom)}${ofPeak(breaksFrom)}`
+            : `fails from ${text(breaksFrom)}`,
+        ]),
+  ];
+  if (known.length === 0) return null;
+  return `Environment ${environment} ${known.join(", and ")} (${confidence * 100}% confidence, measured on ${startedAt.slice(0, 10)}).${down ? ` At ${text(down.value)} it does not recover by itself, and ${comebackOf(down, facts)}.` : ""}`;
+}
+
+/** Why the range is shorter than was asked for; empty if it isn't. */
+export function refusedText(question: Question): string[] {
+  const { range, allowed } = question;
+  const text = textsFor(question);
+  return allowed.refusals.length === 0
+    ? []
+    : [
+        `The range ends at ${text(allowed.upTo)} instead of at ${text(range.to)}, because more is refused: ${clauses(...allowed.refusals)}`,
+      ];
+}
+
+export function chartNote(subject: string, isLoad: boolean): string {
+  return `Each point is a run, as measured by “${subject}”, and leads to its report. “After” is the end of the wait for recovery${isLoad ? ", still at full load" : ""}.`;
+}
+
+export function probesNote({ gaveOut }: Trial): string {
+  return `This is only what the drill's probes saw; ${gaveOut.length} of them failed in that run.`;
+}
+
+/** What is shown before anything is broken. @param plan that of the highest value, as `firedrill plan` prints it */
+export function introOf(question: Question, mostRuns: number, plan: string): string {
+  const { range, allowed, drill, environment } = question;
+  const text = textsFor(question);
+  return [
+    `${drill} will run up to ${count(mostRuns, "time")} in ${environment}, with ${range.name} between ${text(range.from)} and ${text(allowed.upTo)}. Some runs are meant to break it.`,
+    ...refusedText(question),
+    sentence(proposalText(question).replace("forecast was", "forecast is")),
+    "",
+    `The plan at ${text(allowed.upTo)}:`,
+    plan,
+  ].join("\n");
+}
+
+export function resumedText({ margin, trials }: MarginState): string {
+  return `Continuing ${margin} after ${count(trials.length, "run")}; --fresh starts over.`;
+}
+
+export function eventInWords(event: MarginEvent, question: Question): string {
+  if (event.type === "waiting")
+    return `waiting for the platform to be healthy: ${clauses(...event.found.map(unhealthyInWords))}`;
+  if (event.type === "begun") return `run ${event.number} at ${textsFor(question)(event.value)}`;
+  const { trial } = event;
+  return `  ${outcomeOf(trial, question)}${trial.result === "inconclusive" ? `: ${trial.says}` : ""}`;
+}
+
+/** What a margin ends with in a terminal. Ends without a newline. */
+export function marginText(margin: Margin, columns: number | undefined): string {
+  const { headline, ending, certainty, beyond, gaveOut, forecast, capacity } = margin;
+  return [[headline, ending], [certainty, beyond, gaveOut, forecast], [capacity && `For a capacity plan: ${capacity}`]]
+    .map((part) => part.flatMap((text) => (text ? sentenceLines(text, columns) : [])).join("\n"))
+    .filter(Boolean)
+    .join("\n\n");
+}

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { parseRange, valuesIn } from "../../../../runner/campaigns/margin/range.ts";
+import { confidence, mostNoise, startSearch, type Result } from "../../../../runner/campaigns/margin/search.ts";
+import { seeded } from "../../../../runner/core/rng.ts";
+
+function searched(range: string, resultAt: (value: number) => Result, proposed: number[] = []) {
+  const search = startSearch(valuesIn(parseRange(`x=${range}`)), proposed);
+  const tried: number[] = [];
+  for (let value = search.next(); value !== undefined && tried.length < 12; value = search.next()) {
+    tried.push(value);
+    search.record(value, resultAt(value));
+  }
+  return { ...search.interval(), tried };
+}
+
+const breaksFrom = (edge: number) => (value: number) => (value >= edge ? "broken" : "held");
+
+describe("the search for an edge", () => {
+  const cases = [
+    { range: "100/s..5000/s", noise: 0, widest: 1.2 },
+    { range: "100/s..5000/s", noise: 0.05, widest: 1.3 },
+    { range: "100/s..5000/s", noise: mostNoise, widest: 1.3 },
+    { range: "5s..10m", noise: mostNoise, inconclusive: 0.15, widest: 1.5 },
+    { range: "1..20", noise: mostNoise, widest: 1.5 },
+  ];
+  for (const { range, noise, inconclusive = 0, widest } of cases) {
+    it(`has it in its interval in 95% of 1,000 searches of twelve runs: ${range}, noise ${noise}, ${inconclusive} inconclusive`, function () {
+      this.timeout("60s");
+      const { from, to } = parseRange(`x=${range}`);
+      const found = Array.from({ length: 1_000 }, (_, seed) => {
+        const { next } = seeded(seed);
+        const edge = from * (to / from) ** next();
+        const normal = (): number => Math.sqrt(-2 * Math.log(1 - next())) * Math.cos(2 * Math.PI * next());
+        const { holdsUpTo, breaksFrom: high } = searched(range, (value) =>
+          next() < inconclusive ? "inconclusive" : breaksFrom(edge * Math.exp(noise * normal()))(value),
+        );
+        return { edge, low: holdsUpTo ?? 0, high: high ?? Infinity };
+      });
+      const right = found.filter(({ edge, low, high }) => low <= edge && edge <= high).length;
+      assert.ok(right >= confidence * 1_000, `${right} of 1,000`);
+      // An interval that says nothing is always right.
+      const median = found.map(({ low, high }) => high / low).toSorted((a, b) => a - b)[500]!;
+      assert.ok(median <= widest, `the upper end is typically ${median} times the lower`);
+    });
+  }
+
+  it("begins at the lowest value, and repeats the two values around a sharp edge", () => {
+    const { tried, ...interval } = searched("1..7", breaksFrom(5));
+    assert.deepEqual([tried[0], interval], [1, { holdsUpTo: 4, breaksFrom: 5 }]);
+    for (const value of [4, 5]) assert.ok(tried.filter((one) => one === value).length > 1, tried.join());
+  });
+
+  it("says so when there is none in the range, after runs at its end", () => {
+    const [holds, breaks] = [searched("0s..60s", () => "held"), searched("10..500", () => "broken")];
+    assert.deepEqual([holds.holdsUpTo, holds.breaksFrom, holds.tried.at(-1)], [60_000, null, 60_000]);
+    assert.deepEqual([breaks.holdsUpTo, breaks.breaksFrom, new Set(breaks.tried)], [null, 10, new Set([10])]);
+  });
+
+  it("never counts an inconclusive run as held", () => {
+    const { holdsUpTo, breaksFrom: high } = searched("10..500", (value) => (value > 100 ? "inconclusive" : "held"));
+    assert.ok(holdsUpTo! <= 100 && high === null, `${holdsUpTo}, ${high}`);
+  });
+
+  it("promises no value at which a run broke, however many others held", () => {
+    const search = startSearch([1, 2, 3, 4, 5]);
+    search.record(2, "broken");
+    for (let run = 0; run < 30; run += 1) search.record(5, "held");
+    assert.deepEqual(search.interval(), { holdsUpTo: 1, breaksFrom: null });
+  });
+
+  it("tries a proposal early, and lets the runs decide", () => {
+    const { tried, ...interval } = searched("1..7", breaksFrom(3), [5, 6]);
+    assert.deepEqual([tried.slice(0, 2), interval], [[1, 5], { holdsUpTo: 2, breaksFrom: 3 }]);
+  });
+});
+
+describe("--vary", () => {
+  for (const [text, remedy] of [
+    ["rate", /give name=lowest\.\.highest/],
+    ["rate=5s..100/s", /give two numbers, durations, rates or percentages/],
+    ["rate=7..1", /give the lower value first/],
+  ] as const)
+    it(`refuses ${text}`, () => assert.throws(() => parseRange(text), remedy));
+});
