@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
-import { drillWithFault, loadKinds } from "../../runner/kinds/kinds.ts";
-import type { Fault } from "../../runner/kinds/fault.ts";
+import { drillWithFault, loadKinds, type Fault } from "../../runner/kinds/index.ts";
 import { targetPolicyRefusals } from "../../runner/planning/target-policy.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";

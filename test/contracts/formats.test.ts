@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import fc from "fast-check";
-import { loadFormats, plainStyle } from "../../reports/format.ts";
-import type { Format } from "../../reports/format.ts";
+import { loadFormats, plainStyle, type Format } from "../../reports/format.ts";
 import { anyRun, hostileTexts, runFullOf } from "../reports/any-run.ts";
 import { heldRun, sampleRuns } from "../reports/sample-runs.ts";
 

@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import type { z } from "zod";
-import { realClock } from "../../runner/core/clock.ts";
+import { createMask, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { connect } from "../../runner/platform/clients.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
-import { ExpectedError } from "../../runner/core/errors.ts";
-import { drillWithProbe, loadKinds } from "../../runner/kinds/kinds.ts";
-import { createMask } from "../../runner/core/mask.ts";
-import type { Probe } from "../../runner/kinds/probe.ts";
+import { drillWithProbe, loadKinds, type Probe } from "../../runner/kinds/index.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";
 import { loadScenario } from "../../scenarios/load.ts";

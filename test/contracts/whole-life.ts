@@ -1,15 +1,19 @@
 import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
-import type { UndoRecord } from "../../runner/core/plan.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { createMask, type UndoRecord } from "../../runner/core/index.ts";
 import { Injector } from "../../runner/execution/inject.ts";
-import { openJournal, recordChanges } from "../../runner/journal/journal-file.ts";
-import { journalVersion, judgingRules, type Entry, type RawObservation } from "../../runner/journal/entries.ts";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
+import {
+  journalVersion,
+  judgingRules,
+  openJournal,
+  parseJournal,
+  recordChanges,
+  type Entry,
+  type RawObservation,
+} from "../../runner/journal/index.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/judged-run.ts";
-import type { Fault } from "../../runner/kinds/fault.ts";
-import type { Kinds } from "../../runner/kinds/kinds.ts";
+import type { Fault, Kinds } from "../../runner/kinds/index.ts";
 import { makePlan } from "../../runner/planning/plan.ts";
 import type { World } from "../../runner/platform/world.ts";
 import type { Scenario } from "../../scenarios/schema.ts";

@@ -2,19 +2,15 @@ import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
 import type { Watch } from "../../runner/campaigns/margin/beyond.ts";
-import type { Answer } from "../../runner/core/answer.ts";
-import { createMask } from "../../runner/core/mask.ts";
+import { createMask, type Answer } from "../../runner/core/index.ts";
 import { run } from "../../runner/execution/run.ts";
-import { openJournal, type JournalSink } from "../../runner/journal/journal-file.ts";
+import { openJournal, parseJournal, type JournalSink } from "../../runner/journal/index.ts";
 import type { Entry, EntryType, Outcome } from "../../runner/journal/entries.ts";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
-import type { Fault } from "../../runner/kinds/fault.ts";
-import type { Kinds } from "../../runner/kinds/kinds.ts";
-import type { Probe } from "../../runner/kinds/probe.ts";
+import type { Fault, Kinds, Probe } from "../../runner/kinds/index.ts";
 import { prepare } from "../../runner/planning/prepare.ts";
 import type { World } from "../../runner/platform/world.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { nothingWritten, sampleEnvironment } from "./sample-platform.ts";
+import { nothingWritten, sampleEnvironment, sampleTarget } from "./sample-platform.ts";
 import { sampleScenario } from "./sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "./simulated-clock.ts";
 
@@ -55,17 +51,7 @@ export class Service {
 
 /** A fault with an undo, one that kills the service for a while, and a probe. */
 export function serviceKinds(service: Service): Kinds {
-  const targets = [
-    {
-      kind: "instance" as const,
-      name: "svc",
-      id: "i-1",
-      zone: "z",
-      roles: [],
-      group: undefined,
-      etcdMember: undefined,
-    },
-  ];
+  const targets = [sampleTarget("instance", "svc", { id: "i-1", zone: "z" })];
   const base = { summary: "", example: {}, schema: z.strictObject({}), selects: [], permissions: { iam: [] } };
   const observe: Fault["observe"] = (plan, context) => service.observe(plan, context);
   const stop: Fault = {

@@ -8,6 +8,8 @@ import type {
 } from "../../runner/journal/entries.ts";
 import type { Target } from "../../runner/core/shapes.ts";
 import { scenarioSchema, type Scenario } from "../../scenarios/schema.ts";
+import { sampleEnvironment } from "./sample-platform.ts";
+import { sampleScenario } from "./sample-scenario.ts";
 
 /** A drill with probes `writes` (20 ms), `quorum` (100 ms) and `groups` (500 ms); changes are written as in YAML. */
 export function drill(changes: Record<string, unknown> = {}): Scenario {
@@ -144,5 +146,22 @@ export function instance(index: number, zone = "eu-west-1b"): Target {
     roles: ["etcd"],
     group: `peer-${index}.etcd3.eu-west-1.i.lab.firedrill.test`,
     etcdMember: `abc${index}`,
+  };
+}
+
+/** The first entry of a run of the sample drill in the sample environment. */
+export function runStarted(more: Partial<EntryBodies["run.started"]> = {}): EntryBodies["run.started"] {
+  const [scenario, environment] = [sampleScenario(), sampleEnvironment()];
+  return {
+    version: 1,
+    run: "run-1",
+    firedrill: "0",
+    node: "0",
+    command: "firedrill run drill",
+    seed: 1,
+    source: "drill",
+    scenario,
+    environment,
+    ...more,
   };
 }

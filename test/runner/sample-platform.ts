@@ -1,14 +1,15 @@
-import type { Environment } from "../../runner/environment/environment.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
-import type { EtcdMember, Instance, Inventory } from "../../runner/core/inventory.ts";
+import { environmentSchema, type Environment } from "../../runner/environment/environment.ts";
+import type { EtcdMember, Instance, Inventory, Pod, Target } from "../../runner/core/index.ts";
 
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"] as const;
+
+export const sampleAws = { region: "eu-west-1", accountId: "123456789012" };
 
 /** The environment file of the sample platform. */
 export function sampleEnvironment(overrides: Record<string, unknown> = {}): Environment {
   return environmentSchema.parse({
     name: "staging",
-    aws: { region: "eu-west-1", accountId: "123456789012" },
+    aws: sampleAws,
     etcd: { endpoints: ["http://peer-1.example.com:2379"], clusterId: "cafe" },
     roles: { etcd: { role: "*.etcd3" } },
     ...overrides,
@@ -56,3 +57,15 @@ function member(n: number): EtcdMember {
 
 /** Credentials without a known expiry. */
 export const nothingWritten = { kubernetes: async () => undefined, etcd: async () => undefined };
+
+/** A running, ready pod in namespace shop, whose uid is its name. */
+export function samplePod(name: string, more: Partial<Pod> = {}): Pod {
+  const place = { namespace: "shop", node: "node-1", zone: "", address: undefined, hostNetwork: false };
+  const state = { phase: "Running", ready: true, terminating: false, mirror: false };
+  return { name, uid: name, labels: {}, workload: undefined, containers: ["app"], ...place, ...state, ...more };
+}
+
+/** A target without a zone, role, group or etcd member, whose id is its name. */
+export function sampleTarget(kind: Target["kind"], name: string, more: Partial<Target> = {}): Target {
+  return { kind, name, id: name, zone: "", roles: [], group: undefined, etcdMember: undefined, ...more };
+}

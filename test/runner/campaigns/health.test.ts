@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { lackText } from "../../../reports/words/gate.ts";
 import { lacksOf, newLacks } from "../../../runner/campaigns/health.ts";
-import type { Group, Inventory } from "../../../runner/core/inventory.ts";
+import type { EtcdMember, Group, Inventory } from "../../../runner/core/inventory.ts";
 import { samplePlatform } from "../sample-platform.ts";
 
 const group = (n: number, changes: Partial<Group> = {}): Group => ({
@@ -41,6 +41,9 @@ const web = {
 const cluster = { uid: "c", nodes: [node], pods: [], workloads: [web], namespaces: [] };
 const whole: Inventory = { ...samplePlatform(), groups: [group(1), group(2)], kubernetes: cluster };
 
+const withGroup = (change: Partial<Group>): Inventory => ({ ...whole, groups: [group(1, change)] });
+const withCluster = (change: object): Inventory => ({ ...whole, kubernetes: { ...cluster, ...change } });
+
 describe("a platform's health check", () => {
   it("passes on a healthy platform", () => assert.deepEqual(lacksOf(whole), []));
 
@@ -49,98 +52,65 @@ describe("a platform's health check", () => {
   });
 
   it("passes when the instances' weights add up to the desired capacity", () => {
-    assert.deepEqual(
-      lacksOf({ ...whole, groups: [group(1, { desired: 6, members: [{ ...member, weight: 6 }] })] }),
-      [],
-    );
+    assert.deepEqual(lacksOf(withGroup({ desired: 6, members: [{ ...member, weight: 6 }] })), []);
   });
 
+  const peer3 = (change: Partial<EtcdMember>): Inventory => ({
+    ...whole,
+    etcd: samplePlatform({ member: (n) => (n === 3 ? change : {}) }).etcd,
+  });
+  const status = whole.etcd!.members[0]!.status!;
+  const alarms = [{ name: "NOSPACE", memberId: "beef" }] as const;
   const cases: [what: string, inventory: Inventory, lines: string[]][] = [
     [
       "a silent member",
-      {
-        ...whole,
-        etcd: samplePlatform({ member: (n) => (n === 3 ? { status: undefined, silence: "connection refused" } : {}) })
-          .etcd,
-      },
+      peer3({ status: undefined, silence: "connection refused" }),
       ["etcd member peer-3 is not healthy: connection refused"],
     ],
     [
-      "a member that follows nobody",
-      {
-        ...whole,
-        etcd: samplePlatform({
-          member: (n) =>
-            n === 3 ? { status: { leader: undefined, term: 4, raftIndex: 1, dbSizeBytes: 1, version: "3" } } : {},
-        }).etcd,
-      },
+      "a member without a leader",
+      peer3({ status: { ...status, leader: undefined } }),
       ["etcd member peer-3 does not follow the leader"],
     ],
+    ["a learner", peer3({ learner: true }), ["etcd member peer-3 is only a learner"]],
     [
-      "a learner",
-      { ...whole, etcd: samplePlatform({ member: (n) => (n === 3 ? { learner: true } : {}) }).etcd },
-      ["etcd member peer-3 is only a learner"],
-    ],
-    [
-      "an alarm of etcd",
-      {
-        ...whole,
-        etcd: samplePlatform({
-          member: (n) =>
-            n < 3
-              ? {
-                  status: {
-                    ...samplePlatform().etcd!.members[n]!.status!,
-                    alarms: [{ name: "NOSPACE", memberId: "beef" }],
-                  },
-                }
-              : {},
-        }).etcd,
-      },
+      "an alarm once, though several members report it",
+      { ...whole, etcd: samplePlatform({ member: () => ({ status: { ...status, alarms } }) }).etcd },
       [
         "etcd has raised the alarm NOSPACE at member beef: it refuses writes because it is out of space: compact and defragment it, then run etcdctl alarm disarm",
       ],
     ],
-    ["an empty group", { ...whole, groups: [group(1, { members: [] })] }, ["group peer-1 has 0 of 1 in service"]],
+    ["an empty group", withGroup({ members: [] }), ["group peer-1 has 0 of 1 in service"]],
     [
-      "a group whose member still comes up",
-      { ...whole, groups: [group(1, { members: [{ ...member, lifecycle: "Pending" }] })] },
+      "a group whose member is still starting",
+      withGroup({ members: [{ ...member, lifecycle: "Pending" }] }),
       ["group peer-1 has 0 of 1 in service"],
     ],
     [
-      "a group whose machine is gone though it has not noticed",
+      "a group that hasn't noticed that its machine is gone",
       { ...whole, instances: [] },
       ["group peer-1 has 0 of 1 in service", "group peer-2 has 0 of 1 in service"],
     ],
     [
       "a group whose instances weigh too little",
-      { ...whole, groups: [group(1, { desired: 6, members: [{ ...member, weight: 3 }] })] },
+      withGroup({ desired: 6, members: [{ ...member, weight: 3 }] }),
       ["group peer-1 has 3 of 6 in service"],
     ],
     [
       "a group that may not launch",
-      { ...whole, groups: [group(1, { suspended: ["Terminate", "Launch"] })] },
+      withGroup({ suspended: ["Terminate", "Launch"] }),
       ["group peer-1 has Launch, Terminate suspended"],
     ],
-    [
-      "a node that is not ready",
-      { ...whole, kubernetes: { ...cluster, nodes: [{ ...node, ready: false }] } },
-      ["node n1 is not ready"],
-    ],
-    [
-      "a cordoned node",
-      { ...whole, kubernetes: { ...cluster, nodes: [{ ...node, unschedulable: true }] } },
-      ["node n1 is cordoned"],
-    ],
+    ["a node that is not ready", withCluster({ nodes: [{ ...node, ready: false }] }), ["node n1 is not ready"]],
+    ["a cordoned node", withCluster({ nodes: [{ ...node, unschedulable: true }] }), ["node n1 is cordoned"]],
     [
       "a workload that lacks pods",
-      { ...whole, kubernetes: { ...cluster, workloads: [{ ...web, ready: 2 }] } },
+      withCluster({ workloads: [{ ...web, ready: 2 }] }),
       ["deployment/web in shop has 2 of 3 pods ready"],
     ],
   ];
-  for (const [what, inventory, lines] of cases) {
-    it(`tells ${what}`, () => assert.deepEqual(lacksOf(inventory).map(lackText), lines));
-  }
+  for (const [what, inventory, lines] of cases)
+    it(`reports ${what}`, () => assert.deepEqual(lacksOf(inventory).map(lackText), lines));
 
   it("excuses only what was there before the drill and may be intentional", () => {
     const before = lacksOf({
@@ -158,9 +128,8 @@ describe("a platform's health check", () => {
       "group peer-1 has 0 of 1 in service",
       "deployment/web in shop has 2 of 3 pods ready",
     ]);
-    assert.deepEqual(
-      newLacks(lacksOf({ ...whole, groups: [group(1, { suspended: ["Launch", "Terminate"] })] }), before).map(lackText),
-      ["group peer-1 has Launch, Terminate suspended"],
-    );
+    assert.deepEqual(newLacks(lacksOf(withGroup({ suspended: ["Launch", "Terminate"] })), before).map(lackText), [
+      "group peer-1 has Launch, Terminate suspended",
+    ]);
   });
 });

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { readHistory, type HistoryFormat, type ReadHistory } from "../../../runner/consistency/read-history.ts";
 import {
   historyVersion,
+  noLimit,
   recordLine,
   type HistoryHead,
   type HistoryRecord,
-} from "../../../runner/consistency/records.ts";
+} from "../../../runner/consistency/index.ts";
 import { judgePlain } from "../../../runner/consistency/search/judge.ts";
-import { noLimit } from "../../../runner/consistency/facts.ts";
 import { jepsenLog, registerHistory } from "./register-log.ts";
 import { storeLog } from "./store-log.ts";
 

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { matchesPattern } from "../../../runner/core/inventory.ts";
-import { seeded } from "../../../runner/core/rng.ts";
+import { matchesPattern, seeded } from "../../../runner/core/index.ts";
 
 describe("a pattern with wildcards", () => {
   it("matches like the equivalent regular expression", () => {

@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import asgLaunchFailure from "../../../runner/faults/asg-launch-failure.ts";
-import { underTest } from "./fault-under-test.ts";
+import { planned, refuses, selecting, underTest } from "./fault-under-test.ts";
+import { awsError } from "./fake-errors.ts";
 
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("asg-launch-failure", () => {
   it("creates nothing if it may not restore every group's launch template", async () => {
-    const one = underTest(asgLaunchFailure);
-    const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
-    one.aws.meddle = (what) =>
-      what === "UpdateAutoScalingGroup peer-3" ? Object.assign(new Error("no"), { name: "AccessDenied" }) : undefined;
+    const [one, plan] = await planned(asgLaunchFailure, selecting("peer-2", "peer-3"));
+    one.aws.meddle = (what) => (what === "UpdateAutoScalingGroup peer-3" ? awsError("AccessDenied", "no") : undefined);
     await assert.rejects(
       one.inject(plan),
       /^ExpectedError: refused: its undo needs ec2:RunInstances from launch template lt-\w+ for peer-3, /,
@@ -29,9 +28,11 @@ describe("asg-launch-failure", () => {
     );
   });
 
-  it("objects to a group without a launch template", async () => {
-    const one = underTest(asgLaunchFailure);
-    one.aws.groups.get("peer-2")!.launchTemplate = undefined;
-    assert.match((await one.plan(peer2)).objections.join(), /peer-2 does not use a launch template directly/);
-  });
+  refuses(asgLaunchFailure, peer2, [
+    [
+      "a group without a launch template",
+      (aws) => (aws.groups.get("peer-2")!.launchTemplate = undefined),
+      /peer-2 does not use a launch template directly/,
+    ],
+  ]);
 });

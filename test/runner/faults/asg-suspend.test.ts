@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import asgSuspend from "../../../runner/faults/asg-suspend.ts";
-import { underTest } from "./fault-under-test.ts";
+import { planned, selecting, underTest } from "./fault-under-test.ts";
+import { awsError } from "./fake-errors.ts";
 
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("asg-suspend", () => {
   it("hits no instance", async () => {
@@ -13,10 +14,8 @@ describe("asg-suspend", () => {
   });
 
   it("suspends nothing that it may not resume, and then has nothing to undo", async () => {
-    const one = underTest(asgSuspend);
-    const plan = await one.plan({ select: { names: ["peer-2", "peer-3"] } });
-    one.aws.meddle = (what) =>
-      what === "ResumeProcesses peer-3" ? Object.assign(new Error("no"), { name: "AccessDenied" }) : undefined;
+    const [one, plan] = await planned(asgSuspend, selecting("peer-2", "peer-3"));
+    one.aws.meddle = (what) => (what === "ResumeProcesses peer-3" ? awsError("AccessDenied", "no") : undefined);
     await assert.rejects(one.inject(plan), {
       exitCode: 3,
       message:
@@ -33,6 +32,6 @@ describe("asg-suspend", () => {
       "Launch of peer-2 is already suspended: nothing would change",
     ]);
     assert.deepEqual((await one.plan({ ...peer2, processes: ["Launch", "Terminate"] })).objections, []);
-    assert.deepEqual((await one.plan({ select: { names: ["peer-2", "peer-3"] } })).objections, []);
+    assert.deepEqual((await one.plan(selecting("peer-2", "peer-3"))).objections, []);
   });
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/index.ts";
 import type { FakeAws } from "./fake-aws.ts";
-import { injected } from "./fault-under-test.ts";
+import { injected, selecting } from "./fault-under-test.ts";
 
 const { faults } = await loadKinds();
 
@@ -21,11 +21,11 @@ const onObjects: readonly [kind: string, resource: string, name: string, byHand:
 
 describe("an undo", () => {
   for (const [kind, resource, name, byHand] of onObjects) {
-    const spec = { select: { names: [name] } };
+    const spec = selecting(name);
 
     it(`of ${kind} leaves alone a new object with the same name`, async () => {
       const [one, plan] = await injected(faults[kind]!, spec);
-      one.aws.kubernetes.get(resource, name).metadata.uid = "another";
+      one.kubernetes.get(resource, name).metadata.uid = "another";
       one.aws.changes.length = 0;
       assert.match(await one.undo(plan), /^nothing to .*: no \w+ has the annotations of this run$/);
       assert.deepEqual(one.aws.changes, []);
@@ -45,10 +45,10 @@ describe("an undo", () => {
     ["node-drain", "nodes", "node-2", (node) => delete node.spec.unschedulable],
   ] satisfies [string, string, string, (object: ReturnType<FakeAws["kubernetes"]["get"]>) => unknown][]) {
     it(`of ${kind} removes its marks from what someone else has changed`, async () => {
-      const [one, plan] = await injected(faults[kind]!, { select: { names: [name] } });
-      edit(one.aws.kubernetes.get(resource, name));
+      const [one, plan] = await injected(faults[kind]!, selecting(name));
+      edit(one.kubernetes.get(resource, name));
       assert.match(await one.undo(plan), /by someone else/);
-      assert.equal(one.aws.kubernetes.get(resource, name).metadata.annotations["firedrill.dev/run"], undefined);
+      assert.equal(one.kubernetes.get(resource, name).metadata.annotations["firedrill.dev/run"], undefined);
     });
   }
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import chaosMesh from "../../../runner/faults/chaos-mesh.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { injected, names, underTest, type UnderTest } from "./fault-under-test.ts";
+import { injected, names, planned, underTest, type UnderTest } from "./fault-under-test.ts";
 
 /** The fake controller follows the real one's source: see `fake-chaos-mesh.ts`. */
 describe("chaos-mesh", () => {
@@ -20,8 +20,7 @@ describe("chaos-mesh", () => {
   };
 
   it("creates an expiring object for exactly the pods that the guard counted", async () => {
-    const one = underTest(chaosMesh);
-    const plan = await one.plan(web);
+    const [one, plan] = await planned(chaosMesh, web);
     assert.equal(
       plan.says,
       "have Chaos Mesh inject NetworkChaos (delay) into web-1, web-2 in shop (undone by deleting the object, so that Chaos Mesh recovers the pods)",
@@ -69,7 +68,7 @@ describe("chaos-mesh", () => {
 
   it("quotes the controller when it can't inject or recover", async () => {
     const one = underTest(chaosMesh);
-    const { chaosMesh: controller } = one.aws.kubernetes;
+    const { chaosMesh: controller } = one.kubernetes;
     const plan = await one.plan(web);
     controller.fails = { what: "Apply", why: "no chaos daemon on node-1" };
     await assert.rejects(
@@ -83,13 +82,13 @@ describe("chaos-mesh", () => {
     const undone = one.undo(plan);
     await one.clock.advance(5_000);
     controller.fails = undefined;
-    for (const object of objects(one)) one.aws.kubernetes.put("networkchaos", object);
+    for (const object of objects(one)) one.kubernetes.put("networkchaos", object);
     assert.match(await undone, /has recovered its pods/);
   });
 
   it("doesn't count a force-deleted object as recovered", async () => {
     const [one, plan] = await injected(chaosMesh, web);
-    one.aws.kubernetes.chaosMesh.fails = { what: "Recover", why: "stuck" };
+    one.kubernetes.chaosMesh.fails = { what: "Recover", why: "stuck" };
     objects(one)[0].metadata.annotations["chaos-mesh.chaos-mesh.org/cleanFinalizer"] = "forced";
     await assert.rejects(
       one.undo(plan),
@@ -98,9 +97,8 @@ describe("chaos-mesh", () => {
   });
 
   it("spares a pod that is gone, and doesn't hit its replacement", async () => {
-    const one = underTest(chaosMesh);
-    const plan = await one.plan(web);
-    one.aws.kubernetes.get("pods", "web-1").metadata.uid = "another";
+    const [one, plan] = await planned(chaosMesh, web);
+    one.kubernetes.get("pods", "web-1").metadata.uid = "another";
     await one.inject(plan);
     assert.deepEqual(one.spared, ["uid-pods-web-1"]);
     assert.deepEqual(objects(one)[0].spec.selector, { pods: { shop: ["web-2"] } });
@@ -144,19 +142,15 @@ describe("chaos-mesh", () => {
   });
 
   it("kills pods with PodChaos, permanently", async () => {
-    const one = underTest(chaosMesh);
-    const plan = await one.plan({ ...web, chaos: "PodChaos", spec: { action: "pod-kill" } });
+    const [one, plan] = await planned(chaosMesh, { ...web, chaos: "PodChaos", spec: { action: "pod-kill" } });
     assert.deepEqual(
       plan.targets.map(({ survives }) => survives),
       [undefined, undefined],
     );
     await one.inject(plan);
-    assert.equal(one.aws.kubernetes.all("podchaos")[0].spec.duration, undefined);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took }) => took),
-      [false, false],
-    );
-    for (const name of ["web-1", "web-2"]) one.aws.kubernetes.drop("pods", one.aws.kubernetes.get("pods", name));
+    assert.equal(one.kubernetes.all("podchaos")[0].spec.duration, undefined);
+    assert.deepEqual(await one.took(plan), [false, false]);
+    for (const name of ["web-1", "web-2"]) one.kubernetes.drop("pods", one.kubernetes.get("pods", name));
     assert.deepEqual(
       (await one.observe(plan)).map(({ says }) => says),
       ["web-1 is gone", "web-2 is gone"],
@@ -169,7 +163,7 @@ describe("chaos-mesh", () => {
       (await one.plan(web)).objections.join(),
       /^NetworkChaos firedrill-\w+ in shop is already active on web-1, web-2 in shop; delete it, or wait until it ends$/,
     );
-    one.aws.kubernetes.answers.push(failure(404, "NotFound"));
+    one.kubernetes.answers.push(failure(404, "NotFound"));
     assert.deepEqual((await one.plan(web)).objections, [
       "this cluster has no NetworkChaos resource; install Chaos Mesh 2, or use a built-in fault",
     ]);

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { inOwnFolder } from "../../../runner/environment/command-settings.ts";
 import command from "../../../runner/faults/command.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { injected, underTest, type UnderTest } from "./fault-under-test.ts";
+import { injected, planned, underTest, type UnderTest } from "./fault-under-test.ts";
+import { scratchFolder } from "../scratch.ts";
 
 /** On a platform whose environment file names these commands. */
 function named(commands: object, more: object = {}): UnderTest {
@@ -19,8 +19,7 @@ describe("command", () => {
   const power = { run: "power-off", select: { role: "etcd", names: ["peer-2", "peer-3"] } };
 
   it("passes the selected targets to the command and to the guard", async () => {
-    const one = underTest(command);
-    const plan = await one.plan(power);
+    const [one, plan] = await planned(command, power);
     assert.equal(
       plan.says,
       "run power-off: /ops/power.sh off i-2 i-3 on peer-2, peer-3 (undone: /ops/power.sh on i-2 i-3)",
@@ -33,10 +32,7 @@ describe("command", () => {
       ],
     );
     assert.equal(plan.unobservable, undefined);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took }) => took),
-      [false, false],
-    );
+    assert.deepEqual(await one.took(plan), [false, false]);
     await one.inject(plan);
     assert.deepEqual(one.struck, ["i-2", "i-3"]);
     assert.deepEqual(
@@ -107,20 +103,14 @@ describe("command", () => {
   });
 
   it("refuses a command whose script can't be hashed", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "firedrill-command-"));
-    try {
-      execFileSync("mkfifo", [join(folder, "pipe.sh")]);
-      const written = { a: { run: ["sh", "pipe.sh"], timeout: 1_000 } };
-      const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
-      const aws = new FakeAws();
-      const { objections } = await underTest(command, aws, {
-        ...aws.world(),
-        environment: { ...sampleEnvironment(), commands },
-      }).plan({ run: "a" });
-      assert.match(objections.join(), /^pipe\.sh can't be hashed/);
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    const folder = scratchFolder();
+    execFileSync("mkfifo", [join(folder, "pipe.sh")]);
+    const written = { a: { run: ["sh", "pipe.sh"], timeout: 1_000 } };
+    const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
+    const aws = new FakeAws();
+    const world = { ...aws.world(), environment: { ...sampleEnvironment(), commands } };
+    const { objections } = await underTest(command, aws, world).plan({ run: "a" });
+    assert.match(objections.join(), /^pipe\.sh can't be hashed/);
   });
 
   const unreadable: [what: string, file: string, spoil: (path: string) => void, why: string][] = [
@@ -129,24 +119,20 @@ describe("command", () => {
   ];
   for (const [what, file, spoil, why] of unreadable)
     it(`runs the undo when a script ${what}, and says what it couldn't check`, async () => {
-      const folder = mkdtempSync(join(tmpdir(), "firedrill-command-"));
-      try {
-        const written = { a: { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2", file], timeout: 1_000 } };
-        const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
-        const aws = new FakeAws();
-        const one = underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } });
-        const plan = await one.plan({ run: "a" });
-        await one.inject(plan);
-        assert.deepEqual([...aws.commands.off], ["i-2"]);
-        spoil(join(folder, file));
-        assert.match(
-          await one.undo(plan),
-          new RegExp(`^ran x on .*; its scripts could not be checked for changes: ${why}`),
-        );
-        assert.deepEqual([...aws.commands.off], []);
-      } finally {
-        rmSync(folder, { recursive: true });
-      }
+      const folder = scratchFolder();
+      const written = { a: { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2", file], timeout: 1_000 } };
+      const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
+      const aws = new FakeAws();
+      const one = underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } });
+      const plan = await one.plan({ run: "a" });
+      await one.inject(plan);
+      assert.deepEqual([...aws.commands.off], ["i-2"]);
+      spoil(join(folder, file));
+      assert.match(
+        await one.undo(plan),
+        new RegExp(`^ran x on .*; its scripts could not be checked for changes: ${why}`),
+      );
+      assert.deepEqual([...aws.commands.off], []);
     });
 
   it("runs the environment file's undo, whatever a journal says", async () => {

@@ -1,31 +1,30 @@
 import assert from "node:assert/strict";
 import containerSignal from "../../../runner/faults/container-signal.ts";
-import { refuses, underTest } from "./fault-under-test.ts";
+import { planned, refuses, selecting, underTest } from "./fault-under-test.ts";
 
 describe("container-signal", () => {
   it("stops one container's processes in a shared namespace, and resumes them, also in a sweep", async () => {
     for (const undo of ["undo", "sweep"] as const) {
       const one = underTest(containerSignal);
-      one.aws.kubernetes.get("pods", "web-1").spec.shareProcessNamespace = true;
-      const plan = await one.plan({ select: { names: ["web-1"] } });
+      one.kubernetes.get("pods", "web-1").spec.shareProcessNamespace = true;
+      const plan = await one.plan(selecting("web-1"));
       assert.deepEqual(plan.objections, []);
       await one.inject(plan);
-      assert.equal(one.aws.kubernetes.processes.get("web-1")!.get(7), "T");
+      assert.equal(one.kubernetes.processes.get("web-1")!.get(7), "T");
       await one[undo](plan);
-      assert.equal(one.aws.kubernetes.processes.get("web-1")!.get(7), "S");
+      assert.equal(one.kubernetes.processes.get("web-1")!.get(7), "S");
       assert.match(one.byHand(plan).join(), /\/ns\/mnt/, "only those with the mounts of the container");
     }
   });
 
   it("has nothing to undo after TERM", async () => {
-    const one = underTest(containerSignal);
-    const plan = await one.plan({ select: { names: ["web-1"] }, signal: "TERM" });
+    const [one, plan] = await planned(containerSignal, { select: { names: ["web-1"] }, signal: "TERM" });
     assert.equal(plan.undo, null);
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["create pods/exec web-1 TERM"]);
   });
 
-  refuses(containerSignal, { select: { names: ["web-1"] } }, [
+  refuses(containerSignal, selecting("web-1"), [
     [
       "an image without a shell",
       (aws) => aws.kubernetes.processes.delete("web-1"),
@@ -55,17 +54,15 @@ describe("container-signal", () => {
     ],
     ["a container that is not there", () => {}, /has no container sidecar; it has app/, { container: "sidecar" }],
   ]);
-});
 
-describe("signals to the first process", () => {
-  it("sends those it handles, and those it blocks to wait for them, as tini does", async () => {
+  it("sends signals that PID 1 handles, or blocks to wait for them, as tini does", async () => {
     for (const heard of [
       "SigBlk:\t0000000000000000\nSigCgt:\t0000000000004001",
       "SigBlk:\t0000000000004001\nSigCgt:\t0000000000000000",
       "",
     ]) {
       const one = underTest(containerSignal);
-      one.aws.kubernetes.heard = heard;
+      one.kubernetes.heard = heard;
       assert.deepEqual((await one.plan({ select: { names: ["web-1"] }, signal: "TERM" })).objections, [], heard);
     }
   });

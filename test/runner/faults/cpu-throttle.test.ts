@@ -2,15 +2,19 @@ import assert from "node:assert/strict";
 import cpuThrottle from "../../../runner/faults/cpu-throttle.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { injected, refuses, underTest } from "./fault-under-test.ts";
+import { injected, planned, refuses, selecting, underTest } from "./fault-under-test.ts";
 
 describe("cpu-throttle", () => {
   const resources = (aws: FakeAws, pod = "web-1") => aws.kubernetes.get("pods", pod).spec.containers[0].resources;
-  const web1 = { select: { names: ["web-1"] } };
+  const sized = (limit: string, request: string) => ({
+    limits: { cpu: limit, memory: "64Mi" },
+    requests: { cpu: request, memory: "64Mi" },
+  });
+  const web1 = selecting("web-1");
+  const to100m = { ...web1, to: "100m" };
 
   it("lowers the limit and the request of a running pod, and restores both", async () => {
-    const one = underTest(cpuThrottle);
-    const plan = await one.plan({ ...web1, to: "100m" });
+    const [one, plan] = await planned(cpuThrottle, to100m);
     assert.deepEqual(plan.objections, []);
     assert.equal(
       plan.says,
@@ -19,34 +23,22 @@ describe("cpu-throttle", () => {
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["patch pods web-1", "patch pods/resize web-1"], "the marks come first");
     // Its memory is Guaranteed, so a request of 100m would change its QoS class.
-    assert.deepEqual(resources(one.aws), {
-      limits: { cpu: "100m", memory: "64Mi" },
-      requests: { cpu: "99m", memory: "64Mi" },
-    });
+    assert.deepEqual(resources(one.aws), sized("100m", "99m"));
     assert.equal(await one.undo(plan), "restored the CPU limit of web-1 to 500m");
-    assert.deepEqual(resources(one.aws), {
-      limits: { cpu: "500m", memory: "64Mi" },
-      requests: { cpu: "200m", memory: "64Mi" },
-    });
+    assert.deepEqual(resources(one.aws), sized("500m", "200m"));
   });
 
   it("takes a share of the current limit, and leaves a request that still fits", async () => {
     const [one] = await injected(cpuThrottle, { ...web1, to: "50%" });
-    assert.deepEqual(resources(one.aws), {
-      limits: { cpu: "250m", memory: "64Mi" },
-      requests: { cpu: "200m", memory: "64Mi" },
-    });
+    assert.deepEqual(resources(one.aws), sized("250m", "200m"));
   });
 
   it("keeps a Guaranteed pod Guaranteed", async () => {
     const one = underTest(cpuThrottle);
     resources(one.aws).requests.cpu = "0.5";
-    const plan = await one.plan({ ...web1, to: "100m" });
+    const plan = await one.plan(to100m);
     await one.inject(plan);
-    assert.deepEqual(resources(one.aws), {
-      limits: { cpu: "100m", memory: "64Mi" },
-      requests: { cpu: "100m", memory: "64Mi" },
-    });
+    assert.deepEqual(resources(one.aws), sized("100m", "100m"));
     await one.undo(plan);
     assert.deepEqual(resources(one.aws).requests.cpu, "0.5", "as it was written");
   });
@@ -59,18 +51,16 @@ describe("cpu-throttle", () => {
       ],
       ["Deferred", /its kubelet reports Deferred: not on this node/],
     ] as const) {
-      const one = underTest(cpuThrottle);
-      const plan = await one.plan({ ...web1, to: "100m" });
-      one.aws.kubernetes.resizes = resizes;
+      const [one, plan] = await planned(cpuThrottle, to100m);
+      one.kubernetes.resizes = resizes;
       await assert.rejects(one.inject(plan), says);
-      one.aws.kubernetes.resizes = "done";
+      one.kubernetes.resizes = "done";
       assert.equal(await one.undo(plan), "restored the CPU limit of web-1 to 500m");
     }
   });
 
   it("doesn't lower a limit that changed since the plan", async () => {
-    const one = underTest(cpuThrottle);
-    const plan = await one.plan({ ...web1, to: "100m" });
+    const [one, plan] = await planned(cpuThrottle, to100m);
     resources(one.aws).limits.cpu = "300m";
     await assert.rejects(
       one.inject(plan),
@@ -80,8 +70,8 @@ describe("cpu-throttle", () => {
   });
 
   it("retries when the pod changed meanwhile, as kubelets do all the time", async () => {
-    const [one, plan] = await injected(cpuThrottle, { ...web1, to: "100m" });
-    one.aws.kubernetes.resizeRefusals.push(failure(409, "Conflict"), failure(409, "Conflict"));
+    const [one, plan] = await injected(cpuThrottle, to100m);
+    one.kubernetes.resizeRefusals.push(failure(409, "Conflict"), failure(409, "Conflict"));
     assert.equal(await one.undo(plan), "restored the CPU limit of web-1 to 500m");
     assert.equal(resources(one.aws).limits.cpu, "500m");
   });

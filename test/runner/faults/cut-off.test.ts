@@ -3,10 +3,10 @@ import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
 import zonePartition from "../../../runner/faults/zone-partition.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { selecting, underTest } from "./fault-under-test.ts";
 
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("that machines are cut off", () => {
   /** @param clientUrl what a member calls itself; the harness knows peer-2, peer-4 and peer-7 by name */

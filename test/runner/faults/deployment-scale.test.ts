@@ -1,24 +1,22 @@
 import assert from "node:assert/strict";
 import deploymentScale from "../../../runner/faults/deployment-scale.ts";
-import { injected, names, underTest } from "./fault-under-test.ts";
+import { injected, names, planned, underTest } from "./fault-under-test.ts";
 
 const web = { owner: "deployment/web" };
 
 describe("deployment-scale", () => {
   it("scales nothing where a policy would reject the original count", async () => {
-    const one = underTest(deploymentScale);
-    const plan = await one.plan({ select: web, to: 2 });
-    one.aws.kubernetes.admits = ({ spec }) => spec.replicas <= 3;
+    const [one, plan] = await planned(deploymentScale, { select: web, to: 2 });
+    one.kubernetes.admits = ({ spec }) => spec.replicas <= 3;
     await assert.rejects(one.inject(plan), { exitCode: 3, message: /^refused: its undo would be rejected: / });
-    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 6);
+    assert.equal(one.kubernetes.get("deployments", "web").spec.replicas, 6);
   });
 
   it("puts the original count back", async () => {
-    const one = underTest(deploymentScale);
-    const plan = await one.plan({ select: web, to: 2 });
+    const [one, plan] = await planned(deploymentScale, { select: web, to: 2 });
     assert.equal(plan.targets[0]!.takes, 4);
     await one.inject(plan);
-    assert.equal(one.aws.kubernetes.get("deployments", "web").spec.replicas, 2);
+    assert.equal(one.kubernetes.get("deployments", "web").spec.replicas, 2);
     assert.equal(await one.undo(plan), "deployment/web has 6 replicas again");
   });
 
@@ -26,11 +24,11 @@ describe("deployment-scale", () => {
     const one = underTest(deploymentScale);
     const first = await one.plan({ select: web });
     await one.inject(first);
-    const { metadata, spec } = one.aws.kubernetes.get("deployments", "web");
+    const { metadata, spec } = one.kubernetes.get("deployments", "web");
     const copied = structuredClone(metadata.annotations);
     await one.undo(first);
     Object.assign(metadata, { annotations: copied });
-    one.aws.kubernetes.get("deployments", "web").metadata.annotations = copied;
+    one.kubernetes.get("deployments", "web").metadata.annotations = copied;
     assert.deepEqual((await one.sweep()).undone, []);
     const second = await one.plan({ select: web });
     assert.deepEqual(second.objections, []);
@@ -41,7 +39,7 @@ describe("deployment-scale", () => {
 
   it("is restored even if a rollout undo removed its annotations, and needs a human if all tags are gone", async () => {
     const [one, plan] = await injected(deploymentScale, { select: web });
-    one.aws.kubernetes.get("deployments", "web").metadata.annotations = {};
+    one.kubernetes.get("deployments", "web").metadata.annotations = {};
     assert.match(
       (await one.plan({ select: web, to: 1 })).objections[0]!,
       /has the label firedrill\.dev\/hit from a run that changed it/,
@@ -58,8 +56,8 @@ describe("deployment-scale", () => {
 
   it("skips workloads already at that count, and refuses if that leaves none", async () => {
     const one = underTest(deploymentScale);
-    const { metadata, ...rest } = structuredClone(one.aws.kubernetes.get("deployments", "web"));
-    one.aws.kubernetes.put("deployments", {
+    const { metadata, ...rest } = structuredClone(one.kubernetes.get("deployments", "web"));
+    one.kubernetes.put("deployments", {
       metadata: { name: "idle", namespace: "shop", labels: metadata.labels },
       ...rest,
       spec: { ...rest.spec, replicas: 0 },

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import edgeRule from "../../../runner/faults/edge-rule.ts";
-import { underTest } from "./fault-under-test.ts";
+import { planned, underTest } from "./fault-under-test.ts";
 
 const spec = { acl: "shop", url: "http://shop.example.com/", select: { namespace: "shop", owner: "deployment/web" } };
 
 describe("edge-rule", () => {
   it("blocks only its own run's requests, and leaves other rules alone", async () => {
-    const one = underTest(edgeRule);
-    const plan = await one.plan(spec);
+    const [one, plan] = await planned(edgeRule, spec);
     assert.equal(
       plan.says,
       "add a rule to web ACL shop that blocks the requests of this run to deployment/web (UpdateWebACL, undone by removing the rule)",
@@ -21,10 +20,7 @@ describe("edge-rule", () => {
       one.aws.waf.rules.get("acl-1")!.map(({ name }) => name),
       ["theirs"],
     );
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took }) => took),
-      [false],
-    );
+    assert.deepEqual(await one.took(plan), [false]);
   });
 
   it("objects to a host that the environment does not allow", async () => {

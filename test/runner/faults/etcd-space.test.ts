@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import etcdSpace from "../../../runner/faults/etcd-space.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
-import type { PlannedFault } from "../../../runner/core/plan.ts";
+import type { FaultPlan, PlannedFault } from "../../../runner/core/plan.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { alarmsOf } from "../../../runner/platform/etcd/members.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { injected, underTest } from "./fault-under-test.ts";
+import { guardInput } from "../planning/sample-plan.ts";
 
 describe("etcd-space", () => {
   it("hits every member, and no machine", async () => {
@@ -78,25 +79,12 @@ describe("etcd-space", () => {
       }: { limits?: Partial<Scenario["limits"]>; allowed?: object; hit?: readonly PlannedFault[] },
       next?: PlannedFault,
     ): Promise<string> => {
-      const fault = next ?? planned(await underTest(etcdSpace, aws).plan());
-      const inventory = aws.inventory();
+      const fault = next ?? asFault(await underTest(etcdSpace, aws).plan());
+      const scenario = sampleScenario({ limits: { quorumLoss: "refuse", ...limits } });
       const environment = sampleEnvironment({ limits: allowed });
-      return refusalsFor({
-        scenario: sampleScenario({ limits: { quorumLoss: "refuse", ...limits } }),
-        environment,
-        inventory,
-        before: inventory,
-        faults: [fault],
-        hit,
-        identity: { accountId: "123456789012", regions: ["eu-west-1"], groupAccounts: [], etcdClusterId: "cafe" },
-      }).join("\n");
+      return refusalsFor(guardInput(aws.inventory(), [fault], { scenario, environment, hit })).join("\n");
     };
-    const planned = (plan: Awaited<ReturnType<ReturnType<typeof underTest>["plan"]>>, id = "f"): PlannedFault => ({
-      ...plan,
-      id,
-      kind: "etcd-space",
-      when: "0s",
-    });
+    const asFault = (plan: FaultPlan): PlannedFault => ({ ...plan, id: "f", kind: "etcd-space", when: "0s" });
 
     it("counts as the loss of every member, and of no machine or zone", async () => {
       const { aws } = underTest(etcdSpace);
@@ -116,7 +104,7 @@ describe("etcd-space", () => {
     it("is refused while any alarm is active", async () => {
       const one = underTest(etcdSpace);
       const limits = { quorumLoss: "expected" } as const;
-      const first = planned(await one.plan());
+      const first = asFault(await one.plan());
       await one.inject(first);
       assert.match(
         await refusals(one.aws, { limits }),

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import eventPoison from "../../../runner/faults/event-poison.ts";
-import { underTest } from "./fault-under-test.ts";
+import { planned, underTest } from "./fault-under-test.ts";
 
 const select = { namespace: "shop", owner: "deployment/web" };
 
 describe("event-poison", () => {
   it("publishes to the environment's topic, and names the consumers it is meant for", async () => {
-    const one = underTest(eventPoison);
-    const plan = await one.plan({ select, count: 2, text: "nonsense" });
+    const [one, plan] = await planned(eventPoison, { select, count: 2, text: "nonsense" });
     assert.equal(
       plan.says,
       "publish 2 events to orders.placed that deployment/web can't process (not undone: events stay in the log)",

@@ -4,14 +4,14 @@ import type { PublishedEvent } from "../../../runner/platform/events/event-log.t
 import type { FilterMap } from "../../../runner/platform/aws/ec2-connection.ts";
 import type { NetworkAcl, NetworkInterface, SecurityGroup } from "../../../runner/platform/aws/ec2-network.ts";
 import type { Ec2Client, Ec2Instance } from "../../../runner/platform/aws/ec2.ts";
-import type { Clock } from "../../../runner/core/clock.ts";
 import {
   matchesPattern,
   matchesPatterns,
+  type Clock,
   type Group,
   type Instance,
   type Volume,
-} from "../../../runner/core/inventory.ts";
+} from "../../../runner/core/index.ts";
 import type {
   LoadBalancer,
   LoadBalancingClient,

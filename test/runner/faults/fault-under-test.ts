@@ -1,16 +1,20 @@
 import assert from "node:assert/strict";
 import type { Fault, InjectContext, Permissions, Sighting } from "../../../runner/kinds/fault.ts";
-import type { FaultPlan, UndoRecord } from "../../../runner/core/plan.ts";
+import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
 import { lookingAgain } from "../../../runner/planning/plan.ts";
-import { seeded } from "../../../runner/core/rng.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 import type { Late } from "./fake-aws-past.ts";
 import { FakeAws } from "./fake-aws.ts";
 
+// Each kind has its own spec, which `plan` parses with its schema.
+// oxlint-disable-next-line typescript/no-explicit-any
+export type AnyFault = Fault<any>;
+
 /** One fault on its own fake platform, with a simulated clock. */
 export interface UnderTest {
   readonly aws: FakeAws;
+  readonly kubernetes: FakeAws["kubernetes"];
   readonly clock: SimulatedClock;
   /** From now on, AWS's answers are stale. */
   tellsLate(late: Late | undefined): void;
@@ -21,6 +25,8 @@ export interface UnderTest {
   observe(plan: FaultPlan): Promise<readonly Sighting[]>;
   /** The same, as `took` and `says` of each sighting. */
   seen(plan: FaultPlan): Promise<[took: boolean, says: string][]>;
+  /** Only whether it took effect on each target. */
+  took(plan: FaultPlan): Promise<boolean[]>;
   /** Its targets that aren't back. */
   missing(plan: FaultPlan): Promise<readonly string[]>;
   /** Without the plan, as when the journal is lost. */
@@ -38,13 +44,12 @@ export interface UnderTest {
   readonly alive: string[];
 }
 
-// Each kind has its own spec, parsed here by its schema.
 export function underTest(
-  // oxlint-disable-next-line typescript/no-explicit-any
-  fault: Fault<any>,
+  fault: AnyFault,
   aws = new FakeAws(),
   world = aws.world(),
   clock = simulatedClock(),
+  { id, kind } = { id: "f", kind: "k" },
 ): UnderTest {
   const notes: string[] = [];
   const spared: string[] = [];
@@ -54,7 +59,7 @@ export function underTest(
   /** Records that injections have amended, by plan and run. */
   const amended = new WeakMap<FaultPlan, Map<string, UndoRecord>>();
   const context = (run: string, plan: FaultPlan): InjectContext => ({
-    kind: "k",
+    kind,
     world,
     clock,
     run: { id: run, drill: "d" },
@@ -73,6 +78,7 @@ export function underTest(
   const observe = (plan: FaultPlan) => clock.until(fault.observe!(plan, context("run-1", plan)));
   return {
     aws,
+    kubernetes: aws.kubernetes,
     clock,
     tellsLate: (late) => aws.tellsLate(late, clock),
     notes,
@@ -83,7 +89,7 @@ export function underTest(
     plan: ({ select, for: lastsMs, ...own } = {}) =>
       clock.until(
         fault.plan(
-          { id: "f", kind: "k", select, for: lastsMs, ...fault.schema.parse(own) },
+          { id, kind, select, for: lastsMs, ...fault.schema.parse(own) },
           {
             inventory: aws.inventory(),
             rng: seeded(1),
@@ -98,28 +104,32 @@ export function underTest(
       clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),
     observe,
     seen: async (plan) => (await observe(plan)).map(({ took, says }) => [took, says]),
+    took: async (plan) => (await observe(plan)).map(({ took }) => took),
     missing: (plan) => clock.until(fault.missing!(plan, context("run-1", plan))),
     sweep: () =>
       clock.until(
-        sweep({ world, kinds: { faults: { k: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} }),
+        sweep({ world, kinds: { faults: { [kind]: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} }),
       ),
     byHand: (plan) => fault.byHand!(plan.undo!, world.environment, context("run-1", plan).run),
   };
 }
 
-/** A fault that has been planned and injected. */
-// oxlint-disable-next-line typescript/no-explicit-any
-export async function injected(fault: Fault<any>, spec?: Record<string, unknown>): Promise<[UnderTest, FaultPlan]> {
+/** A fault that has been planned. */
+export async function planned(fault: AnyFault, spec?: Record<string, unknown>): Promise<[UnderTest, FaultPlan]> {
   const one = underTest(fault);
-  const plan = await one.plan(spec);
+  return [one, await one.plan(spec)];
+}
+
+/** A fault that has been planned and injected. */
+export async function injected(fault: AnyFault, spec?: Record<string, unknown>): Promise<[UnderTest, FaultPlan]> {
+  const [one, plan] = await planned(fault, spec);
   await one.inject(plan);
   return [one, plan];
 }
 
 /** Adds a test for each change to the platform that makes the plan object. */
 export function refuses(
-  // oxlint-disable-next-line typescript/no-explicit-any
-  fault: Fault<any>,
+  fault: AnyFault,
   spec: Record<string, unknown>,
   rows: readonly [name: string, change: (aws: FakeAws) => unknown, objection: RegExp, more?: object][],
 ): void {
@@ -137,18 +147,19 @@ export function refuses(
  * What every undo must do: restore everything after an injection, after one that broke off anywhere (before or after a
  * call took effect), when run twice, and when nothing was injected. A sweep must do the same without a record.
  */
-// oxlint-disable-next-line typescript/no-explicit-any
-export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown>): void {
+export function undoesEverything(fault: AnyFault, spec: Record<string, unknown>): void {
   const stateOf = (aws: FakeAws): unknown => {
     replaceKilled(aws, fault.permissions);
     return aws.state();
   };
+  // From an identical second platform, because the plan needs what the comparison removes.
+  const untouched = (): unknown => stateOf(new FakeAws());
   const undo = async (one: UnderTest, plan: FaultPlan): Promise<void> => void (await one.undo(plan));
   const swept = async (one: UnderTest): Promise<void> => assert.deepEqual((await one.sweep()).forHuman, []);
   const broken = async (fails: FakeAws["fails"], restoreAll: typeof undo): Promise<{ calls: number }> => {
     const one = underTest(fault);
-    // From an identical second platform, because the plan needs what the comparison removes.
-    const before = stateOf(underTest(fault).aws);
+
+    const before = untouched();
     const plan = await one.plan(spec);
     one.aws.fails = fails;
     const injection = one.inject(plan);
@@ -189,11 +200,10 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
   };
   for (const [how, late] of Object.entries(lags)) {
     it(`puts everything back where ${how}, whether the injection ended or broke off`, async () => {
-      const before = stateOf(underTest(fault).aws);
+      const before = untouched();
       const { calls } = await broken(undefined, undo);
       for (const at of [undefined, ...Array(calls).keys()]) {
-        const one = underTest(fault);
-        const plan = await one.plan(spec);
+        const [one, plan] = await planned(fault, spec);
         one.tellsLate(late);
         one.aws.fails = at === undefined ? undefined : { at, when: "after" };
         // Something that it finds out late may also make it fail.
@@ -216,7 +226,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     for (const told of ["as it was before", "as the run before had broken it"]) {
       it(`can be broken again right after it was put back, though AWS tells of it ${told}`, async () => {
         const one = underTest(fault);
-        const before = stateOf(underTest(fault).aws);
+        const before = untouched();
         one.tellsLate({ ms: 10_000 });
         for (const run of ["run-1", "run-2"]) {
           const plan = await one.plan(spec);
@@ -233,7 +243,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
 
   it("restores everything from a journal that lacks what was created and tagged", async () => {
     const one = underTest(fault);
-    const before = stateOf(underTest(fault).aws);
+    const before = untouched();
     const plan = await one.plan(spec);
     await one.inject(plan);
     const { own: _own, marks: _marks, ...undo } = plan.undo!;
@@ -248,9 +258,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
   });
 
   it("touches nothing that has another run's tags", async () => {
-    const one = underTest(fault);
-    const plan = await one.plan(spec);
-    await one.inject(plan);
+    const [one, plan] = await injected(fault, spec);
     const changes = one.aws.changes.length;
     // Another run's partition is not our ACL: the undo says what a human must do, and touches nothing.
     await one
@@ -271,9 +279,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
   });
 
   it("tags what it creates and changes with the run, the drill and an expiry", async () => {
-    const one = underTest(fault);
-    const plan = await one.plan(spec);
-    await one.inject(plan);
+    const [one] = await injected(fault, spec);
     const text = JSON.stringify(one.aws.state());
     // Tags on AWS, annotations on Kubernetes.
     for (const tag of ['run":"run-1"', 'drill":"d"', 'expires":"2026-'])
@@ -290,4 +296,9 @@ function replaceKilled({ instances, kubernetes }: FakeAws, { iam, rbac = [] }: P
 
 export function names({ targets }: { readonly targets: readonly { readonly name: string }[] }): string[] {
   return targets.map(({ name }) => name);
+}
+
+/** A drill's selection of targets by name. */
+export function selecting(...names: string[]) {
+  return { select: { names } };
 }

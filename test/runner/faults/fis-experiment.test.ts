@@ -6,7 +6,7 @@ import { liveThrough } from "../../contracts/whole-life.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { arnOf, sampleTemplate, type RawTemplate } from "./fake-fis.ts";
-import { underTest, type UnderTest } from "./fault-under-test.ts";
+import { planned, underTest, type UnderTest } from "./fault-under-test.ts";
 
 const stop = "aws:ec2:stop-instances";
 const machines = { resourceType: "aws:ec2:instance" };
@@ -22,8 +22,7 @@ function having(template: Partial<RawTemplate>): UnderTest {
 /** The fake service follows the real one's documentation: see `fake-fis.ts`. */
 describe("fis-experiment", () => {
   it("counts every candidate instance, and hits those chosen", async () => {
-    const one = underTest(fisExperiment);
-    const plan = await one.plan(spec);
+    const [one, plan] = await planned(fisExperiment, spec);
     assert.match(
       plan.says,
       /^start an AWS FIS experiment from EXT1a2b3c4d5e6f7: stop 2 of peer-4, peer-5, peer-6 \(undone by stopping it, which can't be tested in advance, and starting the instances again if they still exist; Auto Scaling treats .*\); instance store data is lost, and the public address changes unless it is an Elastic IP$/,
@@ -193,8 +192,7 @@ describe("fis-experiment", () => {
   });
 
   it("stops an experiment that hits uncounted instances, and restores those too", async () => {
-    const one = underTest(fisExperiment);
-    const plan = await one.plan(spec);
+    const [one, plan] = await planned(fisExperiment, spec);
     one.aws.fis.chooses = ["i-9"];
     await assert.rejects(one.inject(plan), /experiment EXP1 chose i-9, which the plan did not count/);
     await one.undo(plan);
@@ -209,8 +207,7 @@ describe("fis-experiment", () => {
   });
 
   it("says why FIS has ended an experiment", async () => {
-    const one = underTest(fisExperiment);
-    const plan = await one.plan(spec);
+    const [one, plan] = await planned(fisExperiment, spec);
     one.aws.instances.get("i-6")!.state = "terminated";
     await assert.rejects(one.inject(plan), /AWS FIS has ended experiment EXP1: failed \(Unable to stop EC2 instances/);
   });

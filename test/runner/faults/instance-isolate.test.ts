@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
-import { injected, underTest } from "./fault-under-test.ts";
+import { injected, selecting, underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("instance-isolate", () => {
   it("counts isolated machines as hit, though they keep running", async () => {

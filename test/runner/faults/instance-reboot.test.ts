@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import instanceReboot from "../../../runner/faults/instance-reboot.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest, type UnderTest } from "./fault-under-test.ts";
+import { selecting, underTest, type UnderTest } from "./fault-under-test.ts";
 
-const two = { select: { names: ["peer-2", "peer-5"] } };
+const two = selecting("peer-2", "peer-5");
 
 describe("instance-reboot", () => {
   let aws: FakeAws;

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import instanceStop from "../../../runner/faults/instance-stop.ts";
 import volumeDetach from "../../../runner/faults/volume-detach.ts";
-import { injected, underTest } from "./fault-under-test.ts";
+import { injected, planned, selecting, underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("instance-stop", () => {
   it("warns that a group replaces a stopped instance, and counts it as lost", async () => {
-    const one = underTest(instanceStop);
-    const plan = await one.plan(peer2);
+    const [one, plan] = await planned(instanceStop, peer2);
     assert.match(plan.says, /treats a stopped instance as dead and replaces peer-2/);
     assert.equal(plan.targets[0]!.survives, undefined);
     one.aws.groups.delete("peer-2");
@@ -34,7 +33,7 @@ describe("instance-stop", () => {
   });
 
   it("reports that a machine survived if its group didn't notice", async () => {
-    const [one, plan] = await injected(instanceStop, { select: { names: ["peer-2", "peer-3"] } });
+    const [one, plan] = await injected(instanceStop, selecting("peer-2", "peer-3"));
     one.aws.instances.get("i-3")!.state = "terminated";
     await one.undo(plan);
     assert.deepEqual(one.alive, ["i-2"]);

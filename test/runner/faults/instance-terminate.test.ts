@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import instanceStop from "../../../runner/faults/instance-stop.ts";
 import instanceTerminate from "../../../runner/faults/instance-terminate.ts";
-import { injected, refuses, underTest } from "./fault-under-test.ts";
+import { injected, planned, refuses, selecting, underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("instance-terminate", () => {
   for (const [how, says, call] of [
@@ -19,22 +19,28 @@ describe("instance-terminate", () => {
       const [one, plan] = await injected(instanceTerminate, { ...peer2, how });
       assert.match(plan.says, says);
       assert.deepEqual(one.aws.changes, [call]);
-
-      refuses(instanceTerminate, peer2, [
-        [
-          "termination protection",
-          (aws) => aws.protected.add("i-2"),
-          /^peer-2 is protected from termination; .* --instance-id i-2 /,
-        ],
-      ]);
     });
   }
+
+  refuses(instanceTerminate, peer2, [
+    [
+      "termination protection",
+      (aws) => aws.protected.add("i-2"),
+      /^peer-2 is protected from termination; .* --instance-id i-2 /,
+    ],
+    [
+      "a graceful end for a machine without a group",
+      (aws) => aws.groups.delete("peer-2"),
+      /peer-2 is not in an Auto Scaling Group/,
+      { how: "orderly" },
+    ],
+  ]);
 
   it("warns that a machine won't be replaced if its group can't launch", async () => {
     const one = underTest(instanceTerminate);
     one.aws.groups.set("peer-2", { ...one.aws.groups.get("peer-2")!, suspended: ["AZRebalance", "Launch"] });
     assert.match(
-      (await one.plan({ select: { names: ["peer-1", "peer-2"] } })).says,
+      (await one.plan(selecting("peer-1", "peer-2"))).says,
       /not undone: nothing replaces peer-2 while Launch of its Auto Scaling Group is suspended\)$/,
     );
   });
@@ -42,7 +48,7 @@ describe("instance-terminate", () => {
   it("says which machine it means when names are shared", async () => {
     const one = underTest(instanceTerminate);
     for (const id of ["i-1", "i-2"]) one.aws.instances.set(id, { ...one.aws.instances.get(id)!, name: "web" });
-    assert.match((await one.plan({ select: { names: ["i-2"] } })).says, /^kill web i-2 \(/);
+    assert.match((await one.plan(selecting("i-2"))).says, /^kill web i-2 \(/);
   });
 
   it("objects to machines with stop protection, which also blocks termination", async () => {
@@ -55,8 +61,7 @@ describe("instance-terminate", () => {
   });
 
   it("spares a machine protected since the plan, and kills the others, even in its zone", async () => {
-    const one = underTest(instanceTerminate);
-    const plan = await one.plan({ select: { names: ["peer-1", "peer-2", "peer-4"] } });
+    const [one, plan] = await planned(instanceTerminate, selecting("peer-1", "peer-2", "peer-4"));
     one.aws.protected.add("i-2");
     await one.inject(plan);
     assert.deepEqual(one.spared, ["i-2"]);
@@ -67,8 +72,10 @@ describe("instance-terminate", () => {
   });
 
   it("when graceful, spares machines since protected or detached from their group, and ends the others", async () => {
-    const one = underTest(instanceTerminate);
-    const plan = await one.plan({ select: { names: ["peer-1", "peer-2", "peer-3", "peer-4"] }, how: "orderly" });
+    const [one, plan] = await planned(instanceTerminate, {
+      select: { names: ["peer-1", "peer-2", "peer-3", "peer-4"] },
+      how: "orderly",
+    });
     one.aws.protected.add("i-2");
     one.aws.groups.delete("peer-3");
     await one.inject(plan);
@@ -85,13 +92,9 @@ describe("instance-terminate", () => {
     );
   });
 
-  it("objects to gracefully terminating a machine without a group", async () => {
+  it("crashes a machine without a group", async () => {
     const one = underTest(instanceTerminate);
     one.aws.groups.delete("peer-2");
-    assert.match(
-      (await one.plan({ ...peer2, how: "orderly" })).objections.join(),
-      /peer-2 is not in an Auto Scaling Group/,
-    );
     assert.deepEqual((await one.plan(peer2)).objections, []);
   });
 });

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import type { Sighting } from "../../../runner/kinds/fault.ts";
 import type { FaultPlan } from "../../../runner/core/plan.ts";
 import { loadKinds } from "../../../runner/kinds/index.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { injected, underTest, type UnderTest } from "./fault-under-test.ts";
+import { injected, planned, selecting, underTest, type UnderTest } from "./fault-under-test.ts";
 import containerSignal from "../../../runner/faults/container-signal.ts";
 import cpuThrottle from "../../../runner/faults/cpu-throttle.ts";
 import deploymentScale from "../../../runner/faults/deployment-scale.ts";
@@ -16,21 +15,19 @@ import rolloutRestart from "../../../runner/faults/rollout-restart.ts";
 async function seen(
   { observe, spared }: UnderTest,
   plan: FaultPlan,
-): Promise<Record<string, Pick<Sighting, "took" | "says">>> {
+): Promise<Record<string, [took: boolean, says: string]>> {
   const targets = plan.targets.filter(({ id }) => !spared.includes(id));
   const sightings = await observe({ ...plan, targets });
-  assert.deepEqual(
-    sightings.map(({ id }) => id).sort(),
-    targets.map(({ id }) => id).sort(),
-    "something is said of each",
-  );
+  assert.deepEqual(sightings.map(({ id }) => id).sort(), targets.map(({ id }) => id).sort(), "each has a sighting");
   return Object.fromEntries(
-    sightings.map(({ id, took, says }) => [targets.find((target) => target.id === id)!.name, { took, says }]),
+    sightings.map(({ id, took, says }) => [targets.find((target) => target.id === id)!.name, [took, says]]),
   );
 }
 
 const { faults } = await loadKinds();
-const web2 = { select: { names: ["web-2"] } };
+const web2 = selecting("web-2");
+const web = { select: { owner: "deployment/web" } };
+const agent2 = { select: { owner: "daemonset/agent", node: "node-2" } };
 
 describe("the observed effect of a Kubernetes fault", () => {
   interface Case {
@@ -47,7 +44,7 @@ describe("the observed effect of a Kubernetes fault", () => {
     },
     "pod-evict": { spec: web2, not: /^web-2 still exists/, took: /^web-2 is gone$/ },
     "daemon-kill": {
-      spec: { select: { owner: "daemonset/agent", node: "node-2" } },
+      spec: agent2,
       not: /^agent-2 still exists/,
       took: /^agent-2 is gone$/,
     },
@@ -62,7 +59,7 @@ describe("the observed effect of a Kubernetes fault", () => {
       took: /^deployment\/web has 2 pods$/,
     },
     "rollout-restart": {
-      spec: { select: { owner: "deployment/web" } },
+      spec: web,
       not: /^deployment\/web now has a different template$/,
       took: /^deployment\/web has 6 pods with the new template$/,
     },
@@ -72,7 +69,7 @@ describe("the observed effect of a Kubernetes fault", () => {
       took: /^my app \(7\) of web-2 is stopped$/,
     },
     "daemon-stop": {
-      spec: { select: { owner: "daemonset/agent", node: "node-2" } },
+      spec: agent2,
       not: /^my app \(7\) of agent-2 is still running$/,
       took: /^my app \(7\) of agent-2 is stopped$/,
     },
@@ -82,7 +79,7 @@ describe("the observed effect of a Kubernetes fault", () => {
       took: /^app of web-2 has a CPU limit of 50m, and is throttled by it$/,
     },
     "mesh-latency": {
-      spec: { select: { owner: "daemonset/agent", node: "node-2" } },
+      spec: agent2,
       not: /^the proxy of agent-2 reports that it is not delaying requests$/,
       took: /^the proxy of agent-2 reports that it is delaying requests$/,
     },
@@ -104,20 +101,19 @@ describe("the observed effect of a Kubernetes fault", () => {
   };
   for (const [name, { spec, not, took }] of Object.entries(cases)) {
     it(`${name}: what it did to each target, and nothing where it did nothing`, async () => {
-      const one = underTest(faults[name.split(" ")[0]!]!);
-      const plan = await one.plan(spec);
+      const [one, plan] = await planned(faults[name.split(" ")[0]!]!, spec);
       assert.deepEqual(plan.objections, []);
       assert.equal(plan.unobservable, undefined);
-      for (const sighting of Object.values(await seen(one, plan))) {
-        assert.equal(sighting.took, false);
-        assert.match(sighting.says, not);
-      }
+      const expectAll = async (hasTaken: boolean, pattern: RegExp) => {
+        for (const [was, says] of Object.values(await seen(one, plan))) {
+          assert.match(says, pattern);
+          assert.equal(was, hasTaken);
+        }
+      };
+      await expectAll(false, not);
       await one.inject(plan);
       assert.deepEqual(one.struck.sort(), plan.targets.map(({ id }) => id).sort(), "each counts from its own call");
-      for (const sighting of Object.values(await seen(one, plan))) {
-        assert.match(sighting.says, took);
-        assert.equal(sighting.took, true);
-      }
+      await expectAll(true, took);
     });
   }
 
@@ -126,12 +122,11 @@ describe("the observed effect of a Kubernetes fault", () => {
       [deploymentScale, "deployment/web has 6 pods"],
       [rolloutRestart, "deployment/web has 0 pods with the new template"],
     ] as const) {
-      const one = underTest(fault);
-      const plan = await one.plan({ select: { owner: "deployment/web" } });
-      one.aws.kubernetes.controls = false;
+      const [one, plan] = await planned(fault, web);
+      one.kubernetes.controls = false;
       await one.inject(plan);
-      one.aws.kubernetes.get("deployments", "web").metadata.generation += 1;
-      assert.deepEqual(await seen(one, plan), { web: { took: false, says } });
+      one.kubernetes.get("deployments", "web").metadata.generation += 1;
+      assert.deepEqual(await one.seen(plan), [[false, says]]);
     }
   });
 
@@ -147,9 +142,10 @@ describe("the observed effect of a Kubernetes fault", () => {
   describe("network-deny, on a pod whose image has no tool to connect with", () => {
     function withoutTools(...pods: readonly string[]): UnderTest {
       const one = underTest(networkDeny);
-      for (const name of pods) one.aws.kubernetes.processes.delete(name);
+      for (const name of pods) one.kubernetes.processes.delete(name);
       return one;
     }
+    const bothWays = /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /;
     const everyPod = [...underTest(networkDeny).aws.kubernetes.processes.keys()];
 
     for (const [who, helpless, nodesHaveTools, says] of [
@@ -159,27 +155,17 @@ describe("the observed effect of a Kubernetes fault", () => {
         false,
         /^\S+ reached web-2 before, but does not any more; whether web-2 still reaches others could not be checked; /,
       ],
-      [
-        "its node",
-        ["web-2"],
-        true,
-        /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /,
-      ],
-      [
-        "nodes for all pods",
-        everyPod,
-        true,
-        /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /,
-      ],
+      ["its node", ["web-2"], true, bothWays],
+      ["nodes for all pods", everyPod, true, bothWays],
     ] as const) {
       it(`is seen by ${who}, also that the network plugin enforces nothing`, async () => {
         for (const enforces of [true, false]) {
           const one = withoutTools(...helpless);
-          Object.assign(one.aws.kubernetes, { enforces, nodesHaveTools });
+          Object.assign(one.kubernetes, { enforces, nodesHaveTools });
           const plan = await one.plan(web2);
           assert.equal(plan.unobservable, undefined);
           await one.inject(plan);
-          const { took, says: said } = (await seen(one, plan))["web-2"]!;
+          const [took, said] = (await seen(one, plan))["web-2"]!;
           assert.equal(took, enforces);
           assert.match(said, enforces ? says : /as before: does the network plugin enforce policies\?$/);
         }
@@ -188,15 +174,15 @@ describe("the observed effect of a Kubernetes fault", () => {
 
     it("is checked in one pod per workload, as the others have the same image", async () => {
       const one = withoutTools(...everyPod.filter((name) => name !== "db-0"));
-      one.aws.kubernetes.nodesHaveTools = false;
+      one.kubernetes.nodesHaveTools = false;
       const plan = await one.plan(web2);
       await one.inject(plan);
-      assert.match((await seen(one, plan))["web-2"]!.says, /^db-0 reached web-2 before/);
+      assert.match((await seen(one, plan))["web-2"]![1], /^db-0 reached web-2 before/);
     });
 
     it("is declared unobservable if nothing can check it", async () => {
       const one = withoutTools(...everyPod);
-      one.aws.kubernetes.nodesHaveTools = false;
+      one.kubernetes.nodesHaveTools = false;
       assert.match(
         (await one.plan(web2)).unobservable!,
         /enforces the policy: web-2 has no shell with nc, bash or curl; peer-2: sh: nsenter: not found; /,
@@ -205,38 +191,33 @@ describe("the observed effect of a Kubernetes fault", () => {
 
     it("is inferred from the other targets, which share the policy", async () => {
       const one = withoutTools(...everyPod.filter((name) => name !== "web-1"));
-      one.aws.kubernetes.nodesHaveTools = false;
-      const plan = await one.plan({ select: { names: ["web-1", "web-2"] } });
+      one.kubernetes.nodesHaveTools = false;
+      const plan = await one.plan(selecting("web-1", "web-2"));
       assert.equal(plan.unobservable, undefined);
       await one.inject(plan);
-      assert.deepEqual((await seen(one, plan))["web-2"], {
-        took: true,
-        says: "web-2 can't be checked; the others are cut off",
-      });
+      assert.deepEqual((await seen(one, plan))["web-2"], [true, "web-2 can't be checked; the others are cut off"]);
     });
   });
 
   it("cpu-throttle: an idle container isn't throttled; the limit alone counts if that can't be read", async () => {
     const [one, plan] = await injected(cpuThrottle, web2);
-    one.aws.kubernetes.busy = false;
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: false, says: "app of web-2 has a CPU limit of 50m, and stays below it" },
-    });
-    one.aws.kubernetes.busy = undefined;
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" },
-    });
+    one.kubernetes.busy = false;
+    assert.deepEqual(await one.seen(plan), [[false, "app of web-2 has a CPU limit of 50m, and stays below it"]]);
+    one.kubernetes.busy = undefined;
+    assert.deepEqual(await one.seen(plan), [
+      [true, "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read"],
+    ]);
     const [sighting] = await one.observe(plan);
     assert.equal(sighting!.partly, true, "the verdict says so");
-    one.aws.kubernetes.unstarted = failure(500, "InternalError");
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" },
-    });
+    one.kubernetes.unstarted = failure(500, "InternalError");
+    assert.deepEqual(await one.seen(plan), [
+      [true, "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read"],
+    ]);
   });
 
   it("a failed exec is not blamed on the image", async () => {
     const one = underTest(networkDeny);
-    Object.assign(one.aws.kubernetes, { unstarted: failure(500, "InternalError"), nodesHaveTools: false });
+    Object.assign(one.kubernetes, { unstarted: failure(500, "InternalError"), nodesHaveTools: false });
     assert.match((await one.plan(web2)).unobservable!, /enforces the policy: said 500 InternalError; /);
     const { objections } = await underTest(containerSignal, one.aws).plan({ ...web2, signal: "TERM" });
     assert.deepEqual(objections, ["web-2: said 500 InternalError"]);
@@ -244,13 +225,9 @@ describe("the observed effect of a Kubernetes fault", () => {
 
   it("container-signal: TERM is seen by the container's restart; USR1 is declared unobservable", async () => {
     const [one, plan] = await injected(containerSignal, { ...web2, signal: "TERM" });
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: false, says: "tini (1) of web-2 is still running" },
-    });
-    one.aws.kubernetes.get("pods", "web-2").status.containerStatuses[0].containerID = "containerd://web-2-2";
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: true, says: "app of web-2 has exited" },
-    });
+    assert.deepEqual(await one.seen(plan), [[false, "tini (1) of web-2 is still running"]]);
+    one.kubernetes.get("pods", "web-2").status.containerStatuses[0].containerID = "containerd://web-2-2";
+    assert.deepEqual(await one.seen(plan), [[true, "app of web-2 has exited"]]);
     assert.match(
       (await one.plan({ ...web2, signal: "USR1" })).unobservable!,
       /what a process does on USR1 is up to the program/,
@@ -258,22 +235,17 @@ describe("the observed effect of a Kubernetes fault", () => {
   });
 
   it("a pod kept by a finalizer counts as ended once it stops serving", async () => {
-    const one = underTest(podKill);
-    const plan = await one.plan(web2);
-    const pod = one.aws.kubernetes.get("pods", "web-2");
+    const [one, plan] = await planned(podKill, web2);
+    const pod = one.kubernetes.get("pods", "web-2");
     pod.metadata.deletionTimestamp = "2026-11-23T10:00:00Z";
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: false, says: "web-2 is terminating but still ready" },
-    });
+    assert.deepEqual(await one.seen(plan), [[false, "web-2 is terminating but still ready"]]);
     pod.status.conditions[0].status = "False";
-    assert.deepEqual(await seen(one, plan), {
-      "web-2": { took: true, says: "web-2 is terminating and no longer ready" },
-    });
+    assert.deepEqual(await one.seen(plan), [[true, "web-2 is terminating and no longer ready"]]);
   });
 
   it("waits for a pod's own grace period", async () => {
     const one = underTest(podKill);
-    one.aws.kubernetes.get("pods", "web-2").spec.terminationGracePeriodSeconds = 600;
+    one.kubernetes.get("pods", "web-2").spec.terminationGracePeriodSeconds = 600;
     assert.equal((await one.plan(web2)).effectWithinMs, 660_000);
     assert.equal((await one.plan({ ...web2, graceSeconds: 0 })).effectWithinMs, 90_000);
   });
@@ -282,9 +254,8 @@ describe("the observed effect of a Kubernetes fault", () => {
 describe("pods that are deleted or evicted", () => {
   it("count as hit if the answer was lost and they are gone by the retry", async () => {
     for (const fault of [podKill, podEvict]) {
-      const one = underTest(fault);
-      const plan = await one.plan(web2);
-      one.aws.kubernetes.losesAnswer = true;
+      const [one, plan] = await planned(fault, web2);
+      one.kubernetes.losesAnswer = true;
       await one.inject(plan);
       assert.deepEqual([one.spared, one.struck], [[], ["uid-pods-web-2"]]);
     }
@@ -292,17 +263,16 @@ describe("pods that are deleted or evicted", () => {
 
   it("don't count as hit if the eviction is refused", async () => {
     const one = underTest(podEvict);
-    one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
+    one.kubernetes.budgetRefusals.set("web-2", 1_000);
     await one.inject(await one.plan({ ...web2, within: "5s" }));
     assert.deepEqual([one.spared, one.struck], [["uid-pods-web-2"], []]);
     assert.deepEqual(one.aws.changes, []);
   });
 
   it("are not confused with a new pod of the same name", async () => {
-    const one = underTest(containerSignal);
-    const plan = await one.plan({ ...web2, signal: "TERM" });
-    one.aws.kubernetes.get("pods", "web-2").metadata.uid = "another";
-    one.aws.kubernetes.answers.push(failure(0, ""));
+    const [one, plan] = await planned(containerSignal, { ...web2, signal: "TERM" });
+    one.kubernetes.get("pods", "web-2").metadata.uid = "another";
+    one.kubernetes.answers.push(failure(0, ""));
     await one.inject(plan);
     assert.deepEqual([one.spared, one.struck, one.aws.changes], [["uid-pods-web-2"], [], []]);
   });
@@ -312,12 +282,11 @@ describe("a pod that was gone before it was hit", () => {
   const agents = { select: { owner: "daemonset/agent", zone: "eu-west-1a" } };
   for (const name of ["container-signal", "cpu-throttle", "mesh-latency", "network-deny"]) {
     it(`${name}: is spared, and not missed when the others are put back; one that goes later is`, async () => {
-      const one = underTest(faults[name]!);
-      const plan = await one.plan(agents);
-      one.aws.kubernetes.objects.delete("pods shop/agent-1");
+      const [one, plan] = await planned(faults[name]!, agents);
+      one.kubernetes.objects.delete("pods shop/agent-1");
       await one.inject(plan);
       assert.deepEqual(one.spared, ["uid-pods-agent-1"]);
-      one.aws.kubernetes.objects.delete("pods shop/agent-2");
+      one.kubernetes.objects.delete("pods shop/agent-2");
       await one.undo(plan);
       assert.deepEqual(one.missed, ["pod agent-2 no longer exists"]);
     });

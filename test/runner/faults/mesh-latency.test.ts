@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import meshLatency from "../../../runner/faults/mesh-latency.ts";
-import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
+import meshLatency, { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import type { FakeAws } from "./fake-aws.ts";
-import { injected, names, refuses, underTest } from "./fault-under-test.ts";
+import { injected, names, planned, refuses, selecting, underTest } from "./fault-under-test.ts";
 
 describe("mesh-latency", () => {
   const select = { owner: "daemonset/agent", zone: "eu-west-1a", pick: 2 };
@@ -13,8 +12,7 @@ describe("mesh-latency", () => {
     agents.filter((name) => annotations(aws, name)[delayKeys.inForce] !== undefined);
 
   it("signals start and end only to the proxies on the selected nodes", async () => {
-    const one = underTest(meshLatency);
-    const plan = await one.plan({ select, delay: "300ms", of: ["accounts.bank"], share: "50%" });
+    const [one, plan] = await planned(meshLatency, { select, delay: "300ms", of: ["accounts.bank"], share: "50%" });
     assert.deepEqual(plan.objections, []);
     assert.match(
       plan.says,
@@ -37,9 +35,8 @@ describe("mesh-latency", () => {
   });
 
   it("fails when a proxy doesn't confirm the start or the end", async () => {
-    const one = underTest(meshLatency);
-    const plan = await one.plan({ select });
-    one.aws.kubernetes.delays = false;
+    const [one, plan] = await planned(meshLatency, { select });
+    one.kubernetes.delays = false;
     await assert.rejects(
       one.inject(plan),
       /agent-\d: its proxy has not confirmed that it is delaying requests \(annotation firedrill\.dev\/delay-in-force\)/,
@@ -54,14 +51,14 @@ describe("mesh-latency", () => {
 
   it("signals the end only once, however often the undo is retried", async () => {
     const [one, plan] = await injected(meshLatency, { select });
-    one.aws.kubernetes.delays = false;
+    one.kubernetes.delays = false;
     await assert.rejects(one.undo(plan), /has not confirmed that it has stopped delaying requests/);
     one.aws.changes.length = 0;
     await assert.rejects(one.undo(plan), /has not confirmed that it has stopped delaying requests/);
     assert.deepEqual(one.aws.changes, []);
   });
 
-  refuses(meshLatency, { select: { names: ["agent-1"] } }, [
+  refuses(meshLatency, selecting("agent-1"), [
     [
       "a proxy that cannot be told",
       (aws) => delete annotations(aws, "agent-1")[delayKeys.takes],

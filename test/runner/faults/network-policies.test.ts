@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type AddressInfo, type Server } from "node:net";
-import { tmpdir } from "node:os";
+import { existsSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { scriptOnNode } from "../../../runner/faults/shared/kubernetes/network-policies.ts";
+import { scratchFolder } from "../scratch.ts";
+import { listen } from "../loopback.ts";
 
 const uid = "0a1b2c3d-1111-2222-3333-444455556666";
 
@@ -16,15 +17,13 @@ describe("a connection that a node makes for a pod", () => {
   let pod: ChildProcess | undefined;
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-node-"));
-    server = createServer((socket) => socket.end()).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    ({ port } = server.address() as AddressInfo);
+    folder = scratchFolder();
+    server = createServer((socket) => socket.end());
+    port = await listen(server);
   });
   afterEach(() => {
     pod?.kill("SIGKILL");
     server.close();
-    rmSync(folder, { recursive: true });
   });
 
   /**
@@ -40,10 +39,8 @@ describe("a connection that a node makes for a pod", () => {
       stdio: ["pipe", "pipe", "ignore"],
     });
     await once(pod.stdout!, "data");
-    const program = (name: string, text: string): void => {
-      writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`);
-      chmodSync(join(folder, name), 0o755);
-    };
+    const program = (name: string, text: string): void =>
+      writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
     program("grep", `case "$*" in *'${uid}'*'${uid.replaceAll("-", "_")}'*) echo /proc/${pod.pid}/cgroup ;; esac`);
     program("nsenter", `[ "$1 $2 $3" = "-t ${pod.pid} -n" ] && shift 3 && exec "$@"`);
     return new Promise((resolve) => {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import nodeDrain from "../../../runner/faults/node-drain.ts";
-import { FakeAws } from "./fake-aws.ts";
-import { names, underTest } from "./fault-under-test.ts";
+import { names, selecting, underTest } from "./fault-under-test.ts";
+
+const node2 = { select: { node: "node-2" } };
 
 describe("node-drain", () => {
   it("cordons, and evicts all but DaemonSet and static pods", async () => {
-    const aws = new FakeAws();
-    aws.kubernetes.pod("etcd-node-2", {}, 2, undefined, {
+    const one = underTest(nodeDrain);
+    one.kubernetes.pod("etcd-node-2", {}, 2, undefined, {
       metadata: { annotations: { "kubernetes.io/config.mirror": "x" } },
     });
-    const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: "node-2" } });
+    const plan = await one.plan(node2);
     assert.deepEqual(
       plan.targets.map(({ kind, name, survives }) => [kind, name, survives]),
       [
@@ -19,26 +19,25 @@ describe("node-drain", () => {
       ],
     );
     await one.inject(plan);
-    assert.deepEqual(aws.changes, ["patch nodes node-2", "create pods/eviction web-2"]);
-    assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
+    assert.deepEqual(one.aws.changes, ["patch nodes node-2", "create pods/eviction web-2"]);
+    assert.equal(one.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
     assert.equal(await one.undo(plan), "uncordoned node-2");
-    assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, undefined);
+    assert.equal(one.kubernetes.get("nodes", "node-2").spec.unschedulable, undefined);
   });
 
   it("leaves an already cordoned node cordoned", async () => {
-    const aws = new FakeAws();
-    aws.kubernetes.get("nodes", "node-2").spec.unschedulable = true;
-    const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: "node-2" } });
+    const one = underTest(nodeDrain);
+    one.kubernetes.get("nodes", "node-2").spec.unschedulable = true;
+    const plan = await one.plan(node2);
     await one.inject(plan);
     assert.equal(await one.undo(plan), "nothing to uncordon: all were already cordoned");
-    assert.equal(aws.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
+    assert.equal(one.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
   });
 
   it("counts a node as untouched if no pod could leave, and still uncordons it", async () => {
     const one = underTest(nodeDrain);
-    one.aws.kubernetes.budgetRefusals.set("web-2", 1_000);
-    const plan = await one.plan({ select: { node: "node-2" }, within: "5s" });
+    one.kubernetes.budgetRefusals.set("web-2", 1_000);
+    const plan = await one.plan({ ...node2, within: "5s" });
     await one.inject(plan);
     assert.deepEqual(one.spared, plan.targets.map(({ id }) => id).reverse());
     assert.match(one.notes.at(-1)!, /^node node-2 was not drained: its pod stayed$/);
@@ -46,49 +45,45 @@ describe("node-drain", () => {
   });
 
   it("names the pods that a disruption budget currently protects", async () => {
-    const aws = new FakeAws();
-    aws.kubernetes.budgetRefusals.set("web-2", 1_000);
-    const one = underTest(nodeDrain, aws);
+    const one = underTest(nodeDrain);
+    one.kubernetes.budgetRefusals.set("web-2", 1_000);
     assert.match(
-      (await one.plan({ select: { node: "node-2" } })).says,
+      (await one.plan(node2)).says,
       /; right now, nothing would be evicted: its disruption budget protects web-2 in shop$/,
     );
     assert.match(
-      (await one.plan({ select: { names: ["node-1", "node-2"] } })).says,
+      (await one.plan(selecting("node-1", "node-2"))).says,
       /; right now, its disruption budget protects web-2 in shop$/,
     );
   });
 
   it("leaves a pod without a controller in place, unless the drill says otherwise", async () => {
-    const aws = new FakeAws();
-    aws.kubernetes.pod("by-hand", {}, 2);
-    const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: "node-2" } });
+    const one = underTest(nodeDrain);
+    one.kubernetes.pod("by-hand", {}, 2);
+    const plan = await one.plan(node2);
     assert.deepEqual(names(plan), ["node-2", "web-2"]);
     assert.match(plan.says, /; by-hand in shop stays, as nothing would bring it back \(force: true evicts\)$/);
-    const forced = await one.plan({ select: { node: "node-2" }, force: true });
+    const forced = await one.plan({ ...node2, force: true });
     assert.deepEqual(names(forced), ["node-2", "by-hand", "web-2"]);
     assert.match(forced.says, /; nothing replaces by-hand in shop$/);
   });
 
   it("says whose emptyDir volumes are lost, and refuses where the drill forbids that", async () => {
-    const aws = new FakeAws();
-    aws.kubernetes.get("pods", "web-2").spec.volumes = [{ name: "cache", emptyDir: {} }];
-    const one = underTest(nodeDrain, aws);
-    const plan = await one.plan({ select: { node: "node-2" } });
+    const one = underTest(nodeDrain);
+    one.kubernetes.get("pods", "web-2").spec.volumes = [{ name: "cache", emptyDir: {} }];
+    const plan = await one.plan(node2);
     assert.deepEqual(plan.objections, []);
     assert.match(plan.says, /; the emptyDir volumes of web-2 in shop are lost$/);
-    const { objections } = await one.plan({ select: { node: "node-2" }, deleteEmptyDirData: false });
+    const { objections } = await one.plan({ ...node2, deleteEmptyDirData: false });
     assert.deepEqual(objections, [
       "the emptyDir volumes of web-2 in shop would be lost, which deleteEmptyDirData: false forbids",
     ]);
   });
 
   it("doesn't drain a node with nothing to evict, which would prove nothing", async () => {
-    const aws = new FakeAws();
+    const { aws, plan } = underTest(nodeDrain);
     aws.kubernetes.objects.delete("pods shop/web-2");
-    const { plan } = underTest(nodeDrain, aws);
-    await assert.rejects(plan({ select: { node: "node-2" } }), /matches no node with a pod to evict/);
+    await assert.rejects(plan(node2), /matches no node with a pod to evict/);
     const { targets } = await plan({ select: { pick: "all" } });
     assert.ok(!targets.some(({ name }) => name === "node-2"));
   });

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import nodeLoss from "../../../runner/faults/node-loss.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { underTest } from "./fault-under-test.ts";
+import { planned, underTest } from "./fault-under-test.ts";
 
 describe("node-loss", () => {
   it("terminates the instance that spec.providerID names, and takes the pods with it", async () => {
-    const one = underTest(nodeLoss);
-    const plan = await one.plan({ select: { node: "node-5" } });
+    const [one, plan] = await planned(nodeLoss, { select: { node: "node-5" } });
     assert.deepEqual(
       plan.targets.map(({ kind, name, id, node }) => [kind, name, id, node]),
       [

@@ -11,14 +11,6 @@ import {
   ModifyInstanceAttributeCommand,
   RunInstancesCommand,
 } from "@aws-sdk/client-ec2";
-import { connect } from "../../../runner/platform/clients.ts";
-import { realClock } from "../../../runner/core/clock.ts";
-import { environmentSchema } from "../../../runner/environment/environment.ts";
-import type { Fault, InjectContext } from "../../../runner/kinds/fault.ts";
-import { takeInventory } from "../../../runner/platform/discovery.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import type { FaultPlan, UndoRecord } from "../../../runner/core/plan.ts";
-import { seeded } from "../../../runner/core/rng.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import {
   accountId,
@@ -34,6 +26,9 @@ import asgSuspend from "../../../runner/faults/asg-suspend.ts";
 import instanceIsolate from "../../../runner/faults/instance-isolate.ts";
 import volumeDetach from "../../../runner/faults/volume-detach.ts";
 import zonePartition from "../../../runner/faults/zone-partition.ts";
+import { worldOf } from "../platform/worlds.ts";
+import { selecting, type AnyFault } from "./fault-under-test.ts";
+import { injectOn, planOn } from "./real-clients.ts";
 
 const foreverMs = 600_000;
 
@@ -41,6 +36,14 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
   let lab: AwsUnderTest;
   let world: World;
   let instance: string;
+  const launch = async (AvailabilityZone: string): Promise<string> => {
+    const { Instances } = await lab.ec2.send(
+      new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, Placement: { AvailabilityZone } }),
+    );
+    const id = Instances![0]!.InstanceId!;
+    await eventually("the machine to run", () => lab.hypervisor.running.has(id));
+    return id;
+  };
   /** How late states are reported; tags never are. */
   const start = async (statesMs = 0, zone: string = zones[0]): Promise<void> => {
     lab = await startAws({ ipv6: true, lag: { statesMs, tagsMs: foreverMs } });
@@ -50,18 +53,8 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
       endpoint: lab.endpoint,
       credentials: { accessKeyId: "tester", secretAccessKey: "secret" },
     };
-    world = connect(environmentSchema.parse({ name: "x", aws }), {
-      run: "run-1",
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
-    instance = (
-      await lab.ec2.send(
-        new RunInstancesCommand({ ImageId: imageId, MinCount: 1, MaxCount: 1, Placement: { AvailabilityZone: zone } }),
-      )
-    ).Instances![0]!.InstanceId!;
-    await eventually("the machine to run", () => lab.hypervisor.running.has(instance));
+    world = worldOf({ aws });
+    instance = await launch(zone);
     lab.aws.markWhole();
   };
   afterEach(async () => {
@@ -89,40 +82,15 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
     ];
   };
 
-  // Each kind has a spec of its own.
-  // oxlint-disable-next-line typescript/no-explicit-any
-  async function planFor(fault: Fault<any>, { select, ...own }: Record<string, unknown>): Promise<FaultPlan> {
-    return fault.plan(
-      { id: "f", kind: "k", select, ...fault.schema.parse(own) },
-      { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world },
-    );
-  }
-
-  // oxlint-disable-next-line typescript/no-explicit-any
-  async function breakBy(fault: Fault<any>, spec: Record<string, unknown>): Promise<() => Promise<string>> {
+  async function breakBy(fault: AnyFault, spec: Record<string, unknown>): Promise<() => Promise<string>> {
     lab.aws.markWhole();
-    const plan = await planFor(fault, spec);
-    assert.deepEqual(plan.objections, []);
-    let record: UndoRecord = plan.undo!;
-    const context: InjectContext = {
-      kind: "k",
-      world,
-      clock: realClock,
-      run: { id: "run-1", drill: "d" },
-      signal: new AbortController().signal,
-      note: () => {},
-      spare: () => {},
-      strike: (_ids, call) => call(),
-      amend: async (amended) => void (record = amended),
-    };
-    await fault.inject(plan, context);
-    return () => fault.undo!(record, context);
+    return injectOn(world, fault, spec);
   }
 
   it("blocks all egress from an isolated machine, and restores its groups", async () => {
     await start();
     const before = await network();
-    const undo = await breakBy(instanceIsolate, { select: { names: [instance] } });
+    const undo = await breakBy(instanceIsolate, selecting(instance));
     const GroupIds = (await machine()).SecurityGroups!.map(({ GroupId }) => GroupId!);
     const [group] = (await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds }))).SecurityGroups!;
     assert.deepEqual([group!.IpPermissions, group!.IpPermissionsEgress], [[], []]);
@@ -158,16 +126,7 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
 
   it("isolates every interface of a machine, and restores each", async () => {
     await start();
-    const launched = await lab.ec2.send(
-      new RunInstancesCommand({
-        ImageId: imageId,
-        MinCount: 1,
-        MaxCount: 1,
-        Placement: { AvailabilityZone: zones[0] },
-      }),
-    );
-    const other = launched.Instances![0]!.InstanceId!;
-    await eventually("the other machine to run", () => lab.hypervisor.running.has(other));
+    const other = await launch(zones[0]);
     await lab.aws.createBalancer({
       name: "web",
       zones: [zones[0], zones[1]],
@@ -198,7 +157,7 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
           ({ IsDefault, Associations = [] }) => (IsDefault ? [] : Associations.map(({ SubnetId }) => SubnetId)),
         ),
       );
-    const plan = await planFor(zonePartition, { scope: "all", select: { names: [instance], zone: zones[0] } });
+    const plan = await planOn(world, zonePartition, { scope: "all", select: { names: [instance], zone: zones[0] } });
     assert.deepEqual(
       [plan.targets, plan.bystanders!].map((some) => some.map(({ id }) => id)),
       [[instance, other], [other]],
@@ -208,7 +167,7 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
     assert.deepEqual(await cutOff(), new Set([(await machine()).SubnetId, further]));
     await undo();
     assert.deepEqual(await network(), before);
-    undo = await breakBy(instanceIsolate, { select: { names: [instance] } });
+    undo = await breakBy(instanceIsolate, selecting(instance));
     assert.equal(
       new Set(
         (await machine()).NetworkInterfaces!.flatMap(({ Groups = [] }) => Groups.map(({ GroupName }) => GroupName)),
@@ -250,13 +209,13 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
       };
       const before = groups();
       lab.denied.add(right);
-      await assert.rejects(breakBy(fault, { select: { names: ["peer-1"] } }), {
+      await assert.rejects(breakBy(fault, selecting("peer-1")), {
         exitCode: 3,
         message: `refused: its undo needs ${right}${on} for peer-1, which these credentials lack; grant it, see firedrill permissions`,
       });
       assert.deepEqual(groups(), before);
       lab.denied.clear();
-      const undo = await breakBy(fault, { select: { names: ["peer-1"] } });
+      const undo = await breakBy(fault, selecting("peer-1"));
       assert.notDeepEqual(groups(), before);
       await undo();
       assert.deepEqual(groups(), before);
@@ -278,7 +237,7 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
         BlockDeviceMappings: [{ DeviceName: "/dev/xvdf", Ebs: { DeleteOnTermination: true } }],
       }),
     );
-    const undo = await breakBy(volumeDetach, { select: { names: [instance] } });
+    const undo = await breakBy(volumeDetach, selecting(instance));
     await undo();
     assert.deepEqual(
       [(await disk())?.Status, (await disk())?.DeleteOnTermination, (await disk())?.EbsCardIndex],

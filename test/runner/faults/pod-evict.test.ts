@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import podEvict from "../../../runner/faults/pod-evict.ts";
-import { underTest } from "./fault-under-test.ts";
+import { planned, selecting } from "./fault-under-test.ts";
 
 describe("pod-evict", () => {
   it("retries evictions that a disruption budget refuses, and says how often", async () => {
-    const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ["web-2", "web-3"] } });
-    one.aws.kubernetes.budgetRefusals.set("web-3", 4);
+    const [one, plan] = await planned(podEvict, selecting("web-2", "web-3"));
+    one.kubernetes.budgetRefusals.set("web-3", 4);
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["create pods/eviction web-2", "create pods/eviction web-3"]);
     assert.deepEqual(one.spared, []);
@@ -17,10 +16,9 @@ describe("pod-evict", () => {
   });
 
   it("spares a pod whose eviction is refused until the deadline", async () => {
-    const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ["web-2", "web-3"] }, within: "5s" });
+    const [one, plan] = await planned(podEvict, { select: { names: ["web-2", "web-3"] }, within: "5s" });
     assert.equal(plan.waitsMs, 5_000);
-    one.aws.kubernetes.budgetRefusals.set("web-3", 1_000);
+    one.kubernetes.budgetRefusals.set("web-3", 1_000);
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["create pods/eviction web-2"]);
     assert.deepEqual(one.spared, ["uid-pods-web-3"]);
@@ -30,9 +28,8 @@ describe("pod-evict", () => {
   it("stops waiting for a budget when the run is stopping, and never delays an undo", async () => {
     const said: string[] = [];
     const stopping = new AbortController();
-    const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ["web-3"] }, within: "10m" });
-    one.aws.kubernetes.budgetRefusals.set("web-3", 1_000);
+    const [one, plan] = await planned(podEvict, { select: { names: ["web-3"] }, within: "10m" });
+    one.kubernetes.budgetRefusals.set("web-3", 1_000);
     one.clock.schedule(one.clock.now() + 20_000, () => stopping.abort(new Error("interrupted")));
     const fromMs = one.clock.now();
     await one.inject(plan, "run-1", { stopping: stopping.signal, allMarked: () => void said.push("all is marked") });
@@ -42,27 +39,23 @@ describe("pod-evict", () => {
   });
 
   it("checks the uid first, as an eviction that fails on it would use up the budget", async () => {
-    const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ["db-0"] } });
-    one.aws.kubernetes.get("pods", "db-0").metadata.uid = "another";
+    const [one, plan] = await planned(podEvict, selecting("db-0"));
+    one.kubernetes.get("pods", "db-0").metadata.uid = "another";
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, []);
     assert.deepEqual(one.spared, ["uid-pods-db-0"]);
   });
-});
 
-describe("evictions", () => {
-  it("give up at once on a pod with two budgets", async () => {
-    const one = underTest(podEvict);
-    const plan = await one.plan({ select: { names: ["web-2"] } });
-    one.aws.kubernetes.twoBudgets.add("web-2");
+  it("gives up at once on a pod with two budgets", async () => {
+    const [one, plan] = await planned(podEvict, selecting("web-2"));
+    one.kubernetes.twoBudgets.add("web-2");
     assert.match(
-      (await one.plan({ select: { names: ["web-2"] } })).objections[0]!,
+      (await one.plan(selecting("web-2"))).objections[0]!,
       /^web-2 matches more than one disruption budget, so the API will not evict it/,
     );
-    one.aws.kubernetes.reads.length = 0;
+    one.kubernetes.reads.length = 0;
     await one.inject(plan);
-    assert.equal(one.aws.kubernetes.reads.filter((read) => read === "create pods/eviction").length, 1);
+    assert.equal(one.kubernetes.reads.filter((read) => read === "create pods/eviction").length, 1);
     assert.deepEqual(one.spared, ["uid-pods-web-2"]);
     assert.match(
       one.notes[0]!,

@@ -5,7 +5,7 @@ import podKill from "../../../runner/faults/pod-kill.ts";
 import { wayLabels } from "../../../runner/platform/machines/way.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
-import { names, underTest } from "./fault-under-test.ts";
+import { names, planned, selecting, underTest } from "./fault-under-test.ts";
 
 const web = { owner: "deployment/web" };
 
@@ -43,9 +43,9 @@ describe("pod-kill", () => {
       one.plan({ select: { namespace: "shp" } }),
       /^ExpectedError: fault \w+: there is no namespace shp; there are kube-system, shop$/,
     );
-    for (const [key, pod] of one.aws.kubernetes.objects)
+    for (const [key, pod] of one.kubernetes.objects)
       if (key.startsWith("pods shop/")) pod.metadata.deletionTimestamp = "2026-11-23T10:00:00Z";
-    one.aws.kubernetes.objects.get("namespaces /shop").status.phase = "Terminating";
+    one.kubernetes.objects.get("namespaces /shop").status.phase = "Terminating";
     await assert.rejects(
       one.plan({ select: { namespace: "shop" } }),
       /namespace shop is terminating: no pod in it can be hit, and nothing would come back$/,
@@ -53,8 +53,7 @@ describe("pod-kill", () => {
   });
 
   it("deletes by uid with the drill's grace period, and names the controller", async () => {
-    const one = underTest(podKill);
-    const plan = await one.plan({ select: { names: ["web-2"] }, graceSeconds: 0 });
+    const [one, plan] = await planned(podKill, { select: { names: ["web-2"] }, graceSeconds: 0 });
     assert.match(
       plan.says,
       /^delete web-2 in shop with a grace period of 0 s \(not undone: deployment\/web creates a new one\)/,
@@ -64,28 +63,25 @@ describe("pod-kill", () => {
   });
 
   it("spares a pod that was replaced under its name, and one that is gone", async () => {
-    const one = underTest(podKill);
-    const plan = await one.plan({ select: { names: ["web-2", "web-3", "db-0"] } });
-    one.aws.kubernetes.get("pods", "db-0").metadata.uid = "another";
-    one.aws.kubernetes.objects.delete("pods shop/web-3");
+    const [one, plan] = await planned(podKill, selecting("web-2", "web-3", "db-0"));
+    one.kubernetes.get("pods", "db-0").metadata.uid = "another";
+    one.kubernetes.objects.delete("pods shop/web-3");
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["delete pods web-2"]);
     assert.deepEqual(one.spared.sort(), ["uid-pods-db-0", "uid-pods-web-3"]);
   });
 
   it("retries while the API is down, and says so", async () => {
-    const one = underTest(podKill);
-    const plan = await one.plan({ select: { names: ["web-2"] } });
-    one.aws.kubernetes.answers.push(failure(0, ""), failure(504, "Timeout"));
+    const [one, plan] = await planned(podKill, selecting("web-2"));
+    one.kubernetes.answers.push(failure(0, ""), failure(504, "Timeout"));
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ["delete pods web-2"]);
     assert.match(one.notes.join("\n"), /trying again: said 504 Timeout/);
   });
 
   it("doesn't retry a forbidden call", async () => {
-    const one = underTest(podKill);
-    const plan = await one.plan({ select: { names: ["web-2"] } });
-    one.aws.kubernetes.answers.push(failure(403, "Forbidden"));
+    const [one, plan] = await planned(podKill, selecting("web-2"));
+    one.kubernetes.answers.push(failure(403, "Forbidden"));
     await assert.rejects(one.inject(plan), /403/);
   });
 
@@ -94,7 +90,7 @@ describe("pod-kill", () => {
     aws.kubernetes.pod("etcd-node-1", {}, 1, undefined, {
       metadata: { annotations: { "kubernetes.io/config.mirror": "x" } },
     });
-    const { objections } = await underTest(podKill, aws).plan({ select: { names: ["etcd-node-1"] } });
+    const { objections } = await underTest(podKill, aws).plan(selecting("etcd-node-1"));
     assert.match(objections[0]!, /etcd-node-1 is a static pod on node node-1: the API can't stop it; use node-loss/);
   });
 

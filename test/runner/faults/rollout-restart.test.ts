@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
 import rolloutRestart from "../../../runner/faults/rollout-restart.ts";
-import { refuses, underTest } from "./fault-under-test.ts";
+import { planned, refuses, underTest } from "./fault-under-test.ts";
 
 const web = { owner: "deployment/web" };
 
 describe("rollout-restart", () => {
   it("changes the pod template as kubectl does, and counts the pods its strategy takes down at once", async () => {
-    const one = underTest(rolloutRestart);
-    const plan = await one.plan({ select: web });
+    const [one, plan] = await planned(rolloutRestart, { select: web });
     assert.equal(plan.targets[0]!.takes, 1, "25% of 6, rounded down");
     await one.inject(plan);
-    const { annotations } = one.aws.kubernetes.get("deployments", "web").spec.template.metadata;
+    const { annotations } = one.kubernetes.get("deployments", "web").spec.template.metadata;
     assert.equal(annotations["kubectl.kubernetes.io/restartedAt"], "2026-01-02T03:04:05Z");
     assert.equal(annotations["firedrill.dev/restarted-by"], "run-1");
     assert.equal(
@@ -41,7 +40,7 @@ describe("rollout-restart", () => {
     it(`counts ${takes} pods of ${owner} as down at once with ${JSON.stringify(spec)}`, async () => {
       const one = underTest(rolloutRestart);
       const [kind, name] = owner.split("/");
-      Object.assign(one.aws.kubernetes.get(`${kind}s`, name!).spec, spec);
+      Object.assign(one.kubernetes.get(`${kind}s`, name!).spec, spec);
       assert.equal((await one.plan({ select: { owner } })).targets[0]!.takes, takes);
     });
   }

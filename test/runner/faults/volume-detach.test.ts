@@ -1,23 +1,19 @@
 import assert from "node:assert/strict";
 import volumeDetach from "../../../runner/faults/volume-detach.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { injected, underTest } from "./fault-under-test.ts";
+import { injected, planned, selecting, underTest } from "./fault-under-test.ts";
 
-const peer2 = { select: { names: ["peer-2"] } };
+const peer2 = selecting("peer-2");
 
 describe("volume-detach", () => {
   it("objects to a volume that several instances may share", async () => {
     const one = underTest(volumeDetach);
     for (const volume of one.aws.volumes.values()) Object.assign(volume, { isMultiAttach: true });
-    assert.match(
-      (await one.plan({ select: { names: ["peer-1"] } })).objections.join(),
-      /^volume \S+ has Multi-Attach enabled/,
-    );
+    assert.match((await one.plan(selecting("peer-1"))).objections.join(), /^volume \S+ has Multi-Attach enabled/);
   });
 
   it("reattaches a volume that was still detaching, but reported as attached, when the undo began", async () => {
-    const one = underTest(volumeDetach);
-    const plan = await one.plan(peer2);
+    const [one, plan] = await planned(volumeDetach, peer2);
     one.aws.meddle = (what) => (what.startsWith("DetachVolume") ? "ignored" : undefined);
     await one.inject(plan);
     one.clock.schedule(one.clock.now() + 10_000, () =>

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import zonalShift from "../../../runner/faults/zonal-shift.ts";
 import { front } from "./fake-shifts.ts";
-import { injected, underTest } from "./fault-under-test.ts";
+import { injected, planned, selecting, underTest } from "./fault-under-test.ts";
 
 const spec = { select: { names: ["front"], zone: "eu-west-1b" }, for: 60_000 };
 
 describe("zonal-shift", () => {
   it("shifts traffic by zone id, and takes effect once DNS no longer points there", async () => {
-    const one = underTest(zonalShift);
-    const plan = await one.plan(spec);
+    const [one, plan] = await planned(zonalShift, spec);
     assert.equal(
       plan.says,
       "move traffic of load balancer front away from eu-west-1b (StartZonalShift, undone by CancelZonalShift, which can't be tested in advance; it expires after 16 min)",
@@ -33,10 +32,7 @@ describe("zonal-shift", () => {
     one.aws.shifts.isIgnored = true;
     const plan = await one.plan(spec);
     await one.inject(plan);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took }) => took),
-      [false],
-    );
+    assert.deepEqual(await one.took(plan), [false]);
   });
 
   it("objects if shifts aren't allowed, or one is already active", async () => {
@@ -54,7 +50,7 @@ describe("zonal-shift", () => {
 
   it("needs a zone, and lists the load balancers when none has that name", async () => {
     await assert.rejects(
-      underTest(zonalShift).plan({ select: { names: ["front"] } }),
+      underTest(zonalShift).plan(selecting("front")),
       /response f: select\.zone is missing; give the zone to move traffic away from, such as \$zone/,
     );
     await assert.rejects(
@@ -64,8 +60,7 @@ describe("zonal-shift", () => {
   });
 
   it("recognises its own shift when the answer to the start was lost", async () => {
-    const one = underTest(zonalShift);
-    const plan = await one.plan(spec);
+    const [one, plan] = await planned(zonalShift, spec);
     one.aws.fails = { at: 0, when: "after" };
     await assert.rejects(one.inject(plan), /was answered by nobody/);
     // The SDK retries, and AWS reports a conflict.

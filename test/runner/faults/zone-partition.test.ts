@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import zonePartition from "../../../runner/faults/zone-partition.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { injected, names, underTest } from "./fault-under-test.ts";
+import { injected, names, planned, underTest } from "./fault-under-test.ts";
 
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 
@@ -23,15 +23,9 @@ describe("zone-partition", () => {
       [["own-interface", ["pods"]]],
     );
     assert.deepEqual(names(plan), ["peer-4", "peer-5", "peer-6", "own-interface"]);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took }) => took),
-      [false, false, false, false],
-    );
+    assert.deepEqual(await one.took(plan), [false, false, false, false]);
     await one.inject(plan);
-    assert.deepEqual(
-      (await one.observe(plan)).map(({ took }) => took),
-      [true, true, true, true],
-    );
+    assert.deepEqual(await one.took(plan), [true, true, true, true]);
   });
 
   it("names machines in its subnets that EC2 does not list", async () => {
@@ -191,8 +185,7 @@ describe("zone-partition", () => {
   });
 
   it("breaks nothing if the subnet's ACL changed since the plan", async () => {
-    const one = underTest(zonePartition);
-    const plan = await one.plan(zoneB);
+    const [one, plan] = await planned(zonePartition, zoneB);
     one.aws.acls.get("acl-main")!.ties = { "subnet-a": "aclassoc-a", "subnet-c": "aclassoc-c" };
     one.aws.acls.set("acl-theirs", {
       id: "acl-theirs",

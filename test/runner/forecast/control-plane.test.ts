@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { forecastText } from "../../../reports/forecast/text.ts";
-import { type Forecast } from "../../../runner/forecast/report.ts";
-import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
+import type { Forecast, Snapshot } from "../../../runner/forecast/index.ts";
 import { addNameServer, forecastWith } from "./sound-platform.ts";
 
 /** The same platform with some of its nodes as the control plane. */

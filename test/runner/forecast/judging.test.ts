@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
-import { forecast, withAccepted, withProofs } from "../../../runner/forecast/report.ts";
-import { mostImportant, type ProvingRun } from "../../../runner/forecast/claims.ts";
-import { compareForecasts, exitCodeOf } from "../../../runner/forecast/compare.ts";
+import {
+  compareForecasts,
+  exitCodeOf,
+  forecast,
+  mostImportant,
+  withAccepted,
+  withProofs,
+  type ProvingRun,
+} from "../../../runner/forecast/index.ts";
 import { forecastWith, platformWith, soundPlatform } from "./sound-platform.ts";
 
 const sound = forecast(soundPlatform());

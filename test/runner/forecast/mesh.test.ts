@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { forecastText } from "../../../reports/forecast/text.ts";
-import { compareForecasts } from "../../../runner/forecast/compare.ts";
-import { readPlatform } from "../../../runner/forecast/reading/read.ts";
-import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
+import { compareForecasts, forecast, readPlatform, type Forecast } from "../../../runner/forecast/index.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { RawCluster, type RawWorkload } from "./raw-cluster.ts";
 

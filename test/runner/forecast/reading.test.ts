@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
-import { readPlatform } from "../../../runner/forecast/reading/read.ts";
-import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
-import { snapshotSchema } from "../../../runner/forecast/snapshot.ts";
+import { forecast, readPlatform, snapshotSchema, type Forecast } from "../../../runner/forecast/index.ts";
 import { refused } from "../fake-kubernetes-api.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { RawCluster } from "./raw-cluster.ts";

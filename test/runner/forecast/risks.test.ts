@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { forecast } from "../../../runner/forecast/report.ts";
-import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
+import { forecast, type Snapshot } from "../../../runner/forecast/index.ts";
 import { catalogue } from "../../../scenarios/find.ts";
 import { forecastWith, soundPlatform, zones } from "./sound-platform.ts";
 

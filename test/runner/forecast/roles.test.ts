@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { plainStyle } from "../../../reports/format.ts";
 import { forecastText } from "../../../reports/forecast/text.ts";
-import { compareForecasts } from "../../../runner/forecast/compare.ts";
+import { compareForecasts, forecast, type Forecast, type Snapshot } from "../../../runner/forecast/index.ts";
 import { withMachines } from "../../../runner/forecast/reading/endpoints.ts";
-import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
 import type { Instance } from "../../../runner/core/inventory.ts";
-import type { Snapshot } from "../../../runner/forecast/snapshot.ts";
 import { addNameServer, forecastWith, soundPlatform } from "./sound-platform.ts";
 
 const cellOf = (

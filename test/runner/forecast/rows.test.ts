@@ -1,13 +1,9 @@
 import assert from "node:assert/strict";
-import { realClock } from "../../../runner/core/clock.ts";
-import { ExpectedError } from "../../../runner/core/errors.ts";
-import { createMask } from "../../../runner/core/mask.ts";
+import { createMask, ExpectedError, realClock } from "../../../runner/core/index.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { forecastRights, readPlatform } from "../../../runner/forecast/reading/read.ts";
-import { forecast, type Forecast } from "../../../runner/forecast/report.ts";
-import { connect } from "../../../runner/platform/clients.ts";
+import { forecast, forecastRights, readPlatform, type Forecast } from "../../../runner/forecast/index.ts";
+import { connect, type World } from "../../../runner/platform/index.ts";
 import type { KeptTopic, KeptTopics } from "../../../runner/platform/events/event-log.ts";
-import type { World } from "../../../runner/platform/world.ts";
 import { startAws } from "../../lab/aws/aws-under-test.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";

@@ -3,10 +3,8 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import { openJournal } from "../../../runner/journal/journal-file.ts";
-import { parseJournal, readJournal } from "../../../runner/journal/read-journal.ts";
+import { createMask, realClock } from "../../../runner/core/index.ts";
+import { openJournal, parseJournal, readJournal } from "../../../runner/journal/index.ts";
 
 describe("the journal on disk", () => {
   let folder: string;

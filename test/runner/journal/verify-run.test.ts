@@ -4,12 +4,9 @@ import { createHash } from "node:crypto";
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import { openJournal } from "../../../runner/journal/journal-file.ts";
-import { parseJournal } from "../../../runner/journal/read-journal.ts";
+import { createMask, realClock } from "../../../runner/core/index.ts";
+import { openJournal, parseJournal, verifyRun } from "../../../runner/journal/index.ts";
 import { signEnd, signJournal } from "../../../runner/journal/receipts.ts";
-import { verifyRun } from "../../../runner/journal/verify-run.ts";
 import { journalText } from "../../../runner/recovery/watchdog/secret.ts";
 import { JournalBuilder } from "../journal-builder.ts";
 

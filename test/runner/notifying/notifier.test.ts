@@ -2,15 +2,13 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import type { Message } from "../../../runner/notifying/notice.ts";
 import type { Entry, EntryBodies } from "../../../runner/journal/entries.ts";
-import type { PlannedFault } from "../../../runner/core/plan.ts";
-import { judge as factsOf } from "../../../runner/judging/judge.ts";
-import { withNotifications } from "../../../runner/judging/history.ts";
-import { createMask } from "../../../runner/core/mask.ts";
+import { createMask, type PlannedFault } from "../../../runner/core/index.ts";
+import { judge as factsOf, withNotifications } from "../../../runner/judging/index.ts";
 import { noticeWords } from "../../../reports/words/live.ts";
 import { createNotifier } from "../../../runner/notifying/notifier.ts";
 import { notifySchema } from "../../../runner/environment/connection-settings.ts";
 import { judge } from "../../judged.ts";
-import { JournalBuilder, answers } from "../journal-builder.ts";
+import { answers, JournalBuilder } from "../journal-builder.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 const secret = "a-secret-of-the-receivers";

@@ -1,18 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { Target } from "../../../runner/core/shapes.ts";
 import { largestDraw } from "../../../runner/planning/blast-radius.ts";
+import { sampleTarget } from "../sample-platform.ts";
 
 const ids = ["a", "b", "c", "d", "e"];
-const targets = ids.map((id): Target => ({
-  kind: "instance",
-  name: id,
-  id,
-  zone: "",
-  roles: [],
-  group: undefined,
-  etcdMember: undefined,
-}));
+const targets = ids.map((id) => sampleTarget("instance", id));
 
 /** Every set that may be hit, by brute force. */
 function outcomes(draws: readonly { readonly of: readonly string[]; readonly most: number }[]): Set<string>[] {

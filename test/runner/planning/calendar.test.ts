@@ -8,9 +8,14 @@ import { faultOn, machinesOf } from "./sample-plan.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
 const minuteMs = 60_000;
-const office = { days: ["mon", "tue", "wed", "thu", "fri"], from: "09:00", to: "17:00" };
-const night = { days: ["fri"], from: "22:00", to: "04:00" };
+const inOffice = { windows: [{ days: ["mon", "tue", "wed", "thu", "fri"], from: "09:00", to: "17:00" }] };
+const atNight = { windows: [{ days: ["fri"], from: "22:00", to: "04:00" }] };
 const wholeDay = { from: "00:00", to: "24:00" };
+const always = { windows: [wholeDay] };
+const hours = (...spans: string[]) => ({
+  windows: spans.map((span) => ({ from: span.slice(0, 5), to: span.slice(6) })),
+});
+const sale = (from: string, to: string) => ({ blackouts: [{ from, to, why: "sale" }] });
 
 const calendar = (overrides: object): Calendar => sampleEnvironment({ timeZone: "Europe/Berlin", ...overrides });
 /** @param at in UTC */
@@ -21,41 +26,19 @@ describe("the hours in which drills may run", () => {
   // Berlin is UTC+1 in winter and UTC+2 in summer; 2026-11-27 is a Friday.
   const open: [what: string, overrides: object, at: string, takesMinutes?: number][] = [
     ["always, where nothing is said", {}, "2026-11-27T03:00Z", 1_000_000],
-    ["in the middle of the day", { windows: [office] }, "2026-11-27T11:00Z"],
-    ["from the very minute on", { windows: [office] }, "2026-11-27T08:00Z"],
-    ["up to the very minute", { windows: [office] }, "2026-11-27T15:50Z"],
-    ["in summer, by summer time", { windows: [office] }, "2026-07-01T07:00Z"],
-    ["over midnight", { windows: [night] }, "2026-11-27T22:30Z", 180],
-    ["in the morning of a night that began the day before", { windows: [night] }, "2026-11-28T02:00Z"],
-    [
-      "from one window into the next",
-      {
-        windows: [
-          { from: "08:00", to: "12:00" },
-          { from: "12:00", to: "16:00" },
-        ],
-      },
-      "2026-11-27T10:55Z",
-    ],
-    ["from one whole day into the next", { windows: [wholeDay] }, "2026-11-27T22:30Z", 3_000],
-    [
-      "in the hour that comes twice, both times",
-      { windows: [{ from: "02:00", to: "03:00" }] },
-      "2026-10-25T00:00Z",
-      120,
-    ],
-    ["around the hour that is left out", { windows: [{ from: "01:00", to: "04:00" }] }, "2026-03-29T00:00Z", 120],
-    [
-      "on days without blackout",
-      { blackouts: [{ from: "2026-11-28", to: "2026-11-29", why: "sale" }] },
-      "2026-11-27T22:50Z",
-    ],
-    ["after a blackout", { blackouts: [{ from: "2026-11-26", to: "2026-11-26", why: "sale" }] }, "2026-11-26T23:00Z"],
-    [
-      "at the minute at which a blackout ends",
-      { blackouts: [{ from: "2026-11-27T08:00", to: "2026-11-27T12:00", why: "sale" }] },
-      "2026-11-27T11:00Z",
-    ],
+    ["in the middle of the day", inOffice, "2026-11-27T11:00Z"],
+    ["from the very minute on", inOffice, "2026-11-27T08:00Z"],
+    ["up to the very minute", inOffice, "2026-11-27T15:50Z"],
+    ["in summer, by summer time", inOffice, "2026-07-01T07:00Z"],
+    ["over midnight", atNight, "2026-11-27T22:30Z", 180],
+    ["in the morning of a night that began the day before", atNight, "2026-11-28T02:00Z"],
+    ["from one window into the next", hours("08:00-12:00", "12:00-16:00"), "2026-11-27T10:55Z"],
+    ["from one whole day into the next", always, "2026-11-27T22:30Z", 3_000],
+    ["in the hour that comes twice, both times", hours("02:00-03:00"), "2026-10-25T00:00Z", 120],
+    ["around the hour that is left out", hours("01:00-04:00"), "2026-03-29T00:00Z", 120],
+    ["on days without blackout", sale("2026-11-28", "2026-11-29"), "2026-11-27T22:50Z"],
+    ["after a blackout", sale("2026-11-26", "2026-11-26"), "2026-11-26T23:00Z"],
+    ["at the minute at which a blackout ends", sale("2026-11-27T08:00", "2026-11-27T12:00"), "2026-11-27T11:00Z"],
   ];
   for (const [what, overrides, at, takesMinutes] of open) {
     it(`are open ${what}`, () => assert.deepEqual(asked(overrides, at, takesMinutes), []));
@@ -64,51 +47,30 @@ describe("the hours in which drills may run", () => {
   const closed: [what: string, overrides: object, at: string, says: RegExp, takesMinutes?: number][] = [
     [
       "before",
-      { windows: [office] },
+      inOffice,
       "2026-11-27T07:59Z",
       /^it is fri 2026-11-27 08:59 in Europe\/Berlin, but drills may only run mon tue wed thu fri 09:00-17:00; run it then$/,
     ],
-    ["after", { windows: [office] }, "2026-11-27T16:00Z", /^it is fri 2026-11-27 17:00/],
-    ["on another day", { windows: [office] }, "2026-11-28T11:00Z", /^it is sat 2026-11-28 12:00/],
-    [
-      "in summer, when it would be open in winter",
-      { windows: [office] },
-      "2026-07-01T15:30Z",
-      /^it is wed 2026-07-01 17:30/,
-    ],
+    ["after", inOffice, "2026-11-27T16:00Z", /^it is fri 2026-11-27 17:00/],
+    ["on another day", inOffice, "2026-11-28T11:00Z", /^it is sat 2026-11-28 12:00/],
+    ["in summer, when it would be open in winter", inOffice, "2026-07-01T15:30Z", /^it is wed 2026-07-01 17:30/],
     [
       "when the recovery would end after them",
-      { windows: [office] },
+      inOffice,
       "2026-11-27T15:51Z",
       /^this may take until fri 2026-11-27 17:01 in Europe\/Berlin, but the hours in which drills may run \(.* 09:00-17:00\) end fri 2026-11-27 17:00; start it earlier, or shorten recovery\.timeout$/,
     ],
     [
       "when they would close in between",
-      {
-        windows: [
-          { from: "08:00", to: "12:00" },
-          { from: "12:05", to: "16:00" },
-        ],
-      },
+      hours("08:00-12:00", "12:05-16:00"),
       "2026-11-27T10:55Z",
       /end fri 2026-11-27 12:00/,
       60,
     ],
-    ["in the night before the night", { windows: [night] }, "2026-11-27T02:00Z", /drills may only run fri 22:00-04:00/],
-    ["at the end of the night", { windows: [night] }, "2026-11-28T03:00Z", /^it is sat 2026-11-28 04:00/],
-    [
-      "in an hour that is left out",
-      { windows: [{ from: "02:00", to: "03:00" }] },
-      "2026-03-29T01:00Z",
-      /^it is sun 2026-03-29 03:00/,
-    ],
-    [
-      "after the hour that came twice",
-      { windows: [{ from: "02:00", to: "03:00" }] },
-      "2026-10-25T00:00Z",
-      /end sun 2026-10-25 03:00/,
-      121,
-    ],
+    ["in the night before the night", atNight, "2026-11-27T02:00Z", /drills may only run fri 22:00-04:00/],
+    ["at the end of the night", atNight, "2026-11-28T03:00Z", /^it is sat 2026-11-28 04:00/],
+    ["in an hour that is left out", hours("02:00-03:00"), "2026-03-29T01:00Z", /^it is sun 2026-03-29 03:00/],
+    ["after the hour that came twice", hours("02:00-03:00"), "2026-10-25T00:00Z", /end sun 2026-10-25 03:00/, 121],
     [
       "on a day of a blackout",
       { windows: [wholeDay], blackouts: [{ from: "2026-11-27", to: "2026-11-27", why: "sale" }] },
@@ -118,7 +80,7 @@ describe("the hours in which drills may run", () => {
     ],
     [
       "when the recovery would reach a blackout",
-      { blackouts: [{ from: "2026-11-28", to: "2026-11-29", why: "sale" }] },
+      sale("2026-11-28", "2026-11-29"),
       "2026-11-27T22:51Z",
       /^this may take until sat 2026-11-28 00:01 in Europe\/Berlin, into the blackout from 2026-11-28/,
     ],
@@ -131,19 +93,13 @@ describe("the hours in which drills may run", () => {
     ],
     [
       "when the drill may take more than a week",
-      { windows: [wholeDay] },
+      always,
       "2026-11-27T11:00Z",
       /^this may take 8d, but windows and blackouts can only be checked for up to 7d; shorten/,
       8 * 24 * 60,
     ],
-    ["when nobody knows what time it is", { windows: [wholeDay] }, "soon", /could not be worked out/],
-    [
-      "when nobody knows how long it takes",
-      { windows: [wholeDay] },
-      "2026-11-27T11:00Z",
-      /could not be worked out/,
-      Number.NaN,
-    ],
+    ["when nobody knows what time it is", always, "soon", /could not be worked out/],
+    ["when nobody knows how long it takes", always, "2026-11-27T11:00Z", /could not be worked out/, Number.NaN],
   ];
   for (const [what, overrides, at, says, takesMinutes] of closed) {
     it(`are closed ${what}`, () => {
@@ -154,9 +110,9 @@ describe("the hours in which drills may run", () => {
   }
 
   it("are closed if the time is unknown", () => {
-    assert.match(outsideHours(calendar({ windows: [wholeDay] }), undefined).join(), /could not be worked out/);
+    assert.match(outsideHours(calendar(always), undefined).join(), /could not be worked out/);
     assert.match(
-      outsideHours({ ...calendar({ windows: [wholeDay] }), timeZone: undefined }, { wallMs: 0, takesMs: 0 }).join(),
+      outsideHours({ ...calendar(always), timeZone: undefined }, { wallMs: 0, takesMs: 0 }).join(),
       /could not be worked out/,
     );
   });
@@ -167,20 +123,7 @@ describe("the hours in which drills may run", () => {
   });
 
   it("use IANA time zones or an offset", () => {
-    for (const name of [
-      "UTC",
-      "GMT",
-      "Europe/Berlin",
-      "US/Pacific",
-      "Etc/GMT+5",
-      "EST5EDT",
-      "CET",
-      "Japan",
-      "Eire",
-      "PRC",
-      "+05:30",
-      "-08:00",
-    ])
+    for (const name of "UTC GMT Europe/Berlin US/Pacific Etc/GMT+5 EST5EDT CET Japan Eire PRC +05:30 -08:00".split(" "))
       assert.equal(timeZoneSchema.safeParse(name).success, true, name);
   });
 

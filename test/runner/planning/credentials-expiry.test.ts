@@ -1,25 +1,22 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createClusterCertificates } from "../../../lab/kubernetes/certificates.ts";
 import { endOfCredentials } from "../../../runner/planning/doctor.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import { realClock } from "../../../runner/core/clock.ts";
-import { connect } from "../../../runner/platform/clients.ts";
-import { sampleEnvironment } from "../sample-platform.ts";
+import { scratchFolder } from "../scratch.ts";
+import { worldOf } from "../platform/worlds.ts";
+import { writeKubeconfig } from "../platform/kubernetes/server.ts";
 
 const minuteMs = 60_000;
 
 describe("a drill whose credentials may expire before it ends", () => {
-  let folder: string;
+  const folder = scratchFolder();
   let files: { readonly cert: string; readonly key: string };
   let data: object;
   /** When the certificate expires. */
   let endsMs: number;
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-ending-"));
     const { cert, key } = await createClusterCertificates(["127.0.0.1"], Date.now());
     files = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
     await writeFile(files.cert, cert);
@@ -30,30 +27,20 @@ describe("a drill whose credentials may expire before it ends", () => {
     };
     endsMs = new X509Certificate(cert).validToDate.getTime();
   });
-  after(() => rm(folder, { recursive: true }));
 
   /** The messages for a 30-minute drill that starts some minutes before the expiry. */
   async function said(
     part: { readonly user?: object; readonly tls?: object },
     minutesBefore = 10,
   ): Promise<{ readonly refused: string; readonly warned: string }> {
-    const kubeconfig = join(folder, "config");
-    await writeFile(
-      kubeconfig,
-      JSON.stringify({
-        clusters: [{ name: "c", cluster: { server: "https://127.0.0.1:1" } }],
-        users: [{ name: "u", user: part.user ?? {} }],
-        contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
-      }),
-    );
+    const kubeconfig = writeKubeconfig({ server: "https://127.0.0.1:1" }, part.user);
     const etcd = part.tls && { endpoints: ["https://127.0.0.1:1"], clusterId: "1", prefix: "p/", tls: part.tls };
-    const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig, context: "c" }, etcd });
+    const world = worldOf({ kubernetes: { kubeconfig, context: "c" }, etcd });
     const span = { wallMs: endsMs - minutesBefore * minuteMs, takesMs: 30 * minuteMs };
-    const { shortcomings, warnings } = await endOfCredentials(
-      connect(environment, { version: "0", clock: realClock, mask: createMask() }),
-      span,
-      { kubernetes: {} as never, etcd: {} as never },
-    );
+    const { shortcomings, warnings } = await endOfCredentials(world, span, {
+      kubernetes: {} as never,
+      etcd: {} as never,
+    });
     return { refused: shortcomings.join("\n"), warned: warnings.join("\n") };
   }
   const tokenUntil = (exp: unknown): string =>

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createMask } from "../../../runner/core/mask.ts";
+import { createMask, type PlannedFault } from "../../../runner/core/index.ts";
 import { readEnvironment } from "../../../runner/environment/environment-file.ts";
 import {
   drillFingerprint,
@@ -11,10 +10,10 @@ import {
   seedOf,
   type Fingerprinted,
 } from "../../../runner/planning/approval.ts";
-import type { PlannedFault } from "../../../runner/core/plan.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, machinesOf, planOf } from "./sample-plan.ts";
+import { scratchFolder } from "../scratch.ts";
 
 const targets = machinesOf(samplePlatform(), 1, 2);
 const fault = faultOn(targets, { kind: "instance-stop", undo: { ids: ["a", "b"], was: { x: 1, y: 2 } } });
@@ -78,7 +77,7 @@ describe("the hash of a plan", () => {
     ["the drill asks for other limits", { ...base, scenario: sampleScenario({ limits: { quorumLoss: "expected" } }) }],
     ["the drill waits longer", { ...base, scenario: sampleScenario({ recovery: { timeout: 1, stableFor: 1 } }) }],
     ["it is another account", { ...base, identity: { accountId: "999999999999", etcdClusterId: "cafe" } }],
-    ["it is another environment", { ...base, environment: sampleEnvironment({ name: "production" }) }],
+    ["it is another environment", withEnvironment({ name: "production" })],
     ["machines are reached in another way", withEnvironment({ reach: { local: {} } })],
     ["a machine has another address", withEnvironment({ machines: [{ name: "m-1", address: "10.0.0.9" }] })],
     ["a role means others", withEnvironment({ roles: { etcd: { role: "*" } } })],
@@ -92,9 +91,8 @@ describe("the hash of a plan", () => {
     it(`changes when ${name}`, () => assert.notEqual(fingerprint(other), fingerprint(base)));
 
   it("changes with a command and its script, and is the same in every checkout", async () => {
-    const top = mkdtempSync(join(tmpdir(), "firedrill-fingerprint-"));
     const hashes = async (change: object = {}, script = "true"): Promise<string[]> => {
-      const file = join(mkdtempSync(join(top, "checkout-")), "staging.yaml");
+      const file = join(scratchFolder(), "staging.yaml");
       writeFileSync(join(file, "../flip.sh"), script);
       writeFileSync(join(file, "../flipped"), file);
       writeFileSync(
@@ -104,24 +102,20 @@ describe("the hash of a plan", () => {
       const environment = await readEnvironment(file, { variables: {}, mask: createMask() });
       return [fingerprint({ ...base, environment }), drillFingerprint(base.scenario, environment)];
     };
-    try {
-      const usual = await hashes();
-      assert.deepEqual(await hashes(), usual);
-      const others = [
-        hashes({ run: ["./flip.sh", "all"] }),
-        hashes({ inForce: ["true"] }),
-        hashes({ undo: ["true"] }),
-        hashes({ folder: ".." }),
-        hashes({}, "false"),
-      ];
-      for (const other of await Promise.all(others))
-        assert.deepEqual(
-          other.filter((hash) => usual.includes(hash)),
-          [],
-        );
-    } finally {
-      rmSync(top, { recursive: true });
-    }
+    const usual = await hashes();
+    assert.deepEqual(await hashes(), usual);
+    const others = [
+      hashes({ run: ["./flip.sh", "all"] }),
+      hashes({ inForce: ["true"] }),
+      hashes({ undo: ["true"] }),
+      hashes({ folder: ".." }),
+      hashes({}, "false"),
+    ];
+    for (const other of await Promise.all(others))
+      assert.deepEqual(
+        other.filter((hash) => usual.includes(hash)),
+        [],
+      );
   });
 
   it("of one fault shows whether that has changed", () => {

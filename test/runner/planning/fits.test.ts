@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { environmentSchema, type Environment } from "../../../runner/environment/environment.ts";
+import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { Inventory } from "../../../runner/core/inventory.ts";
 import { loadKinds, withDefaults } from "../../../runner/kinds/kinds.ts";
 import { fitsOf } from "../../../runner/planning/fits.ts";
@@ -11,6 +11,7 @@ import { FakeAws } from "../faults/fake-aws.ts";
 import { FakeMachines } from "../faults/fake-machines.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { identity } from "./sample-plan.ts";
+import { sampleAws } from "../sample-platform.ts";
 
 const kinds = await loadKinds();
 const scenarios = await Promise.all(
@@ -20,7 +21,7 @@ const scenarios = await Promise.all(
 );
 
 interface Layout {
-  readonly environment: Environment;
+  readonly file: object;
   readonly inventory: Inventory;
   /** The expected order of those that are named. */
   readonly fitting: readonly string[];
@@ -28,8 +29,9 @@ interface Layout {
 }
 
 const given = { name: "here", roles: { etcd: { role: "*.etcd3" } } };
-const aws = { region: "eu-west-1", accountId: "123456789012" };
+const aws = sampleAws;
 const etcd = { endpoints: ["http://peer-1.example.com:2379"], clusterId: "cafe" };
+const allThree = "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2";
 const fake = (): Inventory => new FakeAws().inventory();
 
 /** Three members on machines that only the environment file lists. */
@@ -74,7 +76,7 @@ function everyThird({ instances, groups, etcd, ...inventory }: Inventory): Inven
 /** Each layout has only what it names. */
 const layouts: Readonly<Record<string, Layout>> = {
   "nine members on AWS in three zones": {
-    environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),
+    file: { ...given, aws, etcd, reach: { ssm: {} } },
     inventory: { ...fake(), kubernetes: undefined },
     fitting: ["etcd-leader-paused", "zone-partition", "etcd-member-loss", "etcd-zone-plus-one", "etcd-quorum-loss"],
     reasons: {
@@ -84,7 +86,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     },
   },
   "three members on AWS in three zones": {
-    environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),
+    file: { ...given, aws, etcd, reach: { ssm: {} } },
     inventory: everyThird(fake()),
     fitting: ["etcd-leader-paused", "etcd-member-isolated", "etcd-leader-loss", "etcd-quorum-loss"],
     reasons: {
@@ -92,7 +94,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     },
   },
   "three members on machines in three zones": {
-    environment: environmentSchema.parse({ ...given, etcd, reach: { ssh: {} } }),
+    file: { ...given, etcd, reach: { ssh: {} } },
     inventory: listed((n) => ({ name: `m${n}`, zone: `rack-${n}` })),
     fitting: [
       "etcd-leader-paused",
@@ -104,7 +106,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     reasons: { "etcd-leader-loss": "no AWS" },
   },
   "an Auto Scaling Group, and nothing that is named a role": {
-    environment: environmentSchema.parse({ name: "here", aws }),
+    file: { name: "here", aws },
     inventory: {
       ...fake(),
       instances: fake().instances.map((instance) => ({ ...instance, roles: [] })),
@@ -117,29 +119,26 @@ const layouts: Readonly<Record<string, Layout>> = {
     reasons: { "etcd-member-loss": "no etcd", "walled-machine-loss": "no access to machines (reach)" },
   },
   "Kubernetes with ordinary Deployments, and no AWS": {
-    environment: environmentSchema.parse({
-      name: "here",
-      kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
-    }),
+    file: { name: "here", kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" } },
     inventory: { ...fake(), instances: [], groups: [], volumes: [], machines: undefined, etcd: undefined },
     fitting: ["daemon-kill-one-node", "pod-kill"],
     reasons: { "node-loss": "no AWS" },
   },
   "three members on one machine": {
-    environment: environmentSchema.parse({ ...given, etcd, reach: { local: {} } }),
+    file: { ...given, etcd, reach: { local: {} } },
     inventory: listed(() => ({ name: "here", zone: "" })),
     fitting: ["etcd-leader-paused", "etcd-leader-slow-disk"],
     reasons: {
-      "etcd-disk-full": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
+      "etcd-disk-full": allThree,
     },
   },
   "three members on one machine that has three names": {
-    environment: environmentSchema.parse({ ...given, etcd, reach: { local: {} } }),
+    file: { ...given, etcd, reach: { local: {} } },
     inventory: listed((n) => ({ name: `m${n}`, zone: `rack-${n}` })),
     fitting: ["etcd-leader-paused", "etcd-leader-slow-disk"],
     reasons: {
-      "etcd-clock-skew": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
-      "etcd-disk-full": "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2",
+      "etcd-clock-skew": allThree,
+      "etcd-disk-full": allThree,
       "etcd-one-way-partition":
         "fault deaf: m1 is the same computer as m2, m3, so traffic between them never reaches a network",
     },
@@ -147,8 +146,9 @@ const layouts: Readonly<Record<string, Layout>> = {
 };
 
 describe("which drills of the catalogue a platform can run", () => {
-  for (const [name, { environment, inventory, fitting, reasons }] of Object.entries(layouts)) {
+  for (const [name, { file, inventory, fitting, reasons }] of Object.entries(layouts)) {
     it(`is found by planning them: ${name}`, async () => {
+      const environment = environmentSchema.parse(file);
       const machines = {
         ...new FakeMachines(
           () => true,

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import type { Cluster, Inventory } from "../../../runner/core/inventory.ts";
-import type { Expectation } from "../../../runner/core/shapes.ts";
+import type { Cluster, Expectation, Inventory } from "../../../runner/core/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { foresee } from "../../../runner/planning/foresee.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
-import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { sampleEnvironment, samplePlatform, samplePod } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, machinesOf, planOf } from "./sample-plan.ts";
 
@@ -22,22 +21,7 @@ const node = (n: number) => ({
   labels: {},
   annotations: {},
 });
-const pod = (n: number) => ({
-  namespace: "bank",
-  name: `pay-${n}`,
-  uid: `pod-${n}`,
-  labels: {},
-  node: `node-${n}`,
-  zone: "",
-  workload: "deployment/pay",
-  phase: "Running",
-  ready: true,
-  terminating: false,
-  mirror: false,
-  hostNetwork: false,
-  containers: ["pay"],
-  address: undefined,
-});
+const pod = (n: number) => samplePod(`pay-${n}`, { namespace: "bank", node: `node-${n}`, workload: "deployment/pay" });
 const kubernetes: Cluster = {
   uid: "c",
   nodes: [node(1), node(2)],

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { ownPlace } from "../../../cli/platform/environment-file.ts";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
-import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { loadKinds, workloadTarget } from "../../../runner/kinds/index.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
-import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import type { OwnPlace } from "../../../runner/platform/clients.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";

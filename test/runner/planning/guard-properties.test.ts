@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
-import type { Inventory } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
-import { nodeTarget, podTarget, workloadTarget } from "../../../runner/kinds/pod-selection.ts";
-import { targetOf } from "../../../runner/kinds/select.ts";
+import type { Inventory, Target } from "../../../runner/core/index.ts";
+import { nodeTarget, podTarget, targetOf, workloadTarget } from "../../../runner/kinds/index.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";

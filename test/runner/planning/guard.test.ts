@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { shortcomings } from "../../../runner/planning/doctor.ts";
 import { changesByProbes, refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
-import type { Group, GroupMember, Inventory } from "../../../runner/core/inventory.ts";
-import type { Plan, PlannedFault } from "../../../runner/core/plan.ts";
+import type { Group, GroupMember, Inventory, Plan, PlannedFault } from "../../../runner/core/index.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, guardInput, identity, machinesOf, planOf } from "./sample-plan.ts";

@@ -1,19 +1,18 @@
 import assert from "node:assert/strict";
 import { mayWe } from "../../../runner/platform/kubernetes/api.ts";
-import { examine, notGranted } from "../../../runner/planning/doctor.ts";
+import { bindingsFor, examine, notGranted, policyFor, rightsOf, rolesFor } from "../../../runner/planning/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
-import { policyFor } from "../../../runner/planning/iam/policy.ts";
-import { rightsOf } from "../../../runner/planning/permissions.ts";
-import { bindingsFor, rolesFor } from "../../../runner/planning/roles.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { drillOf } from "./every-kind.ts";
 
 const kinds = await loadKinds();
 
+const rightsFor = (...faults: object[]) => rightsOf([drillOf(...faults)], kinds);
+
 describe("the permissions that drills need", () => {
   it("are in the selection's namespace where possible, and otherwise cluster-wide", () => {
-    const rights = rightsOf([drillOf({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
+    const rights = rightsFor({ kind: "pod-evict", select: { namespace: "shop" } });
     const roles = rolesFor(rights);
     assert.deepEqual(
       roles.map(({ kind, metadata }) => [kind, metadata.namespace]),
@@ -37,10 +36,7 @@ describe("the permissions that drills need", () => {
   });
 
   it("are cluster-wide, and listed once, if neither drill nor environment names a namespace", () => {
-    const rights = rightsOf(
-      [drillOf({ kind: "pod-kill" }, { kind: "pod-kill", select: { namespace: "shop" } })],
-      kinds,
-    );
+    const rights = rightsFor({ kind: "pod-kill" }, { kind: "pod-kill", select: { namespace: "shop" } });
     assert.deepEqual([...new Set(rights.rbac.map(({ namespace }) => namespace))], [undefined]);
   });
 
@@ -162,9 +158,9 @@ describe("the permissions that drills need", () => {
   });
 
   it("are enough for a sweep", () => {
-    const { iam } = rightsOf([drillOf({ kind: "instance-isolate" })], kinds);
+    const { iam } = rightsFor({ kind: "instance-isolate" });
     assert.ok(iam.includes("ec2:DescribeTags"));
-    const { rbac, iam: none } = rightsOf([drillOf({ kind: "deployment-scale", select: { namespace: "shop" } })], kinds);
+    const { rbac, iam: none } = rightsFor({ kind: "deployment-scale", select: { namespace: "shop" } });
     assert.deepEqual(none, []);
     assert.deepEqual(
       rbac.filter(({ resource }) => resource === "networkpolicies"),
@@ -174,7 +170,7 @@ describe("the permissions that drills need", () => {
 
   it("name the platforms that a drill requires", () => {
     const platformsOf = (...kinds_: string[]): string[] =>
-      [...rightsOf([drillOf(...kinds_.map((kind) => ({ kind })))], kinds).platforms].sort();
+      [...rightsFor(...kinds_.map((kind) => ({ kind }))).platforms].sort();
     assert.deepEqual(platformsOf("etcd-member-kill"), [], "a member may be a machine or a pod");
     assert.deepEqual(platformsOf("asg-launch-failure", "etcd-member-kill"), ["aws"]);
     assert.deepEqual(platformsOf("node-loss"), ["aws", "kubernetes"]);
@@ -182,11 +178,11 @@ describe("the permissions that drills need", () => {
   });
 
   it("include the customer-managed key that a machine with an encrypted volume needs to restart", () => {
-    assert.ok(rightsOf([drillOf({ kind: "instance-stop" })], kinds).iam.includes("kms:CreateGrant"));
+    assert.ok(rightsFor({ kind: "instance-stop" }).iam.includes("kms:CreateGrant"));
   });
 
   it("list the AWS actions, including reads", () => {
-    const { iam } = rightsOf([drillOf({ kind: "node-loss" })], kinds);
+    const { iam } = rightsFor({ kind: "node-loss" });
     assert.deepEqual(iam, [
       "autoscaling:DescribeAutoScalingGroups",
       "autoscaling:DescribeScalingActivities",
@@ -216,7 +212,7 @@ describe("doctor", () => {
     assert.deepEqual(asked, ["delete pods  shop"]);
     const environment = sampleEnvironment({ aws: undefined, kubernetes: { kubeconfig: "/k", context: "c" } });
     const world = { environment, kubernetes: async () => ({ connection }) } as unknown as World;
-    const rights = rightsOf([drillOf({ kind: "pod-evict", select: { namespace: "shop" } })], kinds);
+    const rights = rightsFor({ kind: "pod-evict", select: { namespace: "shop" } });
     const { missing, checked } = await examine(rights, world);
     assert.deepEqual(missing, ["Kubernetes: may not create pods/eviction in namespace shop"]);
     assert.ok(checked > 5);
@@ -288,7 +284,7 @@ describe("doctor", () => {
       mayWe: async (action: string) => (asked.push(action), answers[action]?.() ?? "allowed"),
     };
     const world = { environment: sampleEnvironment(), ec2: async () => ec2 } as unknown as World;
-    const rights = rightsOf([drillOf({ kind: "asg-launch-failure" }, { kind: "instance-terminate" })], kinds);
+    const rights = rightsFor({ kind: "asg-launch-failure" }, { kind: "instance-terminate" });
     assert.deepEqual((await examine(rights, world)).missing, [
       "AWS: may not iam:PassRole on arn:aws:iam::1:role/machine",
     ]);

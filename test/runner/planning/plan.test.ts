@@ -1,26 +1,21 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { loadKinds, type Kinds } from "../../../runner/kinds/kinds.ts";
+import { loadKinds, pickFrom, workloadTarget } from "../../../runner/kinds/index.ts";
 import { makePlan, quorumSum, withZones } from "../../../runner/planning/plan.ts";
-import type { Cluster, Pod, Workload } from "../../../runner/core/inventory.ts";
-import { seeded } from "../../../runner/core/rng.ts";
-import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
-import { pickFrom } from "../../../runner/kinds/select.ts";
+import { seeded, type Cluster, type Workload } from "../../../runner/core/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import type { Pick } from "../../../scenarios/select.ts";
-import { sampleEnvironment, samplePlatform, zones } from "../sample-platform.ts";
+import { sampleEnvironment, samplePlatform, samplePod, zones } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
-describe("plan", () => {
-  let kinds: Kinds;
-  before(async () => {
-    kinds = await loadKinds();
-  });
+const kinds = await loadKinds();
+const terminate = (id: string, select: object, more = {}) => ({ id, kind: "instance-terminate", select, ...more });
 
+describe("plan", () => {
   const zonePlusOne = [
-    { id: "zone", kind: "instance-terminate", at: 0, select: { role: "etcd", zone: { any: "zone" } } },
-    { id: "extra", kind: "instance-terminate", at: 1_000, select: { role: "etcd", notZone: { any: "zone" }, pick: 1 } },
+    terminate("zone", { role: "etcd", zone: { any: "zone" } }, { at: 0 }),
+    terminate("extra", { role: "etcd", notZone: { any: "zone" }, pick: 1 }, { at: 1_000 }),
   ];
 
   function plan(
@@ -38,9 +33,9 @@ describe("plan", () => {
     const inventory = samplePlatform({ instance: (n) => (n === 5 ? { tags: { drills: "allowed" } } : {}) });
     const environment = sampleEnvironment({ optIn: { tags: { drills: "allowed" } } });
     const hit = async (select: object, seed: number): Promise<string[]> =>
-      (
-        await plan([{ id: "one", kind: "instance-terminate", select }], seed, inventory, undefined, environment)
-      ).faults[0]!.targets.map(({ id }) => id);
+      (await plan([terminate("one", select)], seed, inventory, undefined, environment)).faults[0]!.targets.map(
+        ({ id }) => id,
+      );
     for (const seed of [1, 2, 3, 4]) assert.deepEqual(await hit({ pick: 1 }, seed), ["i-5"]);
     assert.equal((await hit({}, 1)).length, 9);
     // The guard refuses it, and says why.
@@ -49,10 +44,7 @@ describe("plan", () => {
 
   it("says when an earlier fault has all of a selection, and how both can hit it", async () => {
     const both = (select: object, more = {}) =>
-      plan([
-        { id: "first", kind: "instance-terminate", select: { names: ["peer-1"] } },
-        { id: "second", kind: "instance-terminate", select, ...more },
-      ]);
+      plan([terminate("first", { names: ["peer-1"] }), terminate("second", select, more)]);
     await assert.rejects(
       both({ names: ["peer-1"] }),
       /fault second: select .* only matches what is already hit by fault first; each fault hits something else unless it has overlaps: true$/,
@@ -82,8 +74,7 @@ describe("plan", () => {
     const platform = samplePlatform();
     const inventory = { ...platform, instances: platform.instances.map((instance) => ({ ...instance, roles: [] })) };
     const lostBy = async (names: readonly string[]): Promise<readonly string[]> =>
-      (await plan([{ id: "some", kind: "instance-terminate", at: 0, select: { names: [...names] } }], 7, inventory))
-        .blastRadius.zonesLost;
+      (await plan([terminate("some", { names: [...names] }, { at: 0 })], 7, inventory)).blastRadius.zonesLost;
     const there = inventory.instances.filter(({ zone }) => zone === zones[0]).map(({ id }) => id);
     assert.deepEqual([await lostBy(there.slice(0, 1)), await lostBy(there)], [[], [zones[0]]]);
   });
@@ -93,22 +84,7 @@ describe("plan", () => {
     const platform = samplePlatform({
       member: (n) => ({ instanceId: undefined, clientUrls: [`http://etcd-${n}.etcd:2379`] }),
     });
-    const pods = numbers.map((n): Pod => ({
-      namespace: "db",
-      name: `etcd-${n}`,
-      uid: `pod-${n}`,
-      labels: {},
-      node: "node-1",
-      zone: "",
-      workload: "statefulset/etcd",
-      phase: "Running",
-      ready: true,
-      terminating: false,
-      mirror: false,
-      hostNetwork: false,
-      containers: ["etcd"],
-      address: undefined,
-    }));
+    const pods = numbers.map((n) => samplePod(`etcd-${n}`, { namespace: "db", workload: "statefulset/etcd" }));
     const inventory = {
       ...platform,
       kubernetes: { uid: "c", nodes: [], pods, workloads: [], namespaces: [] } satisfies Cluster,
@@ -170,13 +146,13 @@ describe("plan", () => {
   });
 
   it("doesn't pick an earlier fault's targets again", async () => {
-    const one = (id: string) => ({ id, kind: "instance-terminate", select: { zone: "eu-west-1a", pick: 1 } });
+    const one = (id: string) => terminate(id, { zone: "eu-west-1a", pick: 1 });
     const { faults } = await plan([one("a"), one("b"), one("c")]);
     assert.equal(new Set(faults.flatMap((fault) => fault.targets.map((target) => target.id))).size, 3);
   });
 
   it("says when a selection matches nothing", async () => {
-    await assert.rejects(plan([{ id: "none", kind: "instance-terminate", select: { zone: "eu-west-1z" } }]), {
+    await assert.rejects(plan([terminate("none", { zone: "eu-west-1z" })]), {
       name: "ExpectedError",
       exitCode: 2,
       message: /fault none: select \{ zone: eu-west-1z \} matches no running EC2 instance/,
@@ -184,21 +160,14 @@ describe("plan", () => {
   });
 
   it("says when too few targets match", async () => {
-    await assert.rejects(
-      plan([{ id: "many", kind: "instance-terminate", select: { zone: "eu-west-1a", pick: 4 } }]),
-      /asks for 4 but matches only 3/,
-    );
+    await assert.rejects(plan([terminate("many", { zone: "eu-west-1a", pick: 4 })]), /asks for 4 but matches only 3/);
   });
 
   it("objects to a kill that would delete the data volume", async () => {
     const inventory = samplePlatform({
       instance: (n) => ({ volumes: [{ id: `vol-${n}`, device: "/dev/xvdf", deleteOnTermination: true }] }),
     });
-    const { faults } = await plan(
-      [{ id: "one", kind: "instance-terminate", select: { names: ["peer-4"] } }],
-      7,
-      inventory,
-    );
+    const { faults } = await plan([terminate("one", { names: ["peer-4"] })], 7, inventory);
     assert.match(
       faults[0]!.objections.join(),
       /peer-4: its data volume vol-4 \(\/dev\/xvdf\) has DeleteOnTermination: true.*modify-instance-attribute/,

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { powersOf, rightsOf } from "../../../runner/planning/permissions.ts";
-import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleAws, sampleEnvironment } from "../sample-platform.ts";
 import { drillOf } from "./every-kind.ts";
 
 const kinds = await loadKinds();
-const aws = { region: "eu-west-1", accountId: "123456789012" };
+
 const kubernetes = { kubeconfig: "kubeconfig", context: "c", namespaces: ["shop"] };
 
 describe("rights that amount to root, or to a role", () => {
@@ -29,12 +29,12 @@ describe("rights that amount to root, or to a role", () => {
       /^patch pods, create pods\/exec in namespace shop can run any code as the service accounts there/,
     ],
     ["asg-launch-failure", {}, /root on new machines.*\niam:PassRole .* only for those under aws\.passRoles/],
-    ["asg-launch-failure", { aws: { ...aws, passRoles: ["peer"] } }, /all permissions of peer$/],
+    ["asg-launch-failure", { aws: { ...sampleAws, passRoles: ["peer"] } }, /all permissions of peer$/],
     ["fis-experiment", {}, /all permissions of the role that the template names$/],
   ];
   for (const [kind, change, says] of told) {
     it(`are told for ${kind} with ${JSON.stringify(change)}`, () => {
-      const environment = sampleEnvironment({ aws, kubernetes, ...change });
+      const environment = sampleEnvironment({ kubernetes, ...change });
       const rights = rightsOf([drillOf({ kind })], kinds, { environment });
       assert.match(powersOf(rights, environment).join("\n"), says);
     });

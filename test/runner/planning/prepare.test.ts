@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import type { Fault } from "../../../runner/kinds/fault.ts";
-import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { loadKinds, type Fault } from "../../../runner/kinds/index.ts";
 import type { ProbeOutlook } from "../../../runner/kinds/probe.ts";
 import { examine, shortcomings, type InstancesFor } from "../../../runner/planning/doctor.ts";
-import { rightsOf } from "../../../runner/planning/permissions.ts";
-import { quorumSum } from "../../../runner/planning/plan.ts";
-import { prepare } from "../../../runner/planning/prepare.ts";
+import { prepare, quorumSum, rightsOf } from "../../../runner/planning/index.ts";
 import { explain } from "../../../runner/platform/aws/sdk.ts";
 import { DryRunIgnored } from "../../../runner/platform/aws/api.ts";
 import { ec2Behind } from "../platform/aws/ec2-behind.ts";

@@ -14,19 +14,12 @@ import {
   StopInstancesCommand,
 } from "@aws-sdk/client-ec2";
 import type { PolicyDocument } from "../../../lab/aws/index.ts";
-import { realClock, type Clock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import type { UndoRecord } from "../../../runner/core/plan.ts";
-import { seeded } from "../../../runner/core/rng.ts";
+import { createMask, realClock, type Clock } from "../../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../../runner/environment/environment.ts";
-import type { InjectContext } from "../../../runner/kinds/fault.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { examine, type Diagnosis } from "../../../runner/planning/doctor.ts";
-import { inPolicies, statementsFor } from "../../../runner/planning/iam/policy.ts";
-import { rightsOf } from "../../../runner/planning/permissions.ts";
-import { connect } from "../../../runner/platform/clients.ts";
-import { takeInventory } from "../../../runner/platform/discovery.ts";
-import type { World } from "../../../runner/platform/world.ts";
+import { inPolicies, rightsOf, statementsFor } from "../../../runner/planning/index.ts";
+import { connect, takeInventory, type World } from "../../../runner/platform/index.ts";
 import {
   accountId,
   eventually,
@@ -37,6 +30,7 @@ import {
   type AwsUnderTest,
 } from "../../lab/aws/aws-under-test.ts";
 import { sampleScenario } from "../sample-scenario.ts";
+import { injectOn } from "../faults/real-clients.ts";
 
 const kinds = await loadKinds();
 /** The faults that need only AWS; the others make the same AWS calls. */
@@ -161,25 +155,8 @@ describe("the printed IAM policy", () => {
   // The lab has no AWS FIS.
   for (const [kind, fault] of ofAws.filter(([, { permissions }]) => !permissions.iam.includes("fis:StartExperiment"))) {
     it(`is enough to break and to put back: ${kind}`, async () => {
-      const plan = await fault.plan(
-        { ...fault.schema.parse({}), ...spec(kind) },
-        { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world },
-      );
-      assert.deepEqual(plan.objections, []);
-      let record: UndoRecord | null = plan.undo;
-      const context: InjectContext = {
-        kind,
-        world,
-        clock: realClock,
-        run: { id: "run-1", drill: "d" },
-        signal: new AbortController().signal,
-        note: () => {},
-        spare: (ids, why) => assert.fail(`${ids.join()}: ${why}`),
-        strike: (_ids, call) => call(),
-        amend: async (amended) => void (record = amended),
-      };
-      await fault.inject(plan, context);
-      if (fault.undo) await fault.undo(record!, context);
+      const undo = await injectOn(world, fault, { select: spec(kind).select });
+      if (fault.undo) await undo();
       const calls = lab.aws.calls().filter(({ principal }) => principal?.endsWith("/drills"));
       assert.ok(calls.length > 3);
       assert.deepEqual(

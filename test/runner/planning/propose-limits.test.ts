@@ -1,20 +1,19 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import type { Inventory } from "../../../runner/core/inventory.ts";
-import { createMask } from "../../../runner/core/mask.ts";
+import { createMask, type Inventory, type Plan } from "../../../runner/core/index.ts";
 import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
 import { limitsInForce, missingBounds, openLimits } from "../../../runner/planning/limits.ts";
 import { boundsFor } from "../../../runner/planning/propose-limits.ts";
-import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { sampleAws, sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, guardInput, identity, machinesOf, planOf } from "./sample-plan.ts";
 import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";
 
 const file = {
   name: "staging",
-  aws: { region: "eu-west-1", accountId: "123456789012" },
+  aws: sampleAws,
   etcd: { endpoints: ["https://peer-1.example.com:2379"], clusterId: "cafe" },
   roles: { etcd: { role: "*.etcd3" } },
 };
@@ -27,16 +26,13 @@ const killing = (inventory: Inventory, ...numbers: number[]) => planOf(faultOn(m
 
 describe("the limits proposed for an environment without any", () => {
   const inventory = samplePlatform();
-  const scenario = sampleScenario();
   const refusals = (environment: Environment, ...numbers: number[]) =>
     refusalsFor(guardInput(inventory, killing(inventory, ...numbers).faults, { environment }));
-  const propose = (...kills: number[][]) =>
-    boundsFor({
-      environment: sampleEnvironment(),
-      inventory,
-      identity,
-      drawn: kills.map((numbers) => ({ scenario, plan: killing(inventory, ...numbers) })),
-    });
+  const bounds = (
+    plans: Plan[],
+    { environment = sampleEnvironment(), on = inventory, scenario = sampleScenario() } = {},
+  ) => boundsFor({ environment, inventory: on, identity, drawn: plans.map((plan) => ({ scenario, plan })) });
+  const propose = (...kills: number[][]) => bounds(kills.map((numbers) => killing(inventory, ...numbers)));
 
   it("can be pasted into its file: the drills still run, and one machine more is refused", async () => {
     const environment = await withProposal(propose([1, 2, 3, 5]));
@@ -63,37 +59,22 @@ describe("the limits proposed for an environment without any", () => {
 
   it("ask for a new tag if the machines have nothing in common", async () => {
     const bare = samplePlatform({ instance: (n) => ({ tags: { Name: `peer-${n}` } }) });
-    const proposal = boundsFor({
-      environment: sampleEnvironment({ roles: {} }),
-      inventory: bare,
-      identity,
-      drawn: [{ scenario, plan: killing(bare, 1) }],
-    });
+    const proposal = bounds([killing(bare, 1)], { environment: sampleEnvironment({ roles: {} }), on: bare });
     assert.match(proposal, /^# .*nothing in common: first add this to everything that may be hit$/m);
     assert.deepEqual((await withProposal(proposal)).optIn, { tags: { chaos: "allowed" } });
   });
 
   it("leave quorum to a drill that means to lose it", async () => {
-    const expected = sampleScenario({ limits: { quorumLoss: "expected" } });
-    const proposal = boundsFor({
-      environment: sampleEnvironment(),
-      inventory,
-      identity,
-      drawn: [{ scenario: expected, plan: killing(inventory, 1, 2, 3, 4, 5) }],
-    });
+    const scenario = sampleScenario({ limits: { quorumLoss: "expected" } });
+    const proposal = bounds([killing(inventory, 1, 2, 3, 4, 5)], { scenario });
     assert.deepEqual((await withProposal(proposal)).limits, { zones: 1, instances: 5, etcdMembersDown: 5 });
   });
 
   it("cover only what is missing", () => {
-    const drawn = [{ scenario, plan: killing(inventory, 1) }];
-    assert.doesNotMatch(
-      boundsFor({ environment: sampleEnvironment({ limits: { zones: 1 } }), inventory, identity, drawn }),
-      /limits/,
-    );
-    assert.doesNotMatch(
-      boundsFor({ environment: sampleEnvironment({ optIn: { tags: { role: "*" } } }), inventory, identity, drawn }),
-      /optIn/,
-    );
+    const having = (part: Record<string, unknown>) =>
+      bounds([killing(inventory, 1)], { environment: sampleEnvironment(part) });
+    assert.doesNotMatch(having({ limits: { zones: 1 } }), /limits/);
+    assert.doesNotMatch(having({ optIn: { tags: { role: "*" } } }), /optIn/);
   });
 });
 

@@ -1,8 +1,5 @@
-import type { Inventory } from "../../../runner/core/inventory.ts";
-import type { Plan, PlannedFault } from "../../../runner/core/plan.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
-import { nodeTarget, podTarget } from "../../../runner/kinds/pod-selection.ts";
-import { targetOf } from "../../../runner/kinds/select.ts";
+import type { Inventory, Plan, PlannedFault, Target } from "../../../runner/core/index.ts";
+import { nodeTarget, podTarget, targetOf } from "../../../runner/kinds/index.ts";
 import type { GuardInput } from "../../../runner/planning/guard.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";

@@ -4,6 +4,7 @@ import { simulate, type Examples } from "../../../runner/planning/iam/checks.ts"
 import type { SimulatedCalls, SimulatedRight } from "../../../runner/platform/aws/iam.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
+import { awsError } from "../faults/fake-errors.ts";
 
 const arn = "arn:aws:autoscaling:eu-west-1:123456789012:autoScalingGroup:1:autoScalingGroupName/peer-1";
 const examples: Examples = {
@@ -14,7 +15,7 @@ const examples: Examples = {
   keysFor: () => [],
 };
 const suspend = "autoscaling:SuspendProcesses";
-const failure = (name: string): Error => Object.assign(new Error(`${name}.`), { name });
+const failure = (name: string): Error => awsError(name, `${name}.`);
 
 /** Simulates one action as this caller, against an IAM with these answers. */
 async function ask({

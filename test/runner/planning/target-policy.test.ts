@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
-import type { Inventory } from "../../../runner/core/inventory.ts";
+import { createMask, type Inventory, type PlannedFault } from "../../../runner/core/index.ts";
 import { asksForPods, targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import type { PlannedFault } from "../../../runner/core/plan.ts";
 import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
-import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleAws, sampleEnvironment } from "../sample-platform.ts";
 import { faultOn, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";
 
 /**
@@ -220,7 +218,7 @@ describe("an environment's target policy", () => {
       "a machine, and what replaces it",
       machines(3),
       {
-        aws: { region: "eu-west-1", accountId: "123456789012", profile: "x's" },
+        aws: { ...sampleAws, profile: "x's" },
         optIn: { tags: { chaos: "yes, please" } },
       },
       String.raw`aws autoscaling create-or-update-tags --tags 'ResourceId=peer-3,ResourceType=auto-scaling-group,Key=chaos,Value="yes, please",PropagateAtLaunch=true' --region eu-west-1 --profile 'x'\''s' && aws ec2 create-tags --resources i-3 --tags 'Key=chaos,Value="yes, please"' --region eu-west-1 --profile 'x'\''s'`,

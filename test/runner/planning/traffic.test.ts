@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { loadKinds } from "../../../runner/kinds/kinds.ts";
-import type { TrafficDemand } from "../../../runner/kinds/probe.ts";
+import { loadKinds, type TrafficDemand } from "../../../runner/kinds/index.ts";
 import { demandsOf, etcdDemandsOf, etcdRateRefusal, trafficRefusals } from "../../../runner/planning/traffic.ts";
 import { vantageWarnings } from "../../../runner/planning/foresee.ts";
 import { loadScenario } from "../../../scenarios/load.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { Inventory } from "../../../runner/core/inventory.ts";
+import { seeded, type Inventory } from "../../../runner/core/index.ts";
 import networkCut from "../../../runner/faults/network-cut.ts";
 import podKill from "../../../runner/faults/pod-kill.ts";
 import processPause from "../../../runner/faults/process-pause.ts";
 import { whatIsThere } from "../../../runner/kinds/select.ts";
-import { seeded } from "../../../runner/core/rng.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
+import type { AnyFault } from "../faults/fault-under-test.ts";
 
 /** A self-managed etcd, on hosts that no API lists. */
 function plainHosts(listed: readonly string[]): Inventory {
@@ -25,9 +25,7 @@ function plainHosts(listed: readonly string[]): Inventory {
 }
 
 describe("a plan that finds nothing", () => {
-  // Each kind has a spec of its own.
-  // oxlint-disable-next-line typescript/no-explicit-any
-  const refused = async (fault: any, spec: object, inventory: Inventory): Promise<string> => {
+  const refused = async (fault: AnyFault, spec: object, inventory: Inventory): Promise<string> => {
     const plan = (): Promise<unknown> =>
       fault.plan(
         { id: "f", kind: "k", ...fault.schema.parse({}), ...spec },

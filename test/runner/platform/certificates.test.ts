@@ -1,40 +1,32 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { createServer as createHttpsServer } from "node:https";
-import type { AddressInfo, Server } from "node:net";
-import { tmpdir } from "node:os";
+import type { Server } from "node:net";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
 import { createClusterCertificates } from "../../../lab/kubernetes/certificates.ts";
 import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { connectDns } from "../../../runner/platform/network.ts";
 import { etcdCertificates } from "../../../runner/platform/etcd/certificates.ts";
-import { openKubernetes } from "../../../runner/platform/kubernetes/connection.ts";
 import { writeCertificates } from "../../e2e/certificates.ts";
+import { scratchFolder } from "../scratch.ts";
+import { listen, stop } from "../loopback.ts";
+import { connectTo, writeKubeconfig } from "./kubernetes/server.ts";
 
 const dayMs = 86_400_000;
 const daysLeft = (until: string): number => Math.round((Date.parse(until) - Date.now()) / dayMs);
 
 describe("the certificates of connections", () => {
-  let folder: string;
+  const folder = scratchFolder();
   const servers: Server[] = [];
-  before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-seen-"));
-    // Valid for a day.
-    await writeCertificates(folder, ["127.0.0.1"]);
-  });
-  after(async () => {
-    await Promise.all(servers.map((server) => once(server.close(), "close")));
-    await rm(folder, { recursive: true });
-  });
+  // Valid for a day.
+  before(() => writeCertificates(folder, ["127.0.0.1"]));
+  after(() => Promise.all(servers.map(stop)));
 
-  async function listening(server: Server): Promise<number> {
+  function listening(server: Server): Promise<number> {
     servers.push(server);
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    return (server.address() as AddressInfo).port;
+    return listen(server);
   }
 
   it("include the API server's and the kubeconfig's, even if expired, and are read without sending a token", async () => {
@@ -46,24 +38,13 @@ describe("the certificates of connections", () => {
         response.end("{}");
       }),
     );
-    const kubeconfig = join(folder, "config");
+
     const seenBy = async (user: object) => {
       const cluster = {
         server: `https://127.0.0.1:${port}`,
         "certificate-authority-data": Buffer.from(ca).toString("base64"),
       };
-      await writeFile(
-        kubeconfig,
-        JSON.stringify({
-          clusters: [{ name: "c", cluster }],
-          users: [{ name: "u", user }],
-          contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
-        }),
-      );
-      const connection = await openKubernetes(
-        { kubeconfig, context: "c" },
-        { userAgent: "firedrill/test", clock: realClock, mask: createMask(), changed: () => {} },
-      );
+      const connection = await connectTo(writeKubeconfig(cluster, user), "c");
       try {
         return (await connection.certificates()).map(({ of, at, until }) => [of, at, daysLeft(until)]);
       } finally {

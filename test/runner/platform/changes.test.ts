@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { createMask } from "../../../runner/core/mask.ts";
-import { openJournal, recordChanges } from "../../../runner/journal/journal-file.ts";
-import { parseJournal } from "../../../runner/journal/read-journal.ts";
+import { openJournal, parseJournal, recordChanges } from "../../../runner/journal/index.ts";
 import { actFor, changeFeed, done, presentAct, type Change } from "../../../runner/platform/changes.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { judge } from "../../judged.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import { sampleScenario } from "../sample-scenario.ts";
 import { simulatedClock } from "../simulated-clock.ts";
+import { runStarted } from "../journal-builder.ts";
 
 const change = (about: Partial<Change>): Change => ({
   service: "ec2",
@@ -44,26 +43,16 @@ describe("calls that change something", () => {
     const world = { environment, onChange: listen } as World;
     const written: string[] = [];
     tell(change({ requestId: "early", sentMs: clock.now(), act: { fault: "kill", during: "plan" } }));
-    await clock.until(clock.sleep(1_000));
+    await clock.advance(1_000);
     const openSink = async () => ({
       write: async (text: string) => void written.push(text),
       sync: async () => {},
       close: async () => {},
     });
     const journal = await openJournal({ folder: tmpdir(), clock, mask: createMask(), openSink });
-    journal.append("run.started", {
-      version: 1,
-      run: "run-1",
-      firedrill: "0",
-      node: "0",
-      command: "firedrill run drill",
-      seed: 1,
-      scenario: sampleScenario(),
-      source: "drill",
-      environment,
-    });
+    journal.append("run.started", runStarted());
     recordChanges(world, journal);
-    await clock.until(clock.sleep(500));
+    await clock.advance(500);
     tell(
       change({
         requestId: null,

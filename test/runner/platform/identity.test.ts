@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { realClock } from "../../../runner/core/clock.ts";
-import type { Group } from "../../../runner/core/inventory.ts";
+import { realClock, type Group } from "../../../runner/core/index.ts";
 import {
   askAws,
   awsRefusals,
@@ -101,8 +100,7 @@ describe("the identity of AWS", () => {
 });
 
 describe("what identifies a platform", () => {
-  it("is its owner, or for a lab, which is recreated each time, its layout", async function () {
-    this.timeout(30_000);
+  it("is its owner, or for a lab, which is recreated each time, its layout", async () => {
     const server = await startKubernetesServer((asked) => ({
       status: asked.path === "/version" ? 200 : 404,
       body: { gitVersion: "v1.34.1", gitCommit: "93248f9ae092f571eb870b7664c534bfc7d00f03" },

@@ -1,20 +1,18 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { writeFileSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { createServer as createPlainServer, type Server } from "node:http";
 import { createSecureServer } from "node:http2";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { stringify } from "yaml";
 import { writeCertificates } from "../../e2e/certificates.ts";
 import { worldOf } from "./worlds.ts";
+import { scratchFolder } from "../scratch.ts";
+import { listen, stop } from "../loopback.ts";
+import { writeKubeconfig } from "./kubernetes/server.ts";
 
 const time = "\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d UTC";
 
 describe("a TLS failure says why, and when a certificate expired", () => {
-  let folder: string;
+  const folder = scratchFolder();
   const servers: Server[] = [];
   const certificates: [
     name: string,
@@ -27,16 +25,12 @@ describe("a TLS failure says why, and when a certificate expired", () => {
     ["authority", ["127.0.0.1"], { ca: [-9, -2] }],
   ];
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-tls-"));
     for (const [name, ...how] of certificates) {
       await mkdir(join(folder, name));
       await writeCertificates(join(folder, name), ...how);
     }
   });
-  after(async () => {
-    await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))));
-    await rm(folder, { recursive: true });
-  });
+  after(() => Promise.all(servers.map(stop)));
 
   const serve = async (name: string): Promise<string> => {
     const files =
@@ -47,8 +41,7 @@ describe("a TLS failure says why, and when a certificate expired", () => {
       ? (createSecureServer({ cert: files[0]!, key: files[1]!, allowHTTP1: true }) as unknown as Server)
       : createPlainServer();
     servers.push(server);
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return `127.0.0.1:${await listen(server)}`;
   };
 
   const cases: [what: string, server: string, ca: string, says: string][] = [
@@ -82,12 +75,10 @@ describe("a TLS failure says why, and when a certificate expired", () => {
   for (const [what, server, ca, says] of cases) {
     it(what, async () => {
       const address = await serve(server);
-      const kubeconfig = join(folder, "config");
-      const cluster = { server: `https://${address}`, "certificate-authority": join(folder, ca, "ca.pem") };
-      writeFileSync(
-        kubeconfig,
-        stringify({ clusters: [{ name: "c", cluster }], contexts: [{ name: "c", context: { cluster: "c" } }] }),
-      );
+      const kubeconfig = writeKubeconfig({
+        server: `https://${address}`,
+        "certificate-authority": join(folder, ca, "ca.pem"),
+      });
       const world = worldOf({
         etcd: { endpoints: [`https://${address}`], clusterId: "cafe", tls: { ca: join(folder, ca, "ca.pem") } },
         kubernetes: { kubeconfig, context: "c" },

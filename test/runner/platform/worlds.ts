@@ -1,8 +1,8 @@
-import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
+import { createMask, realClock } from "../../../runner/core/index.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { connect, type ConnectOptions } from "../../../runner/platform/clients.ts";
 import type { World } from "../../../runner/platform/world.ts";
+import { sampleAws } from "../sample-platform.ts";
 
 /** The real clients, for an environment file with these sections. */
 export function worldOf(sections: object, options: Partial<ConnectOptions> = {}): World {
@@ -13,5 +13,5 @@ export function worldOf(sections: object, options: Partial<ConnectOptions> = {})
 /** The same with all of AWS at that address. */
 export function worldAt(endpoint: string, options?: Partial<ConnectOptions>): World {
   const credentials = { accessKeyId: "id", secretAccessKey: "a-secret-key" };
-  return worldOf({ aws: { region: "eu-west-1", accountId: "123456789012", endpoint, credentials } }, options);
+  return worldOf({ aws: { ...sampleAws, endpoint, credentials } }, options);
 }

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
-import { ExpectedError } from "../../../runner/core/errors.ts";
-import type { Group, GroupMember, Instance } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
+import { ExpectedError, type Group, type GroupMember, type Instance, type Target } from "../../../runner/core/index.ts";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { simulatedClock } from "../simulated-clock.ts";

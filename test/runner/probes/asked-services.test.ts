@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { noteSilence } from "../../../runner/execution/ask-pods.ts";
-import type { HitTarget } from "../../../runner/kinds/index.ts";
-import type { Probe } from "../../../runner/kinds/probe.ts";
+import type { HitTarget, Probe } from "../../../runner/kinds/index.ts";
 import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import endpoints from "../../../runner/probes/endpoints.ts";
 import nodesReady from "../../../runner/probes/nodes-ready.ts";
@@ -13,11 +12,15 @@ import {
   httpCheck,
   openOnCluster,
   podTarget,
+  put,
   rawDeployment,
   rawLease,
   sampleClusterApi,
   type Listening,
+  type OnCluster,
 } from "./sample-cluster.ts";
+import { walks, type Step } from "./sample-fleet.ts";
+import type { Target } from "../../../runner/core/shapes.ts";
 
 const select = { namespace: "shop" };
 const ofPods: Readonly<Record<string, [probe: Probe<never>, spec: Record<string, unknown>]>> = {
@@ -28,16 +31,22 @@ const ofPods: Readonly<Record<string, [probe: Probe<never>, spec: Record<string,
 const frozen = (more = {}) => podTarget("web-1", { survives: true, silenced: true, ...more });
 
 /** Renews the leases of these nodes every ten seconds, for a while. */
-async function live(
-  { api, clock }: Pick<Awaited<ReturnType<typeof openOnCluster>>, "api" | "clock">,
-  seconds: number,
-  nodes = [1, 2, 3],
-): Promise<void> {
+async function live({ api, clock }: OnCluster, seconds: number, nodes = [1, 2, 3]): Promise<void> {
   for (let second = 0; second < seconds; second += 1) {
     if (second % 10 === 0) for (const node of nodes) api.put("leases", rawLease(`node-${node}`));
     await clock.advance(1_000);
   }
 }
+
+const pass =
+  (seconds: number, nodes?: number[]): Step<OnCluster> =>
+  (on) =>
+    live(on, seconds, nodes);
+const freeze =
+  (target: Target): Step<OnCluster> =>
+  ({ context, clock }) =>
+    context.hits.push({ ...target, sentMs: clock.now() });
+const allAnswer = () => ({ listening: { silent: new Set<string>() } });
 
 it("a checked pod that stops answering is recorded once", async () => {
   const listening: Listening = { silent: new Set() };
@@ -112,36 +121,33 @@ for (const [name, [probe, spec]] of Object.entries(ofPods)) {
       await on.close();
     });
 
-    it("accepts a connection as proof only after a restart, as the kernel also accepts for a frozen container", async () => {
-      const pod = (more = {}) => rawPod("web-1", { check: { tcpSocket: { port: 8080 } }, ...more });
-      const on = await openOnCluster(probe, spec, {
-        listening: { silent: new Set() },
-        before: (api) => void api.put("pods", pod()),
-      });
-      assert.equal((await on.ask()).value, "good");
-      on.context.hits.push({ ...frozen(), sentMs: on.clock.now() });
-      await live(on, 5);
-      assert.equal((await on.ask()).value, "bad");
-      on.api.put("pods", pod({ ready: false, restarts: 1 }));
-      await live(on, 2);
-      assert.equal((await on.ask()).value, "bad");
-      on.api.put("pods", pod({ restarts: 1 }));
-      await live(on, 2);
-      assert.equal((await on.ask()).value, "good");
-      await on.close();
+    const tcpPod = (more = {}) => rawPod("web-1", { check: { tcpSocket: { port: 8080 } }, ...more });
+    walks(() => openOnCluster(probe, spec, { ...allAnswer(), before: (api) => api.put("pods", tcpPod()) }), {
+      "accepts a connection as proof only after a restart, as the kernel also accepts for a frozen container": [
+        "good",
+        freeze(frozen()),
+        pass(5),
+        "bad",
+        put("pods", tcpPod({ ready: false, restarts: 1 })),
+        pass(2),
+        "bad",
+        put("pods", tcpPod({ restarts: 1 })),
+        pass(2),
+        "good",
+      ],
     });
 
-    it("is unknown for unchecked pods whose node has gone silent", async () => {
-      const before = (api: Parameters<typeof live>[0]["api"]): void =>
-        [1, 2, 3].forEach((index) => api.put("pods", rawPod(`web-${index}`, { node: `node-${index}` })));
-      const on = await openOnCluster(probe, spec, { listening: { silent: new Set() }, before });
-      await live(on, 30);
-      assert.equal((await on.ask()).value, "good");
-      await live(on, 20, [1, 3]);
-      assert.equal((await on.ask()).value, "unknown");
-      await live(on, 1);
-      assert.equal((await on.ask()).value, "good");
-      await on.close();
+    const before = (api: OnCluster["api"]) =>
+      [1, 2, 3].forEach((n) => api.put("pods", rawPod(`web-${n}`, { node: `node-${n}` })));
+    walks(() => openOnCluster(probe, spec, { ...allAnswer(), before }), {
+      "is unknown for unchecked pods whose node has gone silent": [
+        pass(30),
+        "good",
+        pass(20, [1, 3]),
+        "unknown",
+        pass(1),
+        "good",
+      ],
     });
   });
 }
@@ -184,30 +190,23 @@ for (const name of ["workload-available", "pods-ready"]) {
 }
 
 describe("nodes-ready, with node leases", () => {
-  it("is unknown for a late node, and counts a cut-off one once it renews again", async () => {
-    const on = await openOnCluster(nodesReady, {}, { listening: { silent: new Set() } });
-    await live(on, 20);
-    assert.equal((await on.ask()).value, "good");
-    await live(on, 20, [1, 2]);
-    assert.equal((await on.ask()).value, "unknown");
-    await live(on, 1);
-    assert.equal((await on.ask()).value, "good");
-    on.context.hits.push({
-      ...podTarget("node-3", { kind: "node", id: "uid-node-3", survives: true, silenced: true }),
-      sentMs: on.clock.now(),
-    });
-    assert.equal((await on.ask()).why, "2 of 3 ready");
-    await live(on, 5, []);
-    on.context.hits[0] = { ...on.context.hits[0]!, restoredMs: on.clock.now() };
-    assert.equal((await on.ask()).value, "unknown");
-    await live(on, 1);
-    assert.equal((await on.ask()).value, "good");
-    await on.close();
+  walks(() => openOnCluster(nodesReady, {}, allAnswer()), {
+    "is unknown for a late node": [pass(20), "good", pass(20, [1, 2]), "unknown", pass(1), "good"],
+    "counts a cut-off node once it renews its lease again": [
+      pass(1),
+      freeze(podTarget("node-3", { kind: "node", survives: true, silenced: true })),
+      "2 of 3 ready",
+      pass(5, []),
+      ({ context, clock }) => (context.hits[0] = { ...context.hits[0]!, restoredMs: clock.now() }),
+      "unknown",
+      pass(1),
+      "good",
+    ],
   });
 });
 
 it("a readiness probe with a named port uses that port", async () => {
-  const on = await openOnCluster(podsReady, { select }, { listening: { silent: new Set() } });
+  const on = await openOnCluster(podsReady, { select }, allAnswer());
   assert.deepEqual(on.asked![0]!.workloads[0]!.question, {
     port: httpCheck.httpGet.port,
     http: { isTls: false, path: "/health" },

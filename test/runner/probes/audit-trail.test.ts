@@ -1,25 +1,20 @@
 import assert from "node:assert/strict";
-import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { done, type Change } from "../../../runner/platform/changes.ts";
+import { done, type Change, type World } from "../../../runner/platform/index.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import auditTrail from "../../../runner/probes/audit-trail.ts";
 import type { OpenProbe } from "../../../runner/kinds/probe.ts";
-import type { World } from "../../../runner/platform/world.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { sampleContext } from "./sample-fleet.ts";
+import { check, sampleContext } from "./sample-fleet.ts";
+import { scratchFolder } from "../scratch.ts";
+import { sampleAws } from "../sample-platform.ts";
 
 const patienceMs = 60_000;
-const aws = { region: "eu-west-1", accountId: "123456789012" };
-const signal = new AbortController().signal;
+const aws = sampleAws;
 
 describe("audit-trail", () => {
-  let folder: string;
-  beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "firedrill-audit-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
-
   const call = (about: Partial<Change>, nowMs: number): Change => ({
     service: "ec2",
     action: "StopInstances",
@@ -65,7 +60,7 @@ describe("audit-trail", () => {
       asked,
       make,
       fail: (error: Error | undefined) => (failure = error),
-      ask: () => probe.streams[0]!.ask(signal),
+      ask: () => check(probe.streams[0]!),
     };
   }
 
@@ -102,9 +97,9 @@ describe("audit-trail", () => {
     it("is bad once the wait is over, and names the call", async () => {
       const { ask, make, clock } = await setUp({ aws });
       make();
-      await clock.until(clock.sleep(patienceMs));
+      await clock.advance(patienceMs);
       assert.equal((await ask()).value, "unknown");
-      await clock.until(clock.sleep(1));
+      await clock.advance(1);
       assert.deepEqual(await ask(), {
         value: "bad",
         why: "not in CloudTrail after 1m: ec2:StopInstances of i-1 (request r-1)",
@@ -114,16 +109,16 @@ describe("audit-trail", () => {
     it("waits for CloudTrail's usual delay by default", async () => {
       const { ask, make, clock } = await setUp({ aws }, null);
       make();
-      await clock.until(clock.sleep(14 * 60_000));
+      await clock.advance(14 * 60_000);
       assert.equal((await ask()).value, "unknown");
-      await clock.until(clock.sleep(2 * 60_000));
+      await clock.advance(2 * 60_000);
       assert.equal((await ask()).value, "bad");
     });
 
     it("stays unknown while CloudTrail is unreachable", async () => {
       const { ask, make, clock, fail } = await setUp({ aws });
       make();
-      await clock.until(clock.sleep(2 * patienceMs));
+      await clock.advance(2 * patienceMs);
       fail(new Error("AccessDenied"));
       assert.deepEqual(await ask(), { value: "unknown", why: "CloudTrail: AccessDenied" });
     });
@@ -135,7 +130,7 @@ describe("audit-trail", () => {
       make({ act: undefined });
       make({ act: { fault: "f", during: "plan" } });
       make({ service: "kubernetes", requestId: "k-1" });
-      await clock.until(clock.sleep(2 * patienceMs));
+      await clock.advance(2 * patienceMs);
       assert.deepEqual(await ask(), { value: "good" });
     });
   });
@@ -154,6 +149,7 @@ describe("audit-trail", () => {
     });
 
     it("is found in a folder of several servers' logs, despite partial lines and rotation", async () => {
+      const folder = scratchFolder();
       const [one, two] = [join(folder, "master-1.log"), join(folder, "master-2.log")];
       writeFileSync(one, line("old"));
       const { ask, make } = await setUp(kubernetes(folder));
@@ -168,12 +164,12 @@ describe("audit-trail", () => {
     });
 
     it("is bad when the event names another run", async () => {
-      const file = join(folder, "audit.log");
+      const file = join(scratchFolder(), "audit.log");
       writeFileSync(file, "");
       const { ask, make, clock } = await setUp(kubernetes(file));
       make(pod("k-1"));
       appendFileSync(file, line("k-1", "firedrill/1 run/run-2"));
-      await clock.until(clock.sleep(patienceMs + 1));
+      await clock.advance(patienceMs + 1);
       assert.deepEqual(await ask(), {
         value: "bad",
         why: "not in the Kubernetes audit log after 1m: delete pods of shop/web-1 (request k-1)",
@@ -189,7 +185,7 @@ describe("audit-trail", () => {
 
     it("refuses to open on a missing log", async () => {
       await assert.rejects(
-        setUp(kubernetes(join(folder, "nosuch.log"))),
+        setUp(kubernetes(join(scratchFolder(), "nosuch.log"))),
         (error) => error instanceof ExpectedError && /kubernetes\.auditLog can't be read: ENOENT/.test(error.message),
       );
     });

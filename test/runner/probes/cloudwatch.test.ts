@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import cloudwatch from "../../../runner/probes/cloudwatch.ts";
 import { minuteMs, monitoredBy, type Reply } from "./sample-monitoring.ts";
+import { sampleAws } from "../sample-platform.ts";
 
 describe("probe cloudwatch", () => {
   let alarms: Record<string, { children?: string[]; [member: string]: unknown }>;
@@ -18,8 +19,7 @@ describe("probe cloudwatch", () => {
     cloudwatch,
     (endpoint) => ({
       aws: {
-        region: "eu-west-1",
-        accountId: "123456789012",
+        ...sampleAws,
         endpoint,
         credentials: { accessKeyId: "id", secretAccessKey: "secret-key" },
       },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { World } from "../../../runner/platform/world.ts";
 import consumerLag from "../../../runner/probes/consumer-lag.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { sampleContext } from "./sample-fleet.ts";
+import { check, sampleContext } from "./sample-fleet.ts";
 
 describe("probe consumer-lag", () => {
   it("is bad while a group's lag is over the limit, with one stream per group", async () => {
@@ -18,7 +18,7 @@ describe("probe consumer-lag", () => {
       ...consumerLag.schema.parse({ topic: "payments.made", groups: ["ledger", "feed"] }),
     } as never;
     const { streams } = await consumerLag.open(spec, { ...sampleContext(clock, {}), world });
-    const ask = (): Promise<unknown> => Promise.all(streams.map((stream) => stream.ask(new AbortController().signal)));
+    const ask = (): Promise<unknown> => Promise.all(streams.map((stream) => check(stream)));
     assert.deepEqual(
       streams.map(({ name, indirect }) => [name, indirect]),
       [

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../../runner/consistency/read-history.ts";
@@ -10,26 +9,22 @@ import etcdConsistency from "../../../runner/probes/etcd-consistency.ts";
 import { SampleEtcd } from "./sample-etcd.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext } from "./sample-fleet.ts";
+import { scratchFolder } from "../scratch.ts";
 
 describe("etcd-consistency", () => {
-  let folder: string;
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
-
   const spec = { kind: "etcd-consistency", clients: 4, keys: 3, rate: 40 };
 
   async function setUp() {
+    const folder = scratchFolder();
     const clock = simulatedClock();
     const etcd = new SampleEtcd(3, clock);
     const context = sampleContext(clock, { fleet: etcd.fleet, timeoutMs: 1000, folder });
     const probe = await clock.until(etcdConsistency.open(spec, context));
-    return { clock, etcd, context, probe };
+    return { clock, etcd, context, probe, folder };
   }
 
   it("records a full history next to the journal, which is judged as held, and removes its keys", async () => {
-    const { clock, etcd, context, probe } = await setUp();
+    const { clock, etcd, context, probe, folder } = await setUp();
     assert.deepEqual(context.lefts, [{ record: { prefix: "drills/run-1/mine/" }, cleaned: false }]);
     await clock.advance(5_000);
     assert.equal((await askOnce(probe, clock)).value, "good");
@@ -69,7 +64,7 @@ describe("etcd-consistency", () => {
     const etcd = new SampleEtcd(3, clock);
     for (const mood of etcd.moods) mood.answers = "refused";
     await assert.rejects(
-      clock.until(etcdConsistency.open(spec, sampleContext(clock, { fleet: etcd.fleet, folder }))),
+      clock.until(etcdConsistency.open(spec, sampleContext(clock, { fleet: etcd.fleet, folder: scratchFolder() }))),
       /^ExpectedError: .*could not read from any member: connection refused/,
     );
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import etcdMembers from "../../../runner/probes/etcd-members.ts";
-import { askOnce, openOnFleet, set, walks } from "./sample-fleet.ts";
+import { openOnFleet, set, walks } from "./sample-fleet.ts";
 
 const setUp = () => openOnFleet(etcdMembers, { behind: 50 });
 
@@ -30,17 +30,17 @@ describe("etcd-members", () => {
   });
 
   it("names a silent member before the check times out", async () => {
-    const { probe, clock, all } = await setUp();
+    const { ask, all } = await setUp();
     all[2]!.mood = "silent";
-    const { why, tookMs } = await askOnce(probe, clock);
+    const { why, tookMs } = await ask();
     assert.equal(why, "down: peer-3");
     assert.ok(tookMs < 1000);
   });
 
   it("records each member's role, term, log index and lag", async () => {
-    const { probe, clock, all, context } = await setUp();
+    const { ask, all, context } = await setUp();
     for (const member of all) member.raftIndex = 2000;
-    await askOnce(probe, clock);
+    await ask();
     const roles = context.milestones.map(({ subject, detail }) => [
       subject,
       detail?.["role"],
@@ -56,17 +56,17 @@ describe("etcd-members", () => {
   });
 
   it("records when a member left and returned, dating silence from the check's start", async () => {
-    const { probe, clock, all, context } = await setUp();
+    const { ask, clock, all, context } = await setUp();
     const firstMs = clock.now();
-    await askOnce(probe, clock);
+    await ask();
     await clock.advance(200);
     const silentMs = clock.now();
     all[2]!.mood = "silent";
-    await askOnce(probe, clock);
+    await ask();
     await clock.advance(200);
     const backMs = clock.now();
     all[2]!.mood = "well";
-    await askOnce(probe, clock);
+    await ask();
     const told = context.milestones
       .filter(({ subject }) => subject === "peer-3")
       .map(({ state, notYet, seen }) => ({ state, notYet, seen }));

@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { ExpectedError } from "../../../runner/core/errors.ts";
 import etcdQuorum from "../../../runner/probes/etcd-quorum.ts";
-import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
-import { askOnce, openOnFleet, sampleContext, sampleFleet, set, walks } from "./sample-fleet.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+import { askOnce, check, openOnFleet, sampleContext, sampleFleet, set, wait, walks } from "./sample-fleet.ts";
 
 const setUp = ({ size = 5, election = 0 } = {}) => openOnFleet(etcdQuorum, { election }, { size });
 
 describe("etcd-quorum", () => {
-  const wait =
-    (ms: number) =>
-    ({ clock }: { clock: SimulatedClock }) =>
-      clock.advance(ms);
   walks(setUp, {
     "is bad when the followers still name a leader that is silent": [
       "good",
@@ -49,24 +45,24 @@ describe("etcd-quorum", () => {
   });
 
   it("is good with a bare majority, and doesn't wait for members that hang", async () => {
-    const { probe, clock, all } = await setUp();
+    const { ask, all } = await setUp();
     for (const member of all.slice(3)) member.mood = "silent";
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", tookMs: 2 });
+    assert.deepEqual(await ask(), { value: "good", tookMs: 2 });
   });
 
   it("is bad when one fewer answers", async () => {
-    const { probe, clock, all } = await setUp();
+    const { ask, all } = await setUp();
     for (const member of all.slice(2)) member.mood = "refused";
-    assert.deepEqual(await askOnce(probe, clock), { value: "bad", why: "fewer than 3 of 5 voters answer", tookMs: 0 });
+    assert.deepEqual(await ask(), { value: "bad", why: "fewer than 3 of 5 voters answer", tookMs: 0 });
   });
 
   it("answers bad sooner when members have long been silent", async () => {
-    const { probe, clock, all } = await setUp();
+    const { ask, probe, clock, all } = await setUp();
     for (const member of all.slice(2)) member.mood = "silent";
-    const first = probe.streams[0]!.ask(new AbortController().signal);
+    const first = check(probe.streams[0]!);
     await clock.advance(3000);
     await first;
-    const { why, tookMs } = await askOnce(probe, clock);
+    const { why, tookMs } = await ask();
     assert.equal(why, "fewer than 3 of 5 voters answer");
     assert.ok(tookMs <= 300);
   });
@@ -86,26 +82,26 @@ describe("etcd-quorum", () => {
   });
 
   it("is unknown when firedrill's own machine has no network", async () => {
-    const { probe, clock, all, context } = await setUp({ size: 3 });
+    const { ask, all, context } = await setUp({ size: 3 });
     for (const member of all) member.mood = "refused";
     const { members } = (await context.world.etcd()) as ReturnType<typeof sampleFleet>;
     for (const member of members)
       Object.assign(member, { status: async () => Promise.reject(new Error("no route to the network")) });
-    assert.equal((await askOnce(probe, clock)).value, "unknown");
+    assert.equal((await ask()).value, "unknown");
   });
 
   it("records when the leader was lost and a new one found, each with its interval", async () => {
-    const { probe, clock, all, context } = await setUp();
+    const { ask, clock, all, context } = await setUp();
     const firstMs = clock.now();
-    await askOnce(probe, clock);
+    await ask();
     await clock.advance(100);
     const goneMs = clock.now();
     for (const member of all) member.leader = undefined;
-    await askOnce(probe, clock);
+    await ask();
     await clock.advance(100);
     const backMs = clock.now();
     for (const member of all) Object.assign(member, { leader: "2", term: 3 });
-    await askOnce(probe, clock);
+    await ask();
     const told = context.milestones.map(({ state, detail, notYet, seen }) => ({
       state,
       term: detail?.["term"],

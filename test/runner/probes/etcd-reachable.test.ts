@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import etcdReachable from "../../../runner/probes/etcd-reachable.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { sampleContext, sampleFleet } from "./sample-fleet.ts";
+import { check, sampleContext, sampleFleet } from "./sample-fleet.ts";
 
 describe("etcd-reachable", () => {
   it("is good while every endpoint accepts connections, and names those that don't, as they change", async () => {
@@ -18,7 +18,7 @@ describe("etcd-reachable", () => {
       { kind: "etcd-reachable" },
       { ...context, world: { ...context.world, etcd: async () => ({ ...fleet, members }) } },
     );
-    const ask = () => probe.streams[0]!.ask(new AbortController().signal);
+    const ask = () => check(probe.streams[0]!);
     assert.equal((await ask()).value, "good");
     closed.add("peer-2").add("peer-3");
     assert.equal((await ask()).why, "cannot connect to peer-2, peer-3");

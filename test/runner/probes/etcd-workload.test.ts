@@ -4,8 +4,13 @@ import { outcomeOf } from "../../../runner/probes/shared/etcd/workload-client.ts
 import { Workload } from "../../../runner/probes/shared/etcd/workload.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
-import type { HistoryHead, HistoryRecord, OperationRecord } from "../../../runner/consistency/records.ts";
-import { noLimit, type Finding } from "../../../runner/consistency/facts.ts";
+import {
+  noLimit,
+  type Finding,
+  type HistoryHead,
+  type HistoryRecord,
+  type OperationRecord,
+} from "../../../runner/consistency/index.ts";
 import { seeded } from "../../../runner/core/rng.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { SampleEtcd } from "./sample-etcd.ts";
@@ -172,16 +177,12 @@ describe("the workload of etcd-consistency", () => {
   });
 
   it("finds a watch with a gap", async () => {
-    const { findings } = await recorded(async (etcd) => {
-      etcd.moods[2]!.skips = 20;
-    });
+    const { findings } = await recorded(async (etcd) => void (etcd.moods[2]!.skips = 20));
     assert.deepEqual(brokenIn(findings), ["watch"]);
   });
 
   it("finds a member with different data", async () => {
-    const { findings } = await recorded(async (etcd) => {
-      etcd.moods[0]!.hash = "other";
-    });
+    const { findings } = await recorded(async (etcd) => void (etcd.moods[0]!.hash = "other"));
     assert.deepEqual(brokenIn(findings), ["members agree"]);
   });
 

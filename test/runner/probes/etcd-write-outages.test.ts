@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ascending, quantile } from "../../../runner/core/answer.ts";
-import { seeded } from "../../../runner/core/rng.ts";
+import { ascending, quantile, seeded } from "../../../runner/core/index.ts";
 import { startStream } from "../../../runner/execution/ask-repeatedly.ts";
 import { letterOf } from "../../../runner/journal/entries.ts";
 import type { Outages } from "../../../runner/judging/outages.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import etcdWrite from "../../../runner/probes/etcd-write.ts";
-import { askOnce, openOnFleet } from "./sample-fleet.ts";
+import { check, openOnFleet, undoContext } from "./sample-fleet.ts";
 
 function setUp({
   size = 3,
@@ -13,9 +13,9 @@ function setUp({
 
 describe("etcd-write", () => {
   it("rotates through the members, and says which accepted the write", async () => {
-    const { probe, clock, fleet } = await setUp();
+    const { ask, fleet } = await setUp();
     for (const by of ["peer-1", "peer-2", "peer-3", "peer-1"]) {
-      assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by, tries: 1 }, tookMs: 2 });
+      assert.deepEqual(await ask(), { value: "good", detail: { by, tries: 1 }, tookMs: 2 });
     }
     assert.deepEqual(
       fleet.writes.map(({ member }) => member),
@@ -24,9 +24,9 @@ describe("etcd-write", () => {
   });
 
   it("moves on at once when refused, and reports the member and the attempts", async () => {
-    const { probe, clock, all } = await setUp();
+    const { ask, all } = await setUp();
     all[0]!.mood = "refused";
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-2", tries: 2 }, tookMs: 2 });
+    assert.deepEqual(await ask(), { value: "good", detail: { by: "peer-2", tries: 2 }, tookMs: 2 });
   });
 
   it("tries all members as soon as one is slower than usual, and says when", async () => {
@@ -44,33 +44,33 @@ describe("etcd-write", () => {
   });
 
   it("keeps trying a silent member without waiting for it again", async () => {
-    const { probe, clock, all, fleet } = await setUp();
+    const { ask, all, fleet } = await setUp();
     all[0]!.mood = "silent";
-    for (let tick = 0; tick < 3; tick += 1) await askOnce(probe, clock);
+    for (let tick = 0; tick < 3; tick += 1) await ask();
     fleet.writes.length = 0;
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-2", tries: 2 }, tookMs: 2 });
+    assert.deepEqual(await ask(), { value: "good", detail: { by: "peer-2", tries: 2 }, tookMs: 2 });
     all[0]!.mood = "well";
-    for (let tick = 0; tick < 3; tick += 1) await askOnce(probe, clock);
+    for (let tick = 0; tick < 3; tick += 1) await ask();
     assert.deepEqual(
       fleet.writes.map(({ member }) => member),
       ["peer-1", "peer-2", "peer-2", "peer-3", "peer-1", "peer-2"],
     );
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-2", tries: 1 }, tookMs: 2 });
+    assert.deepEqual(await ask(), { value: "good", detail: { by: "peer-2", tries: 1 }, tookMs: 2 });
   });
 
   it("learns a steady slowness as usual, and returns to one member", async () => {
-    const { probe, clock, all, fleet } = await setUp({ size: 5 });
+    const { ask, all, fleet } = await setUp({ size: 5 });
     for (const member of all) member.tookMs = 60;
-    for (let tick = 0; tick < 50; tick += 1) await askOnce(probe, clock);
+    for (let tick = 0; tick < 50; tick += 1) await ask();
     fleet.writes.length = 0;
-    for (let tick = 0; tick < 10; tick += 1) await askOnce(probe, clock);
+    for (let tick = 0; tick < 10; tick += 1) await ask();
     assert.equal(fleet.writes.length, 10);
   });
 
   it("also tries the next member after the hedge delay", async () => {
-    const { probe, clock, all } = await setUp({ hedge: 200 });
+    const { ask, all } = await setUp({ hedge: 200 });
     all[0]!.mood = "silent";
-    assert.deepEqual(await askOnce(probe, clock), {
+    assert.deepEqual(await ask(), {
       value: "good",
       detail: { by: "peer-2", tries: 2, writtenMs: 200 },
       tookMs: 202,
@@ -78,18 +78,18 @@ describe("etcd-write", () => {
   });
 
   it("takes the first acknowledgement, even from a member that it gave up on", async () => {
-    const { probe, clock, all } = await setUp({ hedge: 200 });
+    const { ask, all } = await setUp({ hedge: 200 });
     all[0]!.tookMs = 300;
     all[1]!.tookMs = 900;
-    assert.deepEqual(await askOnce(probe, clock), { value: "good", detail: { by: "peer-1", tries: 2 }, tookMs: 300 });
+    assert.deepEqual(await ask(), { value: "good", detail: { by: "peer-1", tries: 2 }, tookMs: 300 });
   });
 
   it("is bad when every member refuses, with the most frequent reason", async () => {
-    const { probe, clock, all } = await setUp();
+    const { ask, all } = await setUp();
     all[0]!.mood = "refused";
     all[1]!.writeError = "etcdserver: no leader";
     all[2]!.writeError = "etcdserver: no leader";
-    assert.deepEqual(await askOnce(probe, clock), {
+    assert.deepEqual(await ask(), {
       value: "bad",
       why: "etcdserver: no leader",
       detail: { tries: 3 },
@@ -100,7 +100,7 @@ describe("etcd-write", () => {
   it("tries each member at most once per write, and none after the deadline", async () => {
     const { probe, clock, fleet } = await setUp({ size: 9, timeoutMs: 500, hedge: 200 });
     for (const member of fleet.all) member.mood = "silent";
-    const asking = probe.streams[0]!.ask(new AbortController().signal);
+    const asking = check(probe.streams[0]!);
     await clock.advance(3000);
     assert.deepEqual(
       fleet.writes.map(({ member }) => member),
@@ -120,9 +120,7 @@ describe("etcd-write", () => {
       probe.streams.map(({ name }) => name),
       ["mine/peer-1", "mine/peer-2", "mine/peer-3"],
     );
-    const answers = await clock.until(
-      Promise.allSettled(probe.streams.map((stream) => stream.ask(new AbortController().signal))),
-    );
+    const answers = await clock.until(Promise.allSettled(probe.streams.map((stream) => check(stream))));
     assert.deepEqual(
       answers.map(({ status }) => status),
       ["fulfilled", "rejected", "fulfilled"],
@@ -130,8 +128,8 @@ describe("etcd-write", () => {
   });
 
   it("writes a few keys under its own prefix, and removes them at the end", async () => {
-    const { probe, clock, fleet, context } = await setUp();
-    for (let tick = 0; tick < 100; tick += 1) await askOnce(probe, clock);
+    const { ask, probe, clock, fleet, context } = await setUp();
+    for (let tick = 0; tick < 100; tick += 1) await ask();
     const keys = new Set(fleet.writes.map(({ key }) => key));
     assert.ok(keys.size <= 16);
     for (const key of keys) assert.match(key, /^drills\/run-1\/mine\/\d+$/);
@@ -147,28 +145,18 @@ describe("etcd-write", () => {
       [fleet.writes, context.lefts],
       [[], [{ record: { prefix: "drills/run-1/mine/" }, cleaned: false }]],
     );
-    const { world, run, note } = context;
-    await clock.until(
-      etcdWrite.undo!(context.lefts[0]!.record, {
-        world,
-        clock,
-        run,
-        note,
-        signal: new AbortController().signal,
-        spare: () => {},
-      }),
-    );
+    await clock.until(etcdWrite.undo!(context.lefts[0]!.record, undoContext(context)));
     assert.deepEqual(fleet.deleted, ["drills/run-1/mine/"]);
-    assert.deepEqual(etcdWrite.byHand!(context.lefts[0]!.record, world.environment), [
+    assert.deepEqual(etcdWrite.byHand!(context.lefts[0]!.record, context.world.environment), [
       "etcdctl del --prefix drills/run-1/mine/",
     ]);
   });
 
   it("removes its keys only after the last write in flight", async () => {
-    const { probe, clock, fleet, all } = await setUp();
+    const { ask, probe, clock, fleet, all } = await setUp();
     const [slow] = all;
     slow!.tookMs = 700;
-    await askOnce(probe, clock);
+    await ask();
     assert.equal(fleet.stored.size, 1, "the second member has acknowledged it");
     fleet.stored.clear();
     await clock.until(probe.close());

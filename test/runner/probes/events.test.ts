@@ -6,7 +6,7 @@ import type { World } from "../../../runner/platform/world.ts";
 import events from "../../../runner/probes/events.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { sampleEvents, type SampleEvents } from "./sample-events.ts";
-import { sampleContext } from "./sample-fleet.ts";
+import { check, sampleContext } from "./sample-fleet.ts";
 
 const environment = environmentSchema.parse({
   name: "sample",
@@ -38,9 +38,9 @@ async function run(fate: SampleEvents["fate"], changes: object = {}) {
     blind: () => {},
   });
   await clock.advance(1_900);
-  const during = await probe.streams[0]!.ask(new AbortController().signal);
+  const during = await check(probe.streams[0]!);
   await clock.advance(2_000);
-  const delivery = await probe.streams[0]!.ask(new AbortController().signal);
+  const delivery = await check(probe.streams[0]!);
   await clock.until(loop.stop());
   const stoppedMs = clock.now();
   await clock.until(probe.close());

@@ -1,5 +1,4 @@
-import type { Clock } from "../../../runner/core/clock.ts";
-import type { Rng } from "../../../runner/core/rng.ts";
+import type { Clock, Rng } from "../../../runner/core/index.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
 

@@ -1,8 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "../../../runner/platform/clients.ts";
 import { realClock } from "../../../runner/core/clock.ts";
-import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { createMask } from "../../../runner/core/mask.ts";
 import { arrivalsAt, startOpenLoop } from "../../../runner/execution/traffic/open-loop.ts";
 import type { RequestSpec, RequestWindow } from "../../../runner/platform/http/request.ts";
 import { startServer } from "../platform/http/server.ts";
@@ -10,22 +7,19 @@ import { simulatedClock } from "../simulated-clock.ts";
 import { openOnCluster } from "./sample-cluster.ts";
 import { sampleContext } from "./sample-fleet.ts";
 import http from "../../../runner/probes/http.ts";
+import { worldOf } from "../platform/worlds.ts";
 
-/** Records what the probe sends, and through which proxies. */
-function senders() {
+/** Opens the probe on the sample cluster, and records what it sends through which proxies. */
+async function setUp(spec: object) {
   const specs: RequestSpec[] = [];
   const sender = { send: () => () => {}, close: () => {} };
-  return { specs, world: { http: async () => ({ sender: (spec: RequestSpec) => (specs.push(spec), sender) }) } };
+  const world = { http: async () => ({ sender: (one: RequestSpec) => (specs.push(one), sender) }) };
+  return { specs, ...(await openOnCluster(http, { url: "http://payments/health", ...spec }, { world })) };
 }
 
 describe("probe http", () => {
   it("sends each request through a node's proxy, as a service there would", async () => {
-    const { specs, world } = senders();
-    const { open, close } = await openOnCluster(
-      http,
-      { url: "http://payments/health", via: "node-local", select: { names: ["node-2"] } },
-      { world },
-    );
+    const { specs, open, close } = await setUp({ via: "node-local", select: { names: ["node-2"] } });
     assert.deepEqual(
       open.requests?.map(({ name, perSecond }) => [name, perSecond]),
       [["mine", 10]],
@@ -38,12 +32,7 @@ describe("probe http", () => {
   });
 
   it("has one stream per node, and splits the rate among them", async () => {
-    const { specs, world } = senders();
-    const { open, close } = await openOnCluster(
-      http,
-      { url: "http://payments/health", via: "node-local", proxyPort: 4141, rate: "60/s" },
-      { world },
-    );
+    const { specs, open, close } = await setUp({ via: "node-local", proxyPort: 4141, rate: "60/s" });
     assert.deepEqual(
       open.requests?.map(({ name, perSecond }) => [name, perSecond]),
       [
@@ -60,12 +49,10 @@ describe("probe http", () => {
   });
 
   it("fails over to another node's proxy when its own is lost, and says so once", async () => {
-    const { specs, world } = senders();
-    const { open, close, api, context, clock } = await openOnCluster(
-      http,
-      { url: "http://payments/health", via: "node-local", select: { names: ["node-2"] } },
-      { world },
-    );
+    const { specs, open, close, api, context, clock } = await setUp({
+      via: "node-local",
+      select: { names: ["node-2"] },
+    });
     const { sender } = open.requests![0]!;
     const proxies = (): (string | undefined)[] => specs.map(({ proxy }) => proxy);
     sender.send(() => {});
@@ -91,10 +78,7 @@ describe("probe http", () => {
     { spec: { via: "node-local", proxy: "10.0.0.1:1" }, says: /remove proxy/ },
     { spec: { select: { names: ["node-1"] } }, says: /select only chooses the nodes for via: node-local/ },
   ]) {
-    it(`can't be opened with ${JSON.stringify(spec)}`, async () => {
-      const { world } = senders();
-      await assert.rejects(openOnCluster(http, { url: "http://payments/health", ...spec }, { world }), says);
-    });
+    it(`can't be opened with ${JSON.stringify(spec)}`, () => assert.rejects(setUp(spec), says));
   }
 
   it("counts what a real service answers, refuses and leaves unanswered", async () => {
@@ -104,11 +88,7 @@ describe("probe http", () => {
       else if (answers === "503") response.writeHead(503).end();
     });
     const host = `127.0.0.1:${server.port}`;
-    const environment = environmentSchema.parse({
-      name: "e",
-      traffic: { hosts: [host], maxRate: "100/s", maxRequests: 1_000 },
-    });
-    const world = connect(environment, { run: "r", version: "0", clock: realClock, mask: createMask() });
+    const world = worldOf({ traffic: { hosts: [host], maxRate: "100/s", maxRequests: 1_000 } });
     const context = { ...sampleContext(simulatedClock(), {}), clock: realClock, world };
     const { requests } = await http.open(
       {

@@ -4,6 +4,7 @@ import kubeApi from "../../../runner/probes/kube-api.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { refused } from "../fake-kubernetes-api.ts";
 import { openOnCluster } from "./sample-cluster.ts";
+import { check, undoContext } from "./sample-fleet.ts";
 
 describe("kube-api", () => {
   it("reads and writes its own Lease as two streams, and removes it at the end", async () => {
@@ -12,8 +13,7 @@ describe("kube-api", () => {
       open.streams.map(({ name }) => name),
       ["mine/read", "mine/write"],
     );
-    for (const stream of open.streams)
-      assert.equal((await clock.until(stream.ask(new AbortController().signal))).value, "good");
+    for (const stream of open.streams) assert.equal((await clock.until(check(stream))).value, "good");
     await close();
     const made = api.requests.filter(({ resource }) => resource === "leases");
     assert.deepEqual(
@@ -25,7 +25,7 @@ describe("kube-api", () => {
 
   it("changes the Lease with each write, since a write that changes nothing is not stored", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
-    for (let write = 0; write < 3; write += 1) await clock.until(open.streams[1]!.ask(new AbortController().signal));
+    for (let write = 0; write < 3; write += 1) await clock.until(check(open.streams[1]!));
     const bodies = api.requests.filter(({ verb }) => verb === "patch").map(({ body }) => JSON.stringify(body));
     assert.equal(new Set(bodies).size, 3);
     await close();
@@ -33,7 +33,7 @@ describe("kube-api", () => {
 
   it("is bad, with a short reason, when the API refuses or is unreachable", async () => {
     const { open, api, close, clock } = await openOnCluster(kubeApi);
-    const write = () => clock.until(open.streams[1]!.ask(new AbortController().signal));
+    const write = () => clock.until(check(open.streams[1]!));
     api.down = new KubernetesFailure("patch leases: gave up", { status: 504, reason: "Timeout", exitCode: 4 });
     assert.deepEqual(await write(), { value: "bad", why: "504 Timeout" });
     api.down = refused();
@@ -53,21 +53,15 @@ describe("kube-api", () => {
     const { clock, api, context, close } = await openOnCluster(kubeApi);
     const record = { namespace: "shop", lease: "firedrill-run-1-mine" };
     assert.deepEqual(context.lefts, [{ record, cleaned: false }]);
-    const { world, run, note } = context;
-    const undone = kubeApi.undo!(record, {
-      world,
-      clock,
-      run,
-      note,
-      signal: new AbortController().signal,
-      spare: () => {},
-    });
+    const undone = kubeApi.undo!(record, undoContext(context));
     assert.equal(await clock.until(undone), "deleted the Lease firedrill-run-1-mine in namespace shop");
     assert.deepEqual(
       api.requests.filter(({ resource }) => resource === "leases").map(({ verb }) => verb),
       ["create", "delete"],
     );
-    assert.deepEqual(kubeApi.byHand!(record, world.environment), ["kubectl -n shop delete lease firedrill-run-1-mine"]);
+    assert.deepEqual(kubeApi.byHand!(record, context.world.environment), [
+      "kubectl -n shop delete lease firedrill-run-1-mine",
+    ]);
     await close();
     assert.equal(context.lefts[0]!.cleaned, true);
   });

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import type { Group, Instance, Volume } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
+import type { Group, Instance, Target, Volume } from "../../../runner/core/index.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { samplePlatform, zones } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
+import { askOnce, sampleContext, walks, watching, type Step } from "./sample-fleet.ts";
 import instancesRunning from "../../../runner/probes/instances-running.ts";
 import volumesAttached from "../../../runner/probes/volumes-attached.ts";
 
@@ -33,113 +32,107 @@ async function setUp(
   return { context, view, volumes, set, ask: () => askOnce(probe, clock), fail: (error: Error) => (failure = error) };
 }
 
-const hit = (id: string, more: object = {}) => ({ id, ...more }) as Target;
+type SetUp = Awaited<ReturnType<typeof setUp>>;
+const hit =
+  (id: string, more = {}): Step<SetUp> =>
+  ({ context }) =>
+    context.hits.push({ id, ...more } as Target);
+const change =
+  (id: string, to: Partial<Instance>): Step<SetUp> =>
+  ({ set }) =>
+    set(id, to);
+const whileApiFails: Step<SetUp>[] = [({ fail }) => fail(new Error("throttled")), "unknown"];
 
 describe("instances-running", () => {
-  it("is good while every name has an instance, even a new one", async () => {
-    const { ask, set, context } = await setUp(instancesRunning);
-    assert.equal((await ask()).value, "good");
-    context.hits.push(hit("i-2"));
-    assert.equal((await ask()).why, "not running: peer-2");
-    set("i-2", { id: "i-20" });
-    assert.equal((await ask()).value, "good");
+  walks(() => setUp(instancesRunning), {
+    "is good while every name has an instance, even a new one": [
+      "good",
+      hit("i-2"),
+      "not running: peer-2",
+      change("i-2", { id: "i-20" }),
+      "good",
+    ],
+    "counts only running instances": [
+      change("i-2", { state: "stopped" }),
+      change("i-3", { state: "pending" }),
+      "not running: peer-2, peer-3",
+    ],
+    "doesn't miss a target that was hit but not killed": [hit("i-2", { survives: true }), "good"],
+    "is unknown while the API fails": whileApiFails,
   });
 
-  it("recognises a replacement by its group if machines are unnamed or named after their ids", async () => {
-    const inGroup = (name: (id: string) => string) => (id: string) => ({ id, name: name(id), group: "web" });
-    for (const called of [inGroup((id) => `web-${id}`), inGroup(() => "web")]) {
-      const { ask, set, context } = await setUp(instancesRunning, { role: "etcd" }, (one) => ({
-        ...one,
-        ...called(one.id),
-      }));
-      context.hits.push(hit("i-2"));
-      assert.match((await ask()).why!, /^not running: web/);
-      set("i-2", called("i-20"));
-      assert.equal((await ask()).value, "good");
-      set("i-3", { state: "stopped" });
-      assert.match((await ask()).why!, /^not running: web/);
-    }
+  for (const [how, name] of [
+    ["named after their ids", (id: string) => `web-${id}`],
+    ["unnamed", () => "web"],
+  ] as const) {
+    const inGroup = (id: string) => ({ id, name: name(id), group: "web" });
+    walks(() => setUp(instancesRunning, { role: "etcd" }, (one) => ({ ...one, ...inGroup(one.id) })), {
+      [`recognises a replacement by its group if machines are ${how}`]: [
+        hit("i-2"),
+        /^not running: web/,
+        change("i-2", inGroup("i-20")),
+        "good",
+        change("i-3", { state: "stopped" }),
+        /^not running: web/,
+      ],
+    });
+  }
+
+  const asWorker = (one: Instance): Instance => ({ ...one, name: "worker", group: "workers" });
+  for (const [select, inZoneA] of [
+    [{ zone: zones[1] }, "not running in eu-west-1b: worker"],
+    [{ role: "etcd", notZone: zones[0] }, "not running: worker"],
+    [{ role: "etcd" }, "good"],
+  ] as const) {
+    walks(() => setUp(instancesRunning, select, asWorker), {
+      [`counts replacements in the zones of ${JSON.stringify(select)}`]: [
+        hit("i-4"),
+        hit("i-5"),
+        /^not running/,
+        change("i-4", { id: "i-40", zone: zones[0] }),
+        change("i-5", { id: "i-50", zone: zones[0] }),
+        inZoneA,
+        change("i-40", { zone: zones[1] }),
+        change("i-50", { zone: zones[1] }),
+        "good",
+      ],
+    });
+  }
+
+  walks(() => setUp(instancesRunning, { names: ["i-2"] }, asWorker), {
+    "doesn't mistake an existing machine of the same name for a replacement": [
+      hit("i-2"),
+      "not running: worker",
+      change("i-2", { id: "i-20" }),
+      "good",
+    ],
   });
 
-  it("counts replacements in the selected zones, or anywhere in the group without a zone", async () => {
-    const workers = (one: Instance): Instance => ({ ...one, name: "worker", group: "workers" });
-    for (const [select, elsewhere] of [
-      [{ zone: zones[1] }, "not running in eu-west-1b: worker"],
-      [{ role: "etcd", notZone: zones[0] }, "not running: worker"],
-      [{ role: "etcd" }, undefined],
-    ] as const) {
-      const { ask, set, context } = await setUp(instancesRunning, select, workers);
-      context.hits.push(hit("i-4"), hit("i-5"));
-      assert.match((await ask()).why!, /^not running/);
-      set("i-4", { id: "i-40", zone: zones[0] });
-      set("i-5", { id: "i-50", zone: zones[0] });
-      assert.equal((await ask()).why, elsewhere, JSON.stringify(select));
-      set("i-40", { zone: zones[1] });
-      set("i-50", { zone: zones[1] });
-      assert.equal((await ask()).value, "good", JSON.stringify(select));
-    }
-  });
-
-  it("doesn't mistake an existing machine of the same name for a replacement", async () => {
-    const { ask, set, context } = await setUp(instancesRunning, { names: ["i-2"] }, (one) => ({
-      ...one,
-      name: "worker",
-      group: "workers",
-    }));
-    context.hits.push(hit("i-2"));
-    assert.equal((await ask()).why, "not running: worker");
-    set("i-2", { id: "i-20" });
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("counts only running instances", async () => {
-    const { ask, set } = await setUp(instancesRunning);
-    set("i-2", { state: "stopped" });
-    set("i-3", { state: "pending" });
-    assert.equal((await ask()).why, "not running: peer-2, peer-3");
-  });
-
-  it("doesn't report a target as missing that was hit but not killed", async () => {
-    const { ask, context } = await setUp(instancesRunning);
-    context.hits.push(hit("i-2", { survives: true }));
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("is unknown while the API fails, and refuses an empty selection", async () => {
-    const { ask, fail } = await setUp(instancesRunning);
-    fail(new Error("throttled"));
-    assert.equal((await ask()).value, "unknown");
-    await assert.rejects(setUp(instancesRunning, { role: "nosuch" }), /matches no running instance/);
-  });
+  it("refuses an empty selection", () =>
+    assert.rejects(setUp(instancesRunning, { role: "nosuch" }), /matches no running instance/));
 });
 
 describe("volumes-attached", () => {
-  it("is good while each volume is attached to a running instance", async () => {
-    const { ask, volumes } = await setUp(volumesAttached);
-    assert.equal((await ask()).value, "good");
-    volumes[3] = { ...volumes[3]!, state: "available", attachment: undefined };
-    volumes[4] = { ...volumes[4]!, attachment: { ...volumes[4]!.attachment!, state: "detaching" } };
-    assert.equal((await ask()).why, "not attached: vol-4 (/dev/xvdf) of peer-4, vol-5 (/dev/xvdf) of peer-5");
+  walks(() => setUp(volumesAttached), {
+    "is good while each volume is attached to a running instance": [
+      "good",
+      ({ volumes }) => Object.assign(volumes[3]!, { state: "available", attachment: undefined }),
+      ({ volumes }) => Object.assign(volumes[4]!.attachment!, { state: "detaching" }),
+      "not attached: vol-4 (/dev/xvdf) of peer-4, vol-5 (/dev/xvdf) of peer-5",
+    ],
+    "doesn't count an attachment to a dead machine": [
+      change("i-2", { state: "terminated" }),
+      hit("i-3"),
+      "not attached: vol-2 (/dev/xvdf) of peer-2, vol-3 (/dev/xvdf) of peer-3",
+    ],
+    "is good once a volume is attached to its new machine": [
+      ({ view }) => view.instances.push({ ...view.instances[1]!, id: "i-20" }),
+      ({ volumes }) => Object.assign(volumes[1]!.attachment!, { instanceId: "i-20" }),
+      "good",
+    ],
+    "is unknown while the API fails": whileApiFails,
   });
 
-  it("doesn't count an attachment to a dead machine", async () => {
-    const { ask, set, context } = await setUp(volumesAttached);
-    set("i-2", { state: "terminated" });
-    context.hits.push(hit("i-3"));
-    assert.equal((await ask()).why, "not attached: vol-2 (/dev/xvdf) of peer-2, vol-3 (/dev/xvdf) of peer-3");
-  });
-
-  it("is good once a volume is attached to its new machine", async () => {
-    const { ask, volumes, view } = await setUp(volumesAttached);
-    view.instances.push({ ...view.instances[1]!, id: "i-20" });
-    volumes[1] = { ...volumes[1]!, attachment: { ...volumes[1]!.attachment!, instanceId: "i-20" } };
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("is unknown while the API fails, and refuses an empty selection", async () => {
-    const { ask, fail } = await setUp(volumesAttached);
-    fail(new Error("throttled"));
-    assert.equal((await ask()).value, "unknown");
-    await assert.rejects(setUp(volumesAttached, { role: "nosuch" }), /matches no running instance with a data volume/);
-  });
+  it("refuses an empty selection", () =>
+    assert.rejects(setUp(volumesAttached, { role: "nosuch" }), /matches no running instance with a data volume/));
 });

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import type { Instance } from "../../../runner/core/inventory.ts";
-import type { Change } from "../../../runner/platform/changes.ts";
+import type { Change, World } from "../../../runner/platform/index.ts";
 import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
 import type { MachineRole } from "../../../runner/platform/aws/iam.ts";
 import type { BucketAccess } from "../../../runner/platform/aws/s3.ts";
-import type { World } from "../../../runner/platform/world.ts";
 import policyUnchanged from "../../../runner/probes/policy-unchanged.ts";
 import { FakeKubernetes } from "../faults/fake-kubernetes.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
+import type { HitTarget } from "../../../runner/kinds/probe.ts";
 
 const allow = (number: number, cidr: string) => ({ number, egress: false, action: "allow" as const, cidr });
 
@@ -263,7 +263,7 @@ describe("policy-unchanged", () => {
       hasIpv6: false,
       associations: [now.acls[0]!.associations.pop()!],
     });
-    context.hits.push({ id: "i-4", survives: true, isUnsure: true } as (typeof context.hits)[number]);
+    context.hits.push({ id: "i-4", survives: true, isUnsure: true } as HitTarget);
     clock.schedule(clock.now() + 2_000, () => {
       context.made.push(ours("a-2, acl-ours"));
       context.hits.pop();

@@ -1,18 +1,17 @@
 import { journalWords } from "../../../reports/words/endings.ts";
-import type { HitTarget } from "../../../runner/kinds/index.ts";
+import { leasesOfNodes, type HitTarget, type OpenProbe, type Probe, type Turn } from "../../../runner/kinds/index.ts";
 import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
 import { followHeartbeats } from "../../../runner/execution/heartbeats.ts";
-import { leasesOfNodes } from "../../../runner/kinds/rbac.ts";
 import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
-import type { OpenProbe, Probe, Turn } from "../../../runner/kinds/probe.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { FakeKubernetesApi, rawPod } from "../fake-kubernetes-api.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext, type Step } from "./sample-fleet.ts";
+import { sampleTarget } from "../sample-platform.ts";
 
 export const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 
@@ -77,17 +76,8 @@ export function rawSlice(service: string, pods: readonly { uid: string; ready?: 
   };
 }
 
-export const podTarget = (name: string, more: Partial<Target> = {}): Target => ({
-  kind: "pod",
-  name,
-  id: `uid-${name}`,
-  zone: "",
-  roles: [],
-  group: undefined,
-  etcdMember: undefined,
-  namespace: "shop",
-  ...more,
-});
+export const podTarget = (name: string, more: Partial<Target> = {}): Target =>
+  sampleTarget("pod", name, { id: `uid-${name}`, namespace: "shop", ...more });
 
 /** Three nodes, Deployment `web` of three pods, one on each, Service `web`. */
 export function sampleClusterApi() {
@@ -195,7 +185,7 @@ export async function openOnCluster<P extends object>(
   };
 }
 
-type OnCluster = Awaited<ReturnType<typeof openOnCluster>>;
+export type OnCluster = Awaited<ReturnType<typeof openOnCluster>>;
 
 /** Steps that change the cluster, or what the faults have hit. */
 export const put =

@@ -15,6 +15,8 @@ export interface SampleMood {
   hash: string;
 }
 
+const unused = () => Promise.reject(new Error("no probe should ask this"));
+
 /** An in-memory etcd that is correct unless a test says otherwise. */
 export class SampleEtcd {
   readonly moods: SampleMood[];
@@ -50,18 +52,18 @@ export class SampleEtcd {
       port: 2379,
       takesConnections: async () => true,
       name: `peer-${index}`,
-      status: () => Promise.reject(new Error("not asked")),
-      members: () => Promise.reject(new Error("not asked")),
-      keys: () => Promise.reject(new Error("not asked")),
-      put: () => Promise.reject(new Error("not asked")),
+      status: unused,
+      members: unused,
+      keys: unused,
+      put: unused,
       hash: (revision, timeoutMs) =>
         asked(timeoutMs, () => ({
           hash: `${mood.hash}-${revision}`,
           compactRevision: String(this.data.compactedAt || -1),
         })),
       deletePrefix: (prefix, timeoutMs) => asked(timeoutMs, () => void this.deleted.push(prefix)),
-      alarms: () => Promise.reject(new Error("not asked")),
-      setNoSpace: () => Promise.reject(new Error("not asked")),
+      alarms: unused,
+      setNoSpace: unused,
       store: (prefix) =>
         this.data.below(prefix, {
           alone: asked,

@@ -1,21 +1,26 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { Answer } from "../../../runner/core/answer.ts";
-import type { Volume } from "../../../runner/core/index.ts";
-import type { Change } from "../../../runner/platform/changes.ts";
+import {
+  createMask,
+  type Answer,
+  type ClusterWatch,
+  type UndoRecord,
+  type Volume,
+} from "../../../runner/core/index.ts";
+import type { Activity, Change, PlatformView, PlatformWatch, World } from "../../../runner/platform/index.ts";
 import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet, EtcdListed, EtcdMemberClient } from "../../../runner/platform/etcd/client.ts";
-import type { ClusterWatch } from "../../../runner/core/cluster-watch.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { openFile } from "../../../runner/journal/journal-file.ts";
-import type { Milestone } from "../../../runner/journal/entries.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import type { UndoRecord } from "../../../runner/core/plan.ts";
-import type { HitTarget, Probe } from "../../../runner/kinds/index.ts";
-import type { Activity, PlatformView, PlatformWatch } from "../../../runner/platform/index.ts";
-import type { EventFates, OpenProbe, ProbeContext } from "../../../runner/kinds/probe.ts";
-import type { World } from "../../../runner/platform/world.ts";
+import { openFile, type Milestone } from "../../../runner/journal/index.ts";
+import type {
+  EventFates,
+  HitTarget,
+  OpenProbe,
+  Probe,
+  ProbeContext,
+  ProbeStream,
+} from "../../../runner/kinds/index.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 /** A member that the test scripts. */
@@ -179,17 +184,32 @@ export function sampleContext(
   };
 }
 
+/** Starts one check of a stream. */
+export function check(stream: Pick<ProbeStream, "ask">): Promise<Answer> {
+  return stream.ask(new AbortController().signal);
+}
+
+/** What `recover` hands to a probe's undo. */
+export function undoContext({ world, clock, run, note }: SampleContext) {
+  return { world, clock, run, note, signal: new AbortController().signal, spare: () => {} };
+}
+
+/** A step that lets time pass. */
+export function wait(ms: number): Step<{ clock: SimulatedClock }> {
+  return ({ clock }) => clock.advance(ms);
+}
+
 /** Checks a probe's only stream once, and returns the answer and its duration. */
 export async function askOnce(probe: OpenProbe, clock: SimulatedClock): Promise<Answer & { tookMs: number }> {
   const startMs = clock.now();
-  const answer = await clock.until(probe.streams[0]!.ask(new AbortController().signal));
+  const answer = await clock.until(check(probe.streams[0]!));
   return { ...answer, tookMs: clock.now() - startMs };
 }
 
 /** A test step: a change, or the probe's expected answer, as its value or its reason. */
 export type Step<T> = ((on: T) => unknown) | string | RegExp;
 
-export async function walk<T extends { ask(): Promise<Answer> }>(on: T, steps: readonly Step<T>[]): Promise<void> {
+async function walk<T extends { ask(): Promise<Answer> }>(on: T, steps: readonly Step<T>[]): Promise<void> {
   for (const [index, step] of steps.entries()) {
     if (typeof step === "function") {
       await step(on);

@@ -1,12 +1,11 @@
 import type { RequestListener } from "node:http";
 import { realClock } from "../../../runner/core/clock.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
-import { connect } from "../../../runner/platform/clients.ts";
 import { startServer, type TestServer } from "../platform/http/server.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { sampleContext } from "./sample-fleet.ts";
+import { check, sampleContext } from "./sample-fleet.ts";
+import { worldOf } from "../platform/worlds.ts";
+import type { World } from "../../../runner/platform/world.ts";
 
 /** The wall clock is twenty seconds past this minute. */
 export const minuteMs = Date.UTC(2026, 0, 2, 3, 10);
@@ -20,7 +19,7 @@ export function monitoredBy<P extends object>(
   reply: (request: TestServer["requests"][number]) => Reply,
 ) {
   let server: TestServer;
-  let world: ReturnType<typeof connect>;
+  let world: World;
   let aheadMs = 0;
   const clock = {
     ...realClock,
@@ -34,12 +33,7 @@ export function monitoredBy<P extends object>(
   };
   beforeEach(async () => {
     server = await startServer(listener);
-    world = connect(environmentSchema.parse({ name: "e", ...part(`http://127.0.0.1:${server.port}`) }), {
-      run: "r",
-      version: "0",
-      clock,
-      mask: createMask(),
-    });
+    world = worldOf(part(server.url), { clock });
   });
   afterEach(async () => {
     await world.close();
@@ -53,7 +47,7 @@ export function monitoredBy<P extends object>(
       const {
         streams: [stream],
       } = await probe.open({ kind: "any", every, ...probe.schema.parse(spec) } as never, context);
-      return { delayMinutes: stream!.delayMs! / 60_000, ask: () => stream!.ask(new AbortController().signal) };
+      return { delayMinutes: stream!.delayMs! / 60_000, ask: () => check(stream!) };
     },
   };
 }

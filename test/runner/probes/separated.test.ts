@@ -4,29 +4,15 @@ import { MachineUnreachable } from "../../../runner/platform/machines/way.ts";
 import { clientOf } from "../../../runner/platform/machines/client.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import separated from "../../../runner/probes/separated.ts";
-import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { sampleEnvironment, samplePlatform, samplePod } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
+import type { HitTarget } from "../../../runner/kinds/probe.ts";
 
 /** Two shop pods in each of two zones, and one vault pod, which also has an IPv6 address. */
 function samplePods(): Pod[] {
-  const pod = (namespace: string, name: string, zone: string, address: string, addresses: string[] = []): Pod => ({
-    namespace,
-    name,
-    zone,
-    address,
-    addresses,
-    uid: name,
-    labels: {},
-    node: `node-${zone}`,
-    workload: `deployment/${namespace}`,
-    phase: "Running",
-    ready: true,
-    terminating: false,
-    mirror: false,
-    hostNetwork: false,
-    containers: ["main"],
-  });
+  const pod = (namespace: string, name: string, zone: string, address: string, addresses: string[] = []): Pod =>
+    samplePod(name, { namespace, zone, address, addresses, node: `node-${zone}`, workload: `deployment/${namespace}` });
   return [
     ...["a", "b"].flatMap((zone) => [1, 2].map((n) => pod("shop", `web-${zone}${n}`, zone, `10.1.0.${n}`))),
     pod("vault", "vault-1", "a", "10.1.0.9", ["10.1.0.9", "fd00::9"]),
@@ -159,7 +145,7 @@ describe("separated", () => {
   it("tries a replacement at once, and the old address until then", async () => {
     const { ask, holes, view, context } = await setUp();
     const [vault] = view.instances;
-    context.hits.push({ id: "i-1" } as (typeof context.hits)[number]);
+    context.hits.push({ id: "i-1" } as HitTarget);
     view.instances = view.instances.slice(1);
     holes.add(`i-2 ${vault!.address} 22`);
     assert.equal((await ask()).why, "peer-2 (10.200.1.12) reached peer-1 (10.200.1.11) on port 22");
@@ -181,7 +167,7 @@ describe("separated", () => {
 
   it("is unknown when AWS's machine list is stale, and doesn't check from killed machines", async () => {
     const { ask, asked, context, clock } = await setUp({ select: { role: "web", pick: "all" } });
-    context.hits.push({ id: "i-5" } as (typeof context.hits)[number]);
+    context.hits.push({ id: "i-5" } as HitTarget);
     assert.equal((await ask()).value, "good");
     assert.deepEqual(asked, ["i-2", "i-3", "i-6", "i-8", "i-9"]);
     await clock.advance(20_000);

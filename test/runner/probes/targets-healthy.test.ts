@@ -8,7 +8,7 @@ import targetsHealthy from "../../../runner/probes/targets-healthy.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
+import { askOnce, sampleContext, wait, walks, watching, type Step } from "./sample-fleet.ts";
 
 interface SetUp {
   readonly select?: { names: string[] };
@@ -92,23 +92,55 @@ async function setUp({ first = "i-1", silent, ...spec }: SetUp = {}) {
 }
 
 describe("targets-healthy", () => {
-  it("is good while as many targets are healthy as at the start, whichever they are", async () => {
-    const { ask, set, web } = await setUp();
-    assert.equal((await ask()).value, "good");
-    set("i-2", "draining");
-    assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
-    web.targets.push({ id: "i-9", state: "initial" });
-    assert.equal((await ask()).value, "bad");
-    set("i-9", "healthy");
-    assert.equal((await ask()).value, "good");
+  type On = Awaited<ReturnType<typeof setUp>>;
+  const state =
+    (id: string, to: string): Step<On> =>
+    ({ set }) =>
+      set(id, to);
+  const strike =
+    (more: Partial<HitTarget> = {}): Step<On> =>
+    ({ hit }) =>
+      hit(more);
+  const oneDown = "web: 3 of 4 targets healthy";
+
+  walks(setUp, {
+    "is good while as many targets are healthy as at the start, whichever they are": [
+      "good",
+      state("i-2", "draining"),
+      oneDown,
+      ({ web }) => web.targets.push({ id: "i-9", state: "initial" }),
+      "bad",
+      state("i-9", "healthy"),
+      "good",
+    ],
+    "counts a briefly silenced machine again after enough health checks": [
+      strike({ survives: true, silenced: true }),
+      "bad",
+      wait(noticedMs),
+      "bad",
+      ({ context, clock }) => (context.hits[0] = { ...context.hits[0]!, restoredMs: clock.now() }),
+      "unknown",
+      wait(noticedMs),
+      "good",
+    ],
+    "is unknown for a while after a process is paused, and ignores a detached disk": [
+      strike({ survives: true }),
+      "good",
+      strike({ kind: "process", id: "i-1/nginx", machine: "i-1", survives: true, silenced: true }),
+      "unknown",
+      wait(noticedMs),
+      "good",
+    ],
   });
 
-  it("accepts the minimum that the drill sets", async () => {
-    const { ask, set } = await setUp({ atLeast: "50%" });
-    for (const id of ["i-1", "i-2"]) set(id, "unhealthy");
-    assert.equal((await ask()).value, "good");
-    set("i-3", "unhealthy");
-    assert.equal((await ask()).why, "web: 1 of 2 targets healthy");
+  walks(() => setUp({ atLeast: "50%" }), {
+    "accepts the minimum that the drill sets": [
+      state("i-1", "unhealthy"),
+      state("i-2", "unhealthy"),
+      "good",
+      state("i-3", "unhealthy"),
+      "web: 1 of 2 targets healthy",
+    ],
   });
 
   for (const [what, first, more] of [
@@ -123,60 +155,40 @@ describe("targets-healthy", () => {
       { kind: "node", id: "uid", name: "ip-10-200-1-11.internal" },
     ],
   ] as const) {
-    it(`does not take the word of the load balancer for a machine that a fault has killed, if the target is ${what}`, async () => {
-      const { ask, clock, hit } = await setUp({ first });
-      hit(more);
-      assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
-      await clock.advance(10 * noticedMs);
-      assert.equal((await ask()).value, "bad", "however long it is called healthy");
+    walks(() => setUp({ first }), {
+      [`never counts a killed machine that is reported healthy, if the target is ${what}`]: [
+        strike(more),
+        oneDown,
+        wait(10 * noticedMs),
+        "bad",
+      ],
     });
   }
 
-  it("recognises a killed or cut-off pod by its address, and doesn't count it", async () => {
-    const { ask, hit } = await setUp({ first: "10.200.1.99" });
-    const pod = { kind: "pod", id: "uid", name: "web-1", addresses: ["10.200.1.99"] } as const;
-    for (const how of [{}, { survives: true, silenced: true }] as const) {
-      hit({ ...pod, ...how });
-      assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
-    }
+  const pod = { kind: "pod", id: "uid", name: "web-1", addresses: ["10.200.1.99"] } as const;
+  walks(() => setUp({ first: "10.200.1.99" }), {
+    "recognises a killed or cut-off pod by its address, and doesn't count it": [
+      strike(pod),
+      oneDown,
+      strike({ ...pod, survives: true, silenced: true }),
+      oneDown,
+    ],
   });
 
-  it("trusts an address again once it was seen unhealthy, or another machine has had it long enough", async () => {
-    const { ask, clock, hit, set, view } = await setUp({ first: "10.200.1.11" });
-    hit({});
-    set("10.200.1.11", "unhealthy");
-    assert.equal((await ask()).value, "bad");
-    set("10.200.1.11", "healthy");
-    assert.equal((await ask()).value, "good");
-    hit({ sentMs: clock.now() + 1 });
-    assert.equal((await ask()).value, "bad");
-    view.instances.push({ ...view.instances[0]!, id: "i-10" });
-    assert.equal((await ask()).value, "unknown");
-    await clock.advance(noticedMs);
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("counts a briefly silenced machine again after enough health checks", async () => {
-    const { ask, clock, hit } = await setUp();
-    const silenced = { survives: true, silenced: true, sentMs: clock.now() } as const;
-    hit(silenced);
-    assert.equal((await ask()).value, "bad");
-    await clock.advance(noticedMs);
-    assert.equal((await ask()).value, "bad", "whatever is reported meanwhile");
-    hit({ ...silenced, restoredMs: clock.now() });
-    assert.equal((await ask()).value, "unknown");
-    await clock.advance(noticedMs);
-    assert.equal((await ask()).value, "good");
-  });
-
-  it("is unknown for a while after a process is paused, and ignores a detached disk", async () => {
-    const { ask, clock, hit } = await setUp();
-    hit({ survives: true });
-    assert.equal((await ask()).value, "good");
-    hit({ kind: "process", id: "i-1/nginx", machine: "i-1", survives: true, silenced: true });
-    assert.equal((await ask()).value, "unknown");
-    await clock.advance(noticedMs);
-    assert.equal((await ask()).value, "good");
+  walks(() => setUp({ first: "10.200.1.11" }), {
+    "trusts an address again once it was seen unhealthy, or another machine has had it long enough": [
+      strike(),
+      state("10.200.1.11", "unhealthy"),
+      "bad",
+      state("10.200.1.11", "healthy"),
+      "good",
+      ({ hit, clock }) => hit({ sentMs: clock.now() + 1 }),
+      "bad",
+      ({ view }) => view.instances.push({ ...view.instances[0]!, id: "i-10" }),
+      "unknown",
+      wait(noticedMs),
+      "good",
+    ],
   });
 
   it("checks targets with their group's health check, and counts a silenced one once it answers", async () => {
@@ -195,7 +207,7 @@ describe("targets-healthy", () => {
     assert.equal((await ask()).value, "good");
     silent.add("10.200.1.12");
     await clock.advance(3_000);
-    assert.equal((await ask()).why, "web: 3 of 4 targets healthy");
+    assert.equal((await ask()).why, oneDown);
     silent.delete("10.200.1.12");
     await clock.advance(2_000);
     assert.equal((await ask()).value, "good");

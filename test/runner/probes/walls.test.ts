@@ -1,37 +1,31 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { access, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo, type Server } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { existsSync, symlinkSync } from "node:fs";
 import { knockedIn, knockingScript, type FarEnd } from "../../../runner/probes/shared/walls.ts";
+import { scratchFolder } from "../scratch.ts";
 
 const run = promisify(execFile);
 
 /** A folder with only these programs, and those that the script itself needs. */
-async function folderWith(programs: readonly string[]): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "firedrill-test-"));
+function folderWith(programs: readonly string[]): string {
+  const folder = scratchFolder();
   for (const program of ["tail", ...programs]) {
-    for (const from of ["/usr/bin", "/bin"]) {
-      if (
-        await access(join(from, program)).then(
-          () => true,
-          () => false,
-        )
-      ) {
-        await symlink(join(from, program), join(folder, program));
-        break;
-      }
-    }
+    const path = ["/usr/bin", "/bin"].map((from) => join(from, program)).find(existsSync);
+    if (path) symlinkSync(path, join(folder, program));
   }
   return folder;
 }
 
 describe("the script that tries connections", () => {
   const servers: Server[] = [];
-  const folders: string[] = [];
+
   let ends: FarEnd[];
+  const knockWith = async (PATH: string) =>
+    (await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH } })).stdout;
 
   async function portsAt(host: string): Promise<[open: number, closed: number]> {
     const [server, other] = [createServer((socket) => socket.end()), createServer()];
@@ -52,30 +46,24 @@ describe("the script that tries connections", () => {
       ports.map((port) => ({ name: "vault", host: hosts[index]!, port })),
     );
   });
-  after(async () => {
-    for (const server of servers) server.close();
-    await Promise.all(folders.map((folder) => rm(folder, { recursive: true })));
-  });
+  after(() => servers.forEach((server) => server.close()));
 
   for (const tools of [["bash", "timeout"], ["nc"], ["curl"]]) {
     it(`tells what is open from what is refused by ${tools[0]}, over IPv4 and IPv6, where the machine has it, and never guesses`, async () => {
-      const folder = await folderWith(tools);
-      folders.push(folder);
-      const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });
+      const folder = folderWith(tools);
+
+      const stdout = await knockWith(folder);
       const { open, doubt } = knockedIn(stdout, ends);
-      const hasAll = await Promise.all(tools.map((tool) => access(join(folder, tool)))).then(
-        () => true,
-        () => false,
-      );
+      const hasAll = tools.every((tool) => existsSync(join(folder, tool)));
       assert.deepEqual([open, doubt !== undefined], hasAll ? [[ends[0], ends[2]], false] : [[], true], stdout);
     });
   }
 
   it("doesn't mistake a tool that starts too slowly for a wall", async () => {
-    const folder = await folderWith(["timeout", "sleep"]);
-    folders.push(folder);
+    const folder = folderWith(["timeout", "sleep"]);
+
     await writeFile(join(folder, "bash"), "#!/bin/sh\nexec sleep 20\n", { mode: 0o755 });
-    const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });
+    const stdout = await knockWith(folder);
     assert.deepEqual(
       [knockedIn(stdout, ends).open.length, knockedIn(stdout, ends).doubt !== undefined],
       [0, true],
@@ -84,9 +72,9 @@ describe("the script that tries connections", () => {
   }).timeout(20_000);
 
   it("doesn't mistake a missing tool or a missing line for a wall", async () => {
-    const folder = await folderWith([]);
-    folders.push(folder);
-    const { stdout } = await run("/bin/sh", ["-c", knockingScript(ends)], { env: { PATH: folder } });
+    const folder = folderWith([]);
+
+    const stdout = await knockWith(folder);
     assert.match(
       knockedIn(stdout, ends).doubt!,
       /could not check whether vault is reachable on port \d+: bash, nc and curl are all missing/,

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import type { KubernetesRequest } from "../../../runner/platform/index.ts";
-import type { World } from "../../../runner/platform/world.ts";
-import { deleteLeftLeases, deleteLeftSecrets, findLeftKeys } from "../../../runner/recovery/sweep.ts";
-import { sharedSecret } from "../../../runner/recovery/watchdog/secret.ts";
+import type { KubernetesRequest, World } from "../../../runner/platform/index.ts";
+import { deleteLeftLeases, deleteLeftSecrets, findLeftKeys, sharedSecret } from "../../../runner/recovery/index.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 
@@ -110,8 +108,7 @@ describe("Leases left by the probes of dead runs", () => {
   let world: World;
   const lease = (name: string, annotations: Record<string, string>, renewTime = "2026-11-23T09:59:00.000000Z"): void =>
     void aws.kubernetes.put("leases", { metadata: { name, namespace: "shop", annotations }, spec: { renewTime } });
-  const left = (): string[] =>
-    [...aws.kubernetes.objects.keys()].filter((key) => key.startsWith("leases ")).map((key) => key.split("/")[1]!);
+  const left = (): string[] => aws.kubernetes.all("leases").map(({ metadata }) => metadata.name as string);
   const own = { "firedrill.dev/run": "run-1", "firedrill.dev/environment": "staging" };
   beforeEach(() => {
     aws = new FakeAws();

@@ -1,12 +1,8 @@
 import assert from "node:assert/strict";
-import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { realClock } from "../../../runner/core/clock.ts";
-import { ExpectedError } from "../../../runner/core/errors.ts";
-import { createMask } from "../../../runner/core/mask.ts";
-import type { UndoRecord } from "../../../runner/core/plan.ts";
-import { readJournal } from "../../../runner/journal/read-journal.ts";
+import { createMask, ExpectedError, realClock, type UndoRecord } from "../../../runner/core/index.ts";
+import { readJournal, type Journal } from "../../../runner/journal/index.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import type { World } from "../../../runner/platform/world.ts";
@@ -24,18 +20,17 @@ import { Service, serviceKinds } from "../engine.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { writeDeadRun } from "./dead-run.ts";
-import type { Journal } from "../../../runner/journal/index.ts";
+import { scratchFolder } from "../scratch.ts";
 
 describe("what a dead run left behind", () => {
   let out: string;
   let service: Service;
   const environment = sampleEnvironment({ aws: undefined, etcd: undefined });
   const world = { environment, mask: createMask() } as World;
-  beforeEach(async () => {
-    out = await mkdtemp(join(tmpdir(), "firedrill-runs-"));
+  beforeEach(() => {
+    out = scratchFolder();
     service = new Service();
   });
-  afterEach(() => rm(out, { recursive: true }));
 
   function deadRun({ id = "run-1", ...more }: { id?: string } & Parameters<typeof writeDeadRun>[1] = {}) {
     for (const fault of more.faults ?? ["a", "b"]) service.broken.add(fault);
@@ -193,27 +188,19 @@ describe("what a dead run left behind", () => {
     await deadRun({ id: "1-first", faults: ["a"] });
     await deadRun({ id: "3-clean", undone: ["a", "b"] });
     await deadRun({ id: "4-elsewhere", environment: { ...environment, name: "elsewhere" } });
+    const leftIds = async () => (await leftRuns(out, environment)).map(({ started }) => started.run);
     const left = await leftRuns(out, environment);
-    assert.deepEqual(
-      left.map(({ started }) => started.run),
-      ["2-second", "1-first"],
-    );
+    assert.deepEqual(await leftIds(), ["2-second", "1-first"]);
     assert.equal(
       howToRecover(left[0]!),
       `run 2-second did not undo faults a, b; recover with: firedrill recover 2-second --out ${out}`,
     );
     await recoverNow(folder);
-    assert.deepEqual(
-      (await leftRuns(out, environment)).map(({ started }) => started.run),
-      ["1-first"],
-    );
+    assert.deepEqual(await leftIds(), ["1-first"]);
     // A run that was clean when checked may have continued, and died later.
     await rm(join(out, "3-clean"), { recursive: true });
     await deadRun({ id: "3-clean", faults: ["a"] });
-    assert.deepEqual(
-      (await leftRuns(out, environment)).map(({ started }) => started.run),
-      ["3-clean", "1-first"],
-    );
+    assert.deepEqual(await leftIds(), ["3-clean", "1-first"]);
   });
 
   it("is nothing if the run died in its journal's first line, and unknown if that line is foreign", async () => {

@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
-import { ExpectedError } from "../../../runner/core/errors.ts";
-import type { Fault } from "../../../runner/kinds/fault.ts";
-import { findTaggedResources, discoveryPermissions, untagByHand } from "../../../runner/undoing/tagged-resources.ts";
-import { inTags, ownershipOf, ownershipTagsFor, noRoomFor } from "../../../runner/undoing/ownership-tags.ts";
+import { ExpectedError } from "../../../runner/core/index.ts";
+import { loadKinds, type Fault } from "../../../runner/kinds/index.ts";
+import { discoveryPermissions, findTaggedResources, untagByHand } from "../../../runner/undoing/tagged-resources.ts";
+import { inTags, noRoomFor, ownershipOf, ownershipTagsFor } from "../../../runner/undoing/ownership-tags.ts";
 import { sweep, titleOf, type Swept } from "../../../runner/recovery/sweep.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
-import { seeded } from "../../../runner/core/rng.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { awsError } from "../faults/fake-errors.ts";
+import { selecting, underTest } from "../faults/fault-under-test.ts";
 
 const { faults } = await loadKinds();
 const nothing = { undone: [], forHuman: [], elsewhere: [] };
 const inZone = { select: { role: "etcd", zone: "eu-west-1b" } };
-const peers = (...names: string[]) => ({ select: { names } });
+
 const web = { select: { owner: "deployment/web" }, to: 1 };
 
 describe("a sweep", () => {
@@ -38,26 +38,11 @@ describe("a sweep", () => {
   const left = async (
     run: string,
     kind: string,
-    { select, ...own }: Record<string, unknown>,
+    spec: Record<string, unknown>,
     environment = world.environment,
   ): Promise<void> => {
-    const fault = faults[kind]!;
-    const plan = await fault.plan(
-      { id: `f-${kind}`, kind, select, ...fault.schema.parse(own) },
-      { inventory: aws.inventory(), lastsMs: 60_000, rng: seeded(1), world },
-    );
-    const context = {
-      kind,
-      world: { ...world, environment },
-      clock,
-      run: { id: run, drill: "d" },
-      signal: new AbortController().signal,
-      note: () => {},
-      spare: () => {},
-      strike: (_ids: readonly string[], call: () => Promise<never>) => call(),
-      amend: async () => {},
-    };
-    await clock.until(fault.inject(plan, context));
+    const one = underTest(faults[kind]!, aws, { ...world, environment }, clock, { id: `f-${kind}`, kind });
+    await one.inject(await one.plan(spec), run);
     await clock.advance(1_000);
   };
   const swept = (
@@ -77,7 +62,7 @@ describe("a sweep", () => {
 
   it("restores what several dead runs left, in reverse order, and finds nothing the second time", async () => {
     await left("run-1", "zone-partition", inZone);
-    await left("run-2", "instance-stop", peers("peer-1"));
+    await left("run-2", "instance-stop", selecting("peer-1"));
     await left("run-1", "deployment-scale", web);
     const { undone, forHuman } = await swept();
     assert.deepEqual(forHuman, []);
@@ -95,7 +80,7 @@ describe("a sweep", () => {
 
   it("keeps looking for a run's last changes for as long as AWS may show tags late", async () => {
     aws.tellsLate({ ms: 60_000, only: "tags" }, clock);
-    await left("run-1", "instance-isolate", peers("peer-1"));
+    await left("run-1", "instance-isolate", selecting("peer-1"));
     const renewed = new Date(clock.wall()).toISOString();
     assert.deepEqual((await swept(faults, [{ run: "run-1", renewed }])).undone.map(titleOf), [
       "fault f-instance-isolate (instance-isolate) of run run-1",
@@ -124,14 +109,14 @@ describe("a sweep", () => {
   });
 
   it("unwinds nested isolations", async () => {
-    await left("run-1", "instance-isolate", peers("peer-4"));
-    await left("run-2", "instance-isolate", peers("peer-4"));
+    await left("run-1", "instance-isolate", selecting("peer-4"));
+    await left("run-2", "instance-isolate", selecting("peer-4"));
     assert.equal((await swept()).undone.length, 2);
     assert.deepEqual(aws.state(), before);
   });
 
   it("removes the tags from what is already restored", async () => {
-    await left("run-1", "volume-detach", peers("peer-2"));
+    await left("run-1", "volume-detach", selecting("peer-2"));
     Object.assign(aws.volumes.get("vol-2")!, {
       state: "in-use",
       attachment: { instanceId: "i-2", state: "attached", device: "/dev/xvdf" },
@@ -143,7 +128,7 @@ describe("a sweep", () => {
 
   it("needs no human for tags that outlive their resource", async () => {
     aws.tagsOutlive = true;
-    await left("run-1", "instance-isolate", peers("peer-4"));
+    await left("run-1", "instance-isolate", selecting("peer-4"));
     await left("run-1", "zone-partition", inZone);
     const { undone, forHuman } = await swept();
     assert.deepEqual([undone.length, forHuman], [2, []]);
@@ -154,7 +139,7 @@ describe("a sweep", () => {
 
   it("needs no human for a volume that was deleted while detached", async () => {
     aws.tagsOutlive = true;
-    await left("run-1", "volume-detach", peers("peer-2"));
+    await left("run-1", "volume-detach", selecting("peer-2"));
     aws.deleteVolume("vol-2");
     assert.deepEqual((await swept()).forHuman, []);
     await clock.advance(600_000);
@@ -162,14 +147,14 @@ describe("a sweep", () => {
   });
 
   it("does not look for a dead machine", async () => {
-    await left("run-1", "instance-stop", peers("peer-2"));
+    await left("run-1", "instance-stop", selecting("peer-2"));
     aws.instances.get("i-2")!.state = "terminated";
     assert.deepEqual(await swept(), nothing);
   });
 
   it("deletes a policy whose pods are gone", async () => {
     await left("run-1", "network-deny", { select: { owner: "deployment/web", pick: 1 } });
-    const policies = () => [...aws.kubernetes.objects.keys()].filter((key) => key.startsWith("networkpolicies"));
+    const policies = () => aws.kubernetes.all("networkpolicies");
     assert.equal(policies().length, 1);
     for (const [key, object] of aws.kubernetes.objects)
       if (key.startsWith("pods") && object.metadata.annotations) aws.kubernetes.objects.delete(key);
@@ -178,7 +163,7 @@ describe("a sweep", () => {
   });
 
   it("leaves another environment's resources alone, and says whose they are", async () => {
-    await left("run-9", "instance-stop", peers("peer-1"), { ...world.environment, name: "qa" });
+    await left("run-9", "instance-stop", selecting("peer-1"), { ...world.environment, name: "qa" });
     const changes = aws.changes.length;
     assert.deepEqual(await swept(), {
       undone: [],
@@ -189,7 +174,7 @@ describe("a sweep", () => {
   });
 
   it("doesn't touch an unknown kind, and says what a human must do", async () => {
-    await left("run-1", "instance-stop", peers("peer-1"));
+    await left("run-1", "instance-stop", selecting("peer-1"));
     const changes = aws.changes.length;
     const { forHuman } = await swept({});
     assert.equal(aws.changes.length, changes);
@@ -210,7 +195,7 @@ describe("a sweep", () => {
       (tags["firedrill:undo"] = tags["firedrill:undo"]!.replace('"device"', '"slot"')),
   })) {
     it(`puts back the rest when the marks of one thing are those of ${what}`, async () => {
-      await left("run-1", "volume-detach", peers("peer-2", "peer-5"));
+      await left("run-1", "volume-detach", selecting("peer-2", "peer-5"));
       edit(aws.volumes.get("vol-2")!.tags as Record<string, string>);
       const { undone, forHuman } = await swept();
       assert.deepEqual(
@@ -236,7 +221,7 @@ describe("a sweep", () => {
   });
 
   it("says when a restored resource still has ownership tags", async () => {
-    await left("run-1", "instance-stop", peers("peer-1"));
+    await left("run-1", "instance-stop", selecting("peer-1"));
     const stubborn: Fault = { ...faults["instance-stop"]!, undo: async () => "started it" };
     const { undone, forHuman } = await swept({ "instance-stop": stubborn });
     assert.deepEqual(undone, []);
@@ -255,7 +240,7 @@ describe("a sweep", () => {
   it("never treats what it may not list as empty", async () => {
     const ec2 = await world.ec2();
     const denied = new ExpectedError("AWS DescribeTags is not allowed for these credentials", undefined, {
-      cause: Object.assign(new Error("no"), { name: "UnauthorizedOperation" }),
+      cause: awsError("UnauthorizedOperation", "no"),
     });
     world = { ...world, ec2: async () => ({ ...ec2, tagged: () => Promise.reject(denied) }) };
     await left("run-1", "deployment-scale", web);
@@ -270,7 +255,7 @@ describe("a sweep", () => {
   });
 
   it("refuses the wrong account or cluster before touching anything", async () => {
-    await left("run-1", "instance-stop", peers("peer-1"));
+    await left("run-1", "instance-stop", selecting("peer-1"));
     const changes = aws.changes.length;
     const wrongAccount = { ...world, sts: async () => ({ accountId: async () => "999999999999" }) } as unknown as World;
     const wrongCluster = {

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
-import { isOwnPod } from "../../../runner/kinds/pod-selection.ts";
-import { ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
-import { nodesHitBy } from "../../../runner/recovery/watchdog/job.ts";
+import { isOwnPod, loadKinds } from "../../../runner/kinds/index.ts";
+import { nodesHitBy, ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
-import { underTest } from "../faults/fault-under-test.ts";
+import { selecting, underTest } from "../faults/fault-under-test.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
-import { loadKinds } from "../../../runner/kinds/kinds.ts";
 
 const { faults } = await loadKinds();
 const tested = (kind: string, aws?: FakeAws) => underTest(faults[kind]!, aws);
@@ -97,7 +95,7 @@ describe("the watchdog's pod", () => {
       kubernetes: { kubeconfig: "/k", context: "staging" },
       deny: { labels: { "app.kubernetes.io/name": "*" } },
     });
-    const plan = await tested("instance-terminate", aws).plan({ select: { names: ["peer-2"] } });
+    const plan = await tested("instance-terminate", aws).plan(selecting("peer-2"));
     aws.kubernetes.pod("firedrill-watchdog-1-x", job().spec.template.metadata.labels, 2, {
       kind: "Job",
       name: "firedrill-watchdog-1",
@@ -111,9 +109,9 @@ describe("the watchdog's pod", () => {
 
 describe("the nodes that a watchdog avoids", () => {
   const cases: [kind: string, spec: Record<string, unknown>, nodes: string[]][] = [
-    ["instance-terminate", { select: { names: ["peer-2", "peer-5"] } }, ["node-2", "node-5"]],
-    ["instance-stop", { select: { names: ["peer-2"] } }, ["node-2"]],
-    ["instance-isolate", { select: { names: ["peer-2"] } }, ["node-2"]],
+    ["instance-terminate", selecting("peer-2", "peer-5"), ["node-2", "node-5"]],
+    ["instance-stop", selecting("peer-2"), ["node-2"]],
+    ["instance-isolate", selecting("peer-2"), ["node-2"]],
     ["zone-partition", { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
     ["zone-power-loss", { select: { zone: "eu-west-1b" } }, ["node-4", "node-5", "node-6"]],
     ["node-loss", { select: { node: "node-3" } }, ["node-3"]],
@@ -135,7 +133,7 @@ describe("the nodes that a watchdog avoids", () => {
     const one = tested("instance-terminate");
     const { kubernetes: _unread, ...inventory } = one.aws.inventory();
     const plan = {
-      faults: [{ ...(await one.plan({ select: { names: ["peer-2"] } })), id: "f", kind: "k", when: "0s" }],
+      faults: [{ ...(await one.plan(selecting("peer-2"))), id: "f", kind: "k", when: "0s" }],
     };
     one.aws.kubernetes.answers.push(failure(403, "Forbidden"));
     const told: string[] = [];

@@ -1,19 +1,17 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { startWatchdog, untilDone } from "../../../runner/recovery/watchdog/process.ts";
 import { simulatedClock } from "../simulated-clock.ts";
+import { scratchFolder } from "../scratch.ts";
 
 describe("a local watchdog", function () {
   this.timeout("2m");
   let folder: string;
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-watchdog-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => void (folder = scratchFolder()));
+
   const program = (text: string): string[] => [process.execPath, "-e", text];
   const log = (): string[] => readFileSync(join(folder, "watchdog.log"), "utf8").split("\n").filter(Boolean);
   const logged = async (count: number): Promise<string[]> => {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import type { KubernetesRequest } from "../../../runner/platform/index.ts";
-import type { World } from "../../../runner/platform/world.ts";
+import type { KubernetesRequest, World } from "../../../runner/platform/index.ts";
 import { startWatchdogJob } from "../../../runner/recovery/watchdog/job.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 import { sampleEnvironment } from "../sample-platform.ts";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { awsCommand, etcdctl, kubectl, outputOf } from "../../../runner/undoing/by-hand.ts";
-import { sampleEnvironment } from "../sample-platform.ts";
+import { sampleAws, sampleEnvironment } from "../sample-platform.ts";
 
 describe("a command to run by hand", () => {
   const name = `it's a $(echo name); "really"`;
   const environment = sampleEnvironment({
-    aws: { region: "eu-west-1", accountId: "123456789012", profile: name },
+    aws: { ...sampleAws, profile: name },
     etcd: { endpoints: ["http://[::1]:2379"], clusterId: "cafe", username: name },
     kubernetes: { kubeconfig: "/k", context: name },
   });

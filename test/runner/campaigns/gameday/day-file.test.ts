@@ -1,22 +1,21 @@
 import assert from "node:assert/strict";
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { openDay, readDay } from "../../../../runner/campaigns/gameday/day.ts";
-import { isAnythingLeft, pauseLeftMs, progressOf } from "../../../../runner/campaigns/gameday/progress.ts";
+import { isAnythingLeft, openDay, pauseLeftMs, progressOf, readDay } from "../../../../runner/campaigns/index.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { verifyRun } from "../../../../runner/journal/verify-run.ts";
 import { judgeDay } from "../../../judged.ts";
 import { DayBuilder, sampleDay } from "../../../reports/gameday/sample-day.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 describe("a game day's journal", () => {
   let folder: string;
   const path = (): string => join(folder, "day.ndjson");
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-day-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  const sampleLines = sampleDay().map((entry) => `${JSON.stringify(entry)}\n`);
+  const resumed = { by: "kim", command: "x", unattended: false };
+  beforeEach(() => void (folder = scratchFolder()));
+
   const [{ type: _type, seq: _seq, at: _at, t: _t, ...started }] = DayBuilder.begun().entries as [
     ReturnType<typeof sampleDay>[0] & { type: "day.started" },
   ];
@@ -47,9 +46,7 @@ describe("a game day's journal", () => {
   });
 
   it("is resumed after its last complete line", async () => {
-    const lines = sampleDay()
-      .map((entry) => `${JSON.stringify(entry)}\n`)
-      .join("");
+    const lines = sampleLines.join("");
     writeFileSync(path(), lines);
     appendFileSync(path(), '{"seq":99,"at":"20');
     assert.equal((await readDay(folder)).length, sampleDay().length);
@@ -88,15 +85,10 @@ describe("a game day's journal", () => {
   });
 
   it("is unsigned if it predates hashes; new lines get them", async () => {
-    writeFileSync(
-      path(),
-      sampleDay()
-        .map((entry) => `${JSON.stringify(entry)}\n`)
-        .join(""),
-    );
+    writeFileSync(path(), sampleLines.join(""));
     assert.deepEqual((await verifyRun(path())).proof, "none");
     const journal = await openDay({ folder, clock: simulatedClock(), mask: createMask(), again: true });
-    await journal.append("day.resumed", { by: "kim", command: "x", unattended: false });
+    await journal.append("day.resumed", resumed);
     await journal.close();
     const { changes, proof, notes } = await verifyRun(path());
     assert.deepEqual([changes, proof], [[], "hashes"]);
@@ -123,7 +115,7 @@ describe("a game day's journal", () => {
       await journal.append("note", { step: 0, text: "a", runMs: 5 });
     }, false);
     await clock.advance(10_000);
-    await whole((journal) => journal.append("day.resumed", { by: "kim", command: "x", unattended: false }), true);
+    await whole((journal) => journal.append("day.resumed", resumed), true);
     const { day, timeline } = judgeDay(await readDay(folder));
     assert.deepEqual(
       [day.startedAt, day.endedAt].map((at) => Date.parse(at) - beganMs),
@@ -155,8 +147,7 @@ describe("a game day's journal", () => {
   });
 
   it("ignores duplicate lines", async () => {
-    const lines = sampleDay().map((entry) => `${JSON.stringify(entry)}\n`);
-    writeFileSync(path(), [...lines.slice(0, 12), ...lines.slice(3), ...lines.slice(5, 9)].join(""));
+    writeFileSync(path(), [...sampleLines.slice(0, 12), ...sampleLines.slice(3), ...sampleLines.slice(5, 9)].join(""));
     assert.deepEqual(await readDay(folder), sampleDay());
   });
 
@@ -203,7 +194,7 @@ describe("a game day's journal", () => {
   it("tracks the rest of a pause, which stops on an interruption and keeps running after a crash", () => {
     const paused = () => DayBuilder.begun().add(100, "pause", { step: 1, forMs: 600_000 });
     assert.equal(pauseLeftMs(paused().entries, 0), null);
-    const resumed = { by: "kim", command: "x", unattended: false };
+
     assert.equal(
       pauseLeftMs(
         paused().add(160, "day.ended", { outcome: "interrupted", reason: "Ctrl-C" }).add(5_000, "day.resumed", resumed)

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { isGo, readName, readSaying } from "../../../../runner/campaigns/gameday/day.ts";
+import { afterDrill, isGo, readName, readSaying } from "../../../../runner/campaigns/index.ts";
 import {
   drawDrills,
   planDay,
@@ -8,7 +8,6 @@ import {
   type Drills,
   type PlannedDrill,
 } from "../../../../runner/campaigns/gameday/draw.ts";
-import { afterDrill } from "../../../../runner/campaigns/gameday/progress.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import { loadGameday } from "../../../../scenarios/gameday.ts";
 

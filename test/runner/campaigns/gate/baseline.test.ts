@@ -11,22 +11,30 @@ import {
   stepOf,
   type Baseline,
 } from "../../../../runner/campaigns/gate/baseline.ts";
-import { compareWith, objectionsTo, requireEnoughRuns } from "../../../../runner/campaigns/gate/compare.ts";
-import { conclude, type Driven } from "../../../../runner/campaigns/gate/drive.ts";
+import {
+  compareWith,
+  conclude,
+  objectionsTo,
+  requireEnoughRuns,
+  type Driven,
+} from "../../../../runner/campaigns/index.ts";
 import type { Entry } from "../../../../runner/journal/entries.ts";
 import { judge } from "../../../judged.ts";
 import { heldRun } from "../../../reports/sample-runs.ts";
 import { endedRun, gateDrill, judgedRun } from "./sample-gate.ts";
+import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 
 const spread = [0, 40, 80, 120, 160, 200, 240, 280, 320, 360];
 const runsAt = (baseMs: number, count = 10) => spread.slice(0, count).map((more) => judgedRun(baseMs + more));
-const baselineOf = (baseMs: number, count = 10): Baseline => ({
+const ofZone = (runs: readonly JudgedRun[], measure = "m"): Baseline => ({
   schemaVersion: 1,
-  drills: { zone: drillBaseline(runsAt(baseMs, count), "m") },
+  drills: { zone: drillBaseline(runs, measure) },
 });
+const baselineOf = (baseMs: number): Baseline => ofZone(runsAt(baseMs));
 const zone = gateDrill("zone", { repeat: 10 });
 const ended = (baseMs: number, drill = zone) =>
   runsAt(baseMs).map((judged, index) => endedRun(drill, 0, { round: index + 1, judged }));
+const against4s = (baseMs: number) => compareWith(baselineOf(4_000), "b.json", [zone], ended(baseMs));
 const driven = (runs: Driven["runs"], changes: Partial<Driven> = {}): Driven => ({
   runs,
   notRun: [],
@@ -157,7 +165,7 @@ describe("a new baseline", () => {
 
 describe("comparing a gate with its baseline", () => {
   it("flags only what is slower", () => {
-    const slow = compareWith(baselineOf(4_000), "b.json", [zone], ended(5_500));
+    const slow = against4s(5_500);
     assert.deepEqual(
       slow.times.map(({ drill, slo, of, slower, nowRuns, beforeRuns }) => [
         drill,
@@ -169,8 +177,8 @@ describe("comparing a gate with its baseline", () => {
       ]),
       [["zone", "writes are back", "recovery", true, 10, 10]],
     );
-    assert.equal(compareWith(baselineOf(4_000), "b.json", [zone], ended(4_020)).times[0]!.slower, false);
-    assert.equal(compareWith(baselineOf(4_000), "b.json", [zone], ended(3_000)).times[0]!.slower, false);
+    assert.equal(against4s(4_020).times[0]!.slower, false);
+    assert.equal(against4s(3_000).times[0]!.slower, false);
   });
 
   it("applies the suite's tolerance", () => {
@@ -190,24 +198,16 @@ describe("comparing a gate with its baseline", () => {
       ended(4_000),
       /the baseline does not have it/,
     ],
-    [
-      "a drill that has changed",
-      { schemaVersion: 1, drills: { zone: drillBaseline(runsAt(4_000), "other") } },
-      ended(4_000),
-      /measures differently/,
-    ],
+    ["a drill that has changed", ofZone(runsAt(4_000), "other"), ended(4_000), /measures differently/],
     [
       "one of another environment",
-      { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { environment: "lab" })], "m") } },
+      ofZone([judgedRun(4_000, { environment: "lab" })]),
       ended(4_000),
       /the baseline is from environment lab, and this is staging/,
     ],
     [
       "one of another platform of that name",
-      {
-        schemaVersion: 1,
-        drills: { zone: drillBaseline([judgedRun(4_000, { platform: { "etcd cluster": "cafe" } })], "m") },
-      },
+      ofZone([judgedRun(4_000, { platform: { "etcd cluster": "cafe" } })]),
       [endedRun(zone, 0, { judged: judgedRun(4_000, { platform: { "etcd cluster": "beef" } }) })],
       /the baseline is from etcd cluster cafe, and this is beef/,
     ],
@@ -250,14 +250,15 @@ describe("comparing a gate with its baseline", () => {
 });
 
 describe("the result of a gate", () => {
-  const slow = compareWith(baselineOf(4_000), "b.json", [zone], ended(5_500));
+  const slow = against4s(5_500);
+  const endedWith = (exitCode: Driven["exitCode"]) => driven([endedRun(zone, exitCode)], { exitCode });
   const cases: [what: string, driven: Driven, comparison: typeof slow | null, exitCode: number, headline: RegExp][] = [
     ["all held", driven(ended(4_000)), null, 0, /^All 10 runs held$/],
     ["one run held", driven([endedRun(zone, 0)]), null, 0, /^The only run held$/],
     ["nothing to run", driven([]), null, 0, /^Nothing to run$/],
     ["slower", driven(ended(5_500)), slow, 1, /^Slower than the baseline: “writes are back” in zone$/],
-    ["broken", driven([endedRun(zone, 1)], { exitCode: 1 }), null, 1, /^Broken: zone$/],
-    ["inconclusive", driven([endedRun(zone, 4)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
+    ["broken", endedWith(1), null, 1, /^Broken: zone$/],
+    ["inconclusive", endedWith(4), null, 4, /^Inconclusive: zone$/],
     ["killed", driven([endedRun(zone, 137)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
     [
       "out of time",
@@ -276,9 +277,9 @@ describe("the result of a gate", () => {
       6,
       /^A human is needed: zone left the environment unhealthy: x$/,
     ],
-    ["aborted", driven([endedRun(zone, 5)], { exitCode: 5 }), null, 5, /^Aborted, and all faults restored: zone$/],
-    ["refused", driven([endedRun(zone, 3)], { exitCode: 3 }), null, 3, /^Refused: zone$/],
-    ["bad input", driven([endedRun(zone, 2)], { exitCode: 2 }), null, 2, /^Bad input: zone$/],
+    ["aborted", endedWith(5), null, 5, /^Aborted, and all faults restored: zone$/],
+    ["refused", endedWith(3), null, 3, /^Refused: zone$/],
+    ["bad input", endedWith(2), null, 2, /^Bad input: zone$/],
     [
       "interrupted",
       driven([], { exitCode: 130, stopped: { code: "interrupted" }, notRun: [{ drill: zone, round: 1 }] }),

@@ -7,13 +7,14 @@ import {
   type GateEvent,
   type GateRunner,
 } from "../../../../runner/campaigns/gate/drive.ts";
-import type { EndedRun, GateDrill, PlannedRun } from "../../../../runner/campaigns/gate/result.ts";
-import type { Lack } from "../../../../runner/campaigns/health.ts";
+import type { EndedRun, GateDrill, Lack, PlannedRun } from "../../../../runner/campaigns/index.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 import { endedRun, gateDrill } from "./sample-gate.ts";
 
 const minuteMs = 60_000;
 const lack = (what: string, mayBeMeant = false): Lack => ({ what, why: "is not ready", mayBeMeant });
+
+const afterFirst = (what: string) => (n: number) => (n > 1 ? [lack(what)] : []);
 
 interface Play {
   /** The exit code of each run by `id` or `id/round`; 0 by default. */
@@ -28,15 +29,7 @@ interface Play {
   interruptAfterMs?: number;
 }
 
-interface Played extends ReturnType<typeof gateInWords> {
-  readonly stopped: string;
-  readonly events: readonly string[];
-  /** The most runs in progress at once. */
-  readonly most: number;
-  readonly tookMs: number;
-}
-
-/** Runs a gate with a fake runner, on a simulated clock. */
+/** Runs a gate with a fake runner, on a simulated clock. `most` is the most runs in progress at once. */
 async function play(
   drills: readonly GateDrill[],
   {
@@ -48,7 +41,7 @@ async function play(
     failFast = false,
     withinMs,
   }: Play = {},
-): Promise<Played> {
+) {
   const clock: SimulatedClock = simulatedClock();
   const interrupt = new AbortController();
   const events: string[] = [];
@@ -143,7 +136,7 @@ describe("driving a gate", () => {
 
   it("stops for a human when a drill leaves it unhealthy, even if its SLOs held", async () => {
     const { events, exitCode, notWhole, notRun, stopped } = await play([a, b], {
-      look: (n) => (n > 1 ? [lack("group peer-3")] : []),
+      look: afterFirst("group peer-3"),
     });
     assert.deepEqual(events, ["+a1", "-a1:0", "waiting: group peer-3 is not ready", "not run b1"]);
     assert.equal(exitCode, 6);
@@ -153,7 +146,7 @@ describe("driving a gate", () => {
   });
 
   it("checks health after the last drill too", async () => {
-    assert.equal((await play([a], { look: (n) => (n > 1 ? [lack("node n1")] : []) })).exitCode, 6);
+    assert.equal((await play([a], { look: afterFirst("node n1") })).exitCode, 6);
   });
 
   it("stops when a run's undo failed or is still pending", async () => {
@@ -229,7 +222,7 @@ describe("driving a gate", () => {
 
   it("stops waiting on Ctrl-C", async () => {
     const { tookMs } = await play([a, b], {
-      look: (n) => (n > 1 ? [lack("node n1")] : []),
+      look: afterFirst("node n1"),
       interruptAfterMs: 1.5 * minuteMs,
     });
     assert.ok(tookMs < 2 * minuteMs, `${tookMs}`);

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
 import { comparisonText } from "../../../../reports/past/comparison.ts";
 import junit from "../../../../reports/junit.ts";
-import { drillBaseline, measureOf } from "../../../../runner/campaigns/gate/baseline.ts";
-import { compareWith } from "../../../../runner/campaigns/gate/compare.ts";
-import { compareRuns } from "../../../../runner/campaigns/past/compare.ts";
-import { summaryOf, trendOf } from "../../../../runner/campaigns/past/summary.ts";
+import {
+  compareRuns,
+  compareWith,
+  drillBaseline,
+  measureOf,
+  summaryOf,
+  trendOf,
+} from "../../../../runner/campaigns/index.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { endedRun, gateDrill } from "../gate/sample-gate.ts";
 import { upgrade, upgradeDrill } from "../../upgrade-run.ts";

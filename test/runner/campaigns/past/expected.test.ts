@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { expectationInWords } from "../../../../reports/words/slos.ts";
-import { measureOf } from "../../../../runner/campaigns/gate/baseline.ts";
-import { expectedOf } from "../../../../runner/campaigns/past/expected.ts";
-import type { RunSummary } from "../../../../runner/campaigns/past/summary.ts";
+import { expectedOf, measureOf, type RunSummary } from "../../../../runner/campaigns/index.ts";
 import type { Expectation } from "../../../../runner/core/index.ts";
 import { heldRun } from "../../../reports/sample-runs.ts";
 import { repeats, summed } from "./many-runs.ts";
@@ -21,8 +19,10 @@ const fromPlan: Expectation[] = [
 describe("a drill's expected result", () => {
   // The summary includes how a drill measures, and these SLOs differ from the sample's.
   const measured = (run: RunSummary): RunSummary => ({ ...run, measure: measureOf(scenario) });
-  const of = (runs: readonly RunSummary[], environment = heldRun.environment, plan = heldRun.plan!): Expectation[] =>
-    expectedOf({ scenario, environment, plan, fromPlan }, runs.map(measured)).map(expectationInWords);
+  const { environment } = heldRun;
+  const input = { scenario, environment, plan: heldRun.plan!, fromPlan };
+  const of = (runs: readonly RunSummary[], more = {}): Expectation[] =>
+    expectedOf({ ...input, ...more }, runs.map(measured)).map(expectationInWords);
 
   it("comes from its earlier runs here, with likely durations", () => {
     const [writes, quorum] = of(repeats(6, 1));
@@ -46,9 +46,7 @@ describe("a drill's expected result", () => {
     ];
     assert.deepEqual(of(others), fromPlan);
     assert.deepEqual(
-      expectedOf({ scenario, environment: heldRun.environment, plan: heldRun.plan!, fromPlan }, [
-        summed(1, { measure: "another" }),
-      ]),
+      expectedOf(input, [summed(1, { measure: "another" })]),
       fromPlan,
       "times of a drill that measured otherwise",
     );
@@ -56,25 +54,15 @@ describe("a drill's expected result", () => {
 
   it("ignores runs on another cluster of the same name", () => {
     const platform = { "etcd cluster": "cafe" };
-    const runs = repeats(6, 1).map((run) => ({ ...measured(run), platform }));
-    const here = (clusterId: string): Expectation[] =>
-      expectedOf(
-        {
-          scenario,
-          environment: heldRun.environment,
-          platform: { "etcd cluster": clusterId },
-          plan: heldRun.plan!,
-          fromPlan,
-        },
-        runs,
-      ).map(expectationInWords);
+    const runs = repeats(6, 1).map((run) => ({ ...run, platform }));
+    const here = (clusterId: string): Expectation[] => of(runs, { platform: { "etcd cluster": clusterId } });
     assert.deepEqual(here("beef"), fromPlan);
     assert.equal(here("cafe")[0]!.runs, 6);
   });
 
   it("comes from the plan if that loses quorum and no earlier run did", () => {
     const plan = { ...heldRun.plan!, quorum: { voters: 9, down: 1, taken: 4, needed: 5, holds: false } };
-    assert.deepEqual(of(repeats(6, 1), heldRun.environment, plan), fromPlan);
+    assert.deepEqual(of(repeats(6, 1), { plan }), fromPlan);
   });
 
   it("is open if runs disagree, and has no duration if one never recovered", () => {

@@ -2,19 +2,16 @@ import assert from "node:assert/strict";
 import { comparisonNote } from "../../../../reports/words/differences.ts";
 import {
   compareRuns,
-  type BaselineSide,
-  type RunsComparison,
-  type Side,
-} from "../../../../runner/campaigns/past/compare.ts";
-import {
   listingOf,
   summaryOf,
   trendOf,
+  type BaselineSide,
   type ListedRun,
+  type RunsComparison,
   type RunSummary,
-} from "../../../../runner/campaigns/past/summary.ts";
-import { ownLengths } from "../../../../runner/judging/waterfall.ts";
-import type { RecoveryStep } from "../../../../runner/judging/judged-run.ts";
+  type Side,
+} from "../../../../runner/campaigns/index.ts";
+import { ownLengths, type RecoveryStep } from "../../../../runner/judging/index.ts";
 import { abortedRun, heldRun, noBaselineRun, unfinishedRun } from "../../../reports/sample-runs.ts";
 import { repeats, summed } from "./many-runs.ts";
 
@@ -68,14 +65,15 @@ describe("a list of runs", () => {
 });
 
 describe("a comparison of runs", () => {
+  const aAndB = (a: readonly RunSummary[], b: readonly RunSummary[]): Side[] => [
+    { name: "a", runs: a },
+    { name: "b", runs: b },
+  ];
   const compared = (sides: readonly Side[], baseline?: BaselineSide): RunsComparison =>
     compareRuns(sides, baseline)[0]!;
 
   it("reports significant changes of SLOs and steps, with their intervals", () => {
-    const { rows, notes } = compared([
-      { name: "a", runs: repeats(8, 1) },
-      { name: "b", runs: repeats(8, 1.4, 10) },
-    ]);
+    const { rows, notes } = compared(aAndB(repeats(8, 1), repeats(8, 1.4, 10)));
     for (const kind of ["slo", "step"] as const) {
       const [change] = rows.find((row) => row.kind === kind)!.changes;
       assert.equal(change!.moreThanNoise, true);
@@ -87,10 +85,7 @@ describe("a comparison of runs", () => {
   });
 
   it("ignores differences within the noise", () => {
-    const { rows } = compared([
-      { name: "a", runs: repeats(10, 1) },
-      { name: "b", runs: repeats(10, 1.005, 10) },
-    ]);
+    const { rows } = compared(aAndB(repeats(10, 1), repeats(10, 1.005, 10)));
     assert.deepEqual(
       [
         ...new Set(
@@ -105,10 +100,7 @@ describe("a comparison of runs", () => {
   });
 
   it("says when there are too few repeats, and still shows the figures", () => {
-    const { rows, notes } = compared([
-      { name: "a", runs: [summed(1)] },
-      { name: "b", runs: [summed(2, { factor: 2 })] },
-    ]);
+    const { rows, notes } = compared(aAndB([summed(1)], [summed(2, { factor: 2 })]));
     const row = rows.find(({ of }) => of === "longest outage")!;
     assert.deepEqual(
       row.figures.map((figure) => figure!.median),
@@ -123,10 +115,7 @@ describe("a comparison of runs", () => {
 
   it("notes unfinished runs, which it leaves out, and differences in method or platform", () => {
     const odd = summed(9, { complete: false, measure: "other", environment: "staging" });
-    const { rows, notes } = compared([
-      { name: "a", runs: [summed(1)] },
-      { name: "b", runs: [odd] },
-    ]);
+    const { rows, notes } = compared(aAndB([summed(1)], [odd]));
     assert.deepEqual(rows[0]!.figures[1], null);
     assert.match(
       notes.map(comparisonNote).join("\n"),
@@ -196,19 +185,15 @@ describe("a comparison of runs", () => {
     const now = Array.from({ length: 6 }, (_, index) =>
       summed(10 + index, { factor: 2, steps: lengths(steps(32_000 + index, 32_050)) }),
     );
-    const { grown } = compared([
-      { name: "a", runs: before },
-      { name: "b", runs: now },
-    ]);
+    const { grown } = compared(aAndB(before, now));
     assert.deepEqual(grown, [{ fault: "f", step: "new instance running", byMs: 30_000 }]);
   });
 
   it("goes drill by drill, and gives the same answer as a gate", () => {
     const other = (runs: readonly RunSummary[]): RunSummary[] => runs.map((run) => ({ ...run, drill: "other" }));
-    const found = compareRuns([
-      { name: "a", runs: [...repeats(8, 1), ...other(repeats(8, 1))] },
-      { name: "b", runs: [...repeats(8, 1, 10), ...other(repeats(8, 1.4, 10))] },
-    ]);
+    const found = compareRuns(
+      aAndB([...repeats(8, 1), ...other(repeats(8, 1))], [...repeats(8, 1, 10), ...other(repeats(8, 1.4, 10))]),
+    );
     const findings = found.map(({ drill, rows }) => [
       drill,
       rows.find(({ of }) => of === "longest outage")!.changes[0]!.finding,
@@ -217,13 +202,7 @@ describe("a comparison of runs", () => {
       ["etcd-zone-plus-one", "no slower"],
       ["other", "slower"],
     ]);
-    assert.deepEqual(
-      compareRuns([
-        { name: "a", runs: repeats(1, 1) },
-        { name: "b", runs: other(repeats(1, 1)) },
-      ]),
-      [],
-    );
+    assert.deepEqual(compareRuns(aAndB(repeats(1, 1), other(repeats(1, 1)))), []);
   });
 
   it("scores a side by its worst run, and not at all if one is unknown", () => {

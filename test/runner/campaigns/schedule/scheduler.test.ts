@@ -3,8 +3,7 @@ import { scheduleWords } from "../../../../reports/words/status.ts";
 import type { Calendar } from "../../../../runner/planning/calendar.ts";
 import type { NewRecord, StateFile } from "../../../../runner/campaigns/schedule/state-file.ts";
 import { recordSchema, type ScheduleRecord } from "../../../../runner/campaigns/schedule/state.ts";
-import { runSchedule, type SlotEnd } from "../../../../runner/campaigns/schedule/scheduler.ts";
-import type { Recurring, Slot } from "../../../../runner/campaigns/schedule/slots.ts";
+import { runSchedule, type Recurring, type Slot } from "../../../../runner/campaigns/index.ts";
 import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 
 const minute = 60_000;
@@ -40,9 +39,8 @@ interface World {
   readonly disk: Disk;
   readonly ran: string[];
   readonly said: string[];
-  readonly stop: AbortController;
+  stop: AbortController;
   takesMs: number;
-  end: SlotEnd;
 }
 
 function world(wall: string): World {
@@ -53,7 +51,6 @@ function world(wall: string): World {
     said: [],
     stop: new AbortController(),
     takesMs: 5 * minute,
-    end: { exit: 0 },
   };
 }
 
@@ -64,9 +61,10 @@ function every(cron: string, rest: Partial<Recurring> = {}): Recurring {
 /** Starts a scheduler as a new process would. */
 function begin(
   one: World,
-  recurring: readonly Recurring[],
+  recurring: readonly Recurring[] = [every("0 * * * *")],
   options: { once?: boolean; calendar?: Calendar } = {},
 ): Promise<number[]> {
+  one.stop = new AbortController();
   return runSchedule({
     words: scheduleWords,
     recurring,
@@ -81,7 +79,7 @@ function begin(
         if (!stop.aborted) throw error;
         return { exit: 130 };
       }
-      return one.end;
+      return { exit: 0 };
     },
     look: async () => ({ run: "runs/x", todo: "undo it with: firedrill recover x --out runs" }),
     note: (text) => void one.said.push(text),
@@ -94,15 +92,26 @@ async function stopped(one: World, scheduler: Promise<number[]>): Promise<number
   return one.clock.until(scheduler);
 }
 
+/** Starts a scheduler, and stops it after a while. */
+async function runFor(
+  one: World,
+  forMs: number,
+  recurring?: readonly Recurring[],
+  options?: { calendar: Calendar },
+): Promise<void> {
+  const scheduler = begin(one, recurring, options);
+  await one.clock.advance(forMs);
+  await stopped(one, scheduler);
+}
+
+const ranSlots = ({ ran }: World): string[] => ran.map((text) => text.slice(6, 22));
 const missed = ({ disk }: World): string[] =>
   disk.of("missed").map(({ slot, count, why }) => `${count} until ${slot.replace(/.*@|\[.*/g, "")}: ${why}`);
 
 describe("a schedule", () => {
   it("runs each slot once, at its time", async () => {
     const one = world("2026-07-01T08:00:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
-    await one.clock.advance(3 * hour + minute);
-    await stopped(one, scheduler);
+    await runFor(one, 3 * hour + minute);
     assert.deepEqual(one.ran, [
       "drill@2026-07-01T09:00[UTC] at 2026-07-01T09:00",
       "drill@2026-07-01T10:00[UTC] at 2026-07-01T10:00",
@@ -113,7 +122,7 @@ describe("a schedule", () => {
 
   it("stops the running slot on request, and says so", async () => {
     const one = world("2026-07-01T08:59:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
+    const scheduler = begin(one);
     await one.clock.advance(2 * minute);
     assert.deepEqual(await stopped(one, scheduler), [130]);
     assert.deepEqual(
@@ -125,17 +134,11 @@ describe("a schedule", () => {
   it("starts within the jitter, at the same moment even after a restart", async () => {
     const jittered = every("0 10 * * *", { jitterMs: 30 * minute });
     const one = world("2026-07-01T09:00:00Z");
-    const scheduler = begin(one, [jittered]);
-    await one.clock.advance(2 * hour);
-    await stopped(one, scheduler);
+    await runFor(one, 2 * hour, [jittered]);
     const two = world("2026-07-01T09:00:00Z");
-    const first = begin(two, [jittered]);
-    await two.clock.advance(hour + minute / 2);
-    await stopped(two, first);
-    const again = { ...two, stop: new AbortController() };
-    const second = begin(again, [jittered]);
-    await two.clock.advance(2 * hour);
-    await stopped(again, second);
+    await runFor(two, hour + minute / 2, [jittered]);
+
+    await runFor(two, 2 * hour, [jittered]);
     assert.equal(two.ran.length, 1);
     assert.deepEqual(two.ran, one.ran);
     assert.doesNotMatch(one.ran[0]!, /at 2026-07-01T10:00$/);
@@ -144,13 +147,11 @@ describe("a schedule", () => {
   it("runs slots one at a time, and misses those that can't start in time", async () => {
     const one = world("2026-07-01T08:59:00Z");
     one.takesMs = 40 * minute;
-    const scheduler = begin(one, [
+    await runFor(one, 100 * minute, [
       every("0 * * * *", { name: "long" }),
       every("10 * * * *", { name: "near", lateMs: 5 * minute }),
       every("30 * * * *", { name: "soon" }),
     ]);
-    await one.clock.advance(100 * minute);
-    await stopped(one, scheduler);
     assert.deepEqual(one.ran.slice(0, 2), [
       "long@2026-07-01T09:00[UTC] at 2026-07-01T09:00",
       "soon@2026-07-01T09:30[UTC] at 2026-07-01T09:40",
@@ -160,24 +161,20 @@ describe("a schedule", () => {
 
   it("reports slots missed while it was down, and runs only those still in time", async () => {
     const one = world("2026-07-01T08:30:00Z");
-    await stopped(one, begin(one, [every("0 * * * *")]));
+    await stopped(one, begin(one));
     await one.clock.advance(5 * hour + 35 * minute);
-    const again = { ...one, stop: new AbortController() };
-    const scheduler = begin(again, [every("0 * * * *")]);
-    await one.clock.advance(20 * minute);
-    await stopped(again, scheduler);
+
+    await runFor(one, 20 * minute);
     assert.deepEqual(missed(one), ["5 until 2026-07-01T13:00: no scheduler was running"]);
     assert.deepEqual(one.ran, ["drill@2026-07-01T14:00[UTC] at 2026-07-01T14:05"]);
   });
 
   it("never runs a slot due before its first start, or before its expression changed", async () => {
     const one = world("2026-07-01T09:05:00Z");
-    await stopped(one, begin(one, [every("0 * * * *")]));
-    const again = { ...one, stop: new AbortController() };
+    await stopped(one, begin(one));
+
     await one.clock.advance(hour);
-    const scheduler = begin(again, [every("5 * * * *")]);
-    await one.clock.advance(minute);
-    await stopped(again, scheduler);
+    await runFor(one, minute, [every("5 * * * *")]);
     assert.deepEqual([one.ran, missed(one)], [[], []]);
   });
 
@@ -187,9 +184,7 @@ describe("a schedule", () => {
       timeZone: "Europe/London",
       blackouts: [{ from: "2026-12-24", to: "2026-12-26", why: "Christmas" }],
     };
-    const scheduler = begin(one, [every("0 10 * * *", { timeZone: "Europe/London" })], { calendar });
-    await one.clock.advance(76 * hour);
-    await stopped(one, scheduler);
+    await runFor(one, 76 * hour, [every("0 10 * * *", { timeZone: "Europe/London" })], { calendar });
     assert.deepEqual(one.ran, ["drill@2026-12-27T10:00[Europe/London] at 2026-12-27T10:00"]);
     assert.deepEqual(
       one.disk.of("skipped").map(({ slot }) => slot.slice(6, 22)),
@@ -204,17 +199,15 @@ describe("a schedule", () => {
       it(`before line ${diesBefore + 1} of its state, runs no slot twice, and reports what it can't know the end of`, async () => {
         const one = world("2026-07-01T08:59:00Z");
         one.disk.diesBefore = diesBefore;
-        const dead = begin(one, [every("0 * * * *")]);
+        const dead = begin(one);
         dead.catch(() => {});
         await one.clock.advance(10 * minute);
         if (diesBefore < 3) await assert.rejects(dead, /killed/);
         else one.stop.abort();
         const ranBefore = one.ran.length;
         one.disk.diesBefore = Infinity;
-        const again = { ...one, stop: new AbortController() };
-        const scheduler = begin(again, [every("0 * * * *")]);
-        await one.clock.advance(minute);
-        await stopped(again, scheduler);
+
+        await runFor(one, minute);
         assert.equal(one.ran.length, 1, "the slot was run once, before or after");
         const interrupted = one.disk.of("interrupted");
         assert.equal(interrupted.length, diesBefore === 2 ? 1 : 0);
@@ -264,42 +257,28 @@ describe("a schedule", () => {
 });
 
 describe("a schedule and clocks", () => {
-  const changes: { zone: string; from: string; to: string; cron: string; runs: string[] }[] = [
-    {
-      zone: "Europe/London",
-      from: "2026-03-28T23:30:00Z",
-      to: "2026-03-30T01:00:00Z",
-      cron: "30 1 * * *",
-      runs: ["2026-03-29T01:00", "2026-03-30T00:30"],
-    },
-    {
-      zone: "Europe/London",
-      from: "2026-10-24T23:30:00Z",
-      to: "2026-10-26T02:00:00Z",
-      cron: "30 1 * * *",
-      runs: ["2026-10-25T00:30", "2026-10-26T01:30"],
-    },
-    {
-      zone: "America/New_York",
-      from: "2026-03-08T06:00:00Z",
-      to: "2026-03-09T07:00:00Z",
-      cron: "30 2 * * *",
-      runs: ["2026-03-08T07:00", "2026-03-09T06:30"],
-    },
-    {
-      zone: "America/New_York",
-      from: "2026-11-01T05:00:00Z",
-      to: "2026-11-02T07:00:00Z",
-      cron: "30 1 * * *",
-      runs: ["2026-11-01T05:30", "2026-11-02T06:30"],
-    },
+  const changes: [zone: string, from: string, to: string, cron: string, runs: string[]][] = [
+    ["Europe/London", "2026-03-28T23:30Z", "2026-03-30T01:00Z", "30 1 * * *", ["2026-03-29T01:00", "2026-03-30T00:30"]],
+    ["Europe/London", "2026-10-24T23:30Z", "2026-10-26T02:00Z", "30 1 * * *", ["2026-10-25T00:30", "2026-10-26T01:30"]],
+    [
+      "America/New_York",
+      "2026-03-08T06:00Z",
+      "2026-03-09T07:00Z",
+      "30 2 * * *",
+      ["2026-03-08T07:00", "2026-03-09T06:30"],
+    ],
+    [
+      "America/New_York",
+      "2026-11-01T05:00Z",
+      "2026-11-02T07:00Z",
+      "30 1 * * *",
+      ["2026-11-01T05:30", "2026-11-02T06:30"],
+    ],
   ];
-  for (const { zone, from, to, cron, runs } of changes) {
+  for (const [zone, from, to, cron, runs] of changes) {
     it(`each day has one run while ${zone} changes its clocks in ${from.slice(0, 7)}`, async () => {
       const one = world(from);
-      const scheduler = begin(one, [every(cron, { timeZone: zone })]);
-      await one.clock.advance(Date.parse(to) - Date.parse(from));
-      await stopped(one, scheduler);
+      await runFor(one, Date.parse(to) - Date.parse(from), [every(cron, { timeZone: zone })]);
       assert.deepEqual(
         one.ran.map((text) => text.slice(-16)),
         runs,
@@ -310,9 +289,7 @@ describe("a schedule and clocks", () => {
 
   it("says when a requested time never occurs", async () => {
     const one = world("2026-03-29T00:30:00Z");
-    const scheduler = begin(one, [every("30 1 * * *", { timeZone: "Europe/London" })]);
-    await one.clock.advance(hour);
-    await stopped(one, scheduler);
+    await runFor(one, hour, [every("30 1 * * *", { timeZone: "Europe/London" })]);
     assert.equal(one.disk.of("claimed")[0]!.asked, "2026-03-29T01:30");
     assert.match(
       one.said.join("\n"),
@@ -322,62 +299,46 @@ describe("a schedule and clocks", () => {
 
   it("doesn't repeat a slot when the clock is set back", async () => {
     const one = world("2026-07-01T09:59:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
+    const scheduler = begin(one);
     await one.clock.advance(20 * minute);
     one.clock.setWall(-hour / 2);
     await one.clock.advance(hour + 15 * minute);
     await stopped(one, scheduler);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T10:00", "2026-07-01T11:00"],
-    );
+    assert.deepEqual(ranSlots(one), ["2026-07-01T10:00", "2026-07-01T11:00"]);
     assert.equal(one.disk.of("clock")[0]!.byMs, -hour / 2);
     assert.match(one.said.join("\n"), /the clock was set back by 30 min/);
   });
 
   it("misses the slots that the clock jumps over, except those still in time", async () => {
     const one = world("2026-07-01T09:30:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
+    const scheduler = begin(one);
     await one.clock.advance(minute);
     one.clock.setWall(3 * hour + 34 * minute);
     await one.clock.advance(10 * minute);
     await stopped(one, scheduler);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T13:00"],
-    );
+    assert.deepEqual(ranSlots(one), ["2026-07-01T13:00"]);
     assert.deepEqual(missed(one), ["3 until 2026-07-01T12:00: the clock was set forward by 3 h 34 min"]);
   });
 
   it("loses no future slot when a clock that was years ahead is corrected", async () => {
     const one = world("2026-07-01T09:30:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
+    const scheduler = begin(one);
     await one.clock.advance(minute);
     one.clock.setWall(4 * 365 * 24 * hour);
     await one.clock.advance(minute);
     one.clock.setWall(-4 * 365 * 24 * hour);
     await one.clock.advance(hour);
     await stopped(one, scheduler);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T10:00"],
-    );
+    assert.deepEqual(ranSlots(one), ["2026-07-01T10:00"]);
   });
 
   it("notices from its records that the clock was set back while it was down", async () => {
     const one = world("2026-07-01T09:59:00Z");
-    const first = begin(one, [every("0 * * * *")]);
-    await one.clock.advance(10 * minute);
-    await stopped(one, first);
+    await runFor(one, 10 * minute);
     one.clock.setWall(-hour);
-    const again = { ...one, stop: new AbortController() };
-    const second = begin(again, [every("0 * * * *")]);
-    await one.clock.advance(2 * hour);
-    await stopped(again, second);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T10:00", "2026-07-01T11:00"],
-    );
+
+    await runFor(one, 2 * hour);
+    assert.deepEqual(ranSlots(one), ["2026-07-01T10:00", "2026-07-01T11:00"]);
     assert.match(one.disk.of("clock")[0]!.says, /behind the last record/);
   });
 
@@ -388,10 +349,7 @@ describe("a schedule and clocks", () => {
     one.clock.suspend(8 * hour);
     await one.clock.advance(minute);
     await stopped(one, scheduler);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T17:30"],
-    );
+    assert.deepEqual(ranSlots(one), ["2026-07-01T17:30"]);
     assert.deepEqual(
       missed(one).map((text) => text.split(":").slice(0, 2).join(":")),
       ["46 until 2026-07-01T17:10", "1 until 2026-07-01T17:20"],
@@ -404,29 +362,23 @@ describe("a schedule and clocks", () => {
 
   it("resumes a drill that a laptop slept through, and runs it once", async () => {
     const one = world("2026-07-01T09:59:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
+    const scheduler = begin(one);
     await one.clock.advance(2 * minute);
     one.clock.suspend(30 * minute);
     await one.clock.advance(10 * minute);
     await stopped(one, scheduler);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T10:00"],
-    );
+    assert.deepEqual(ranSlots(one), ["2026-07-01T10:00"]);
     assert.equal(one.disk.of("ended").length, 1);
   });
 
   it("is only late after its process stalled", async () => {
     const one = world("2026-07-01T09:59:00Z");
-    const scheduler = begin(one, [every("0 * * * *")]);
+    const scheduler = begin(one);
     await one.clock.advance(minute / 2);
     one.clock.standStill(10 * minute);
     await one.clock.advance(minute);
     await stopped(one, scheduler);
-    assert.deepEqual(
-      one.ran.map((text) => text.slice(6, 22)),
-      ["2026-07-01T10:00"],
-    );
+    assert.deepEqual(ranSlots(one), ["2026-07-01T10:00"]);
     assert.deepEqual(one.disk.of("clock"), []);
   });
 });

@@ -108,7 +108,7 @@ describe("slots of a schedule", () => {
     },
   ];
   for (const { name, zone, cron, after, are, asked } of changes) {
-    it(`${name}`, () => {
+    it(name, () => {
       const slots = first(are.length, recurring(cron, zone), after);
       assert.deepEqual(times(slots), are);
       assert.equal(slots[0]!.asked, asked);

@@ -1,18 +1,16 @@
 import assert from "node:assert/strict";
-import { appendFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "../../../../runner/journal/entries.ts";
 import type { Target } from "../../../../runner/core/shapes.ts";
 import { platformKey } from "../../../../runner/environment/environment.ts";
 import { findRunOf, groupOf, hitsOf, recentHits, tooSoon } from "../../../../runner/campaigns/schedule/hits.ts";
-import { drillsOf } from "../../../../runner/campaigns/schedule/slots.ts";
+import { drillsOf, nextSlots } from "../../../../runner/campaigns/index.ts";
 import { openStateFile, readRecords, stateFileName } from "../../../../runner/campaigns/schedule/state-file.ts";
-import { nextSlots } from "../../../../runner/campaigns/schedule/status.ts";
-import { sampleEnvironment } from "../../sample-platform.ts";
-import { sampleScenario } from "../../sample-scenario.ts";
+import { sampleEnvironment, sampleTarget } from "../../sample-platform.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 import { makeRun } from "./written-run.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 const entries = [
   {
@@ -24,23 +22,11 @@ const entries = [
     since: "2026-10-20T00:00:00.000Z",
   },
 ];
-const target = (more: Partial<Target>): Target => ({
-  kind: "instance",
-  name: "peer-1",
-  id: "i-1",
-  zone: "a",
-  roles: [],
-  group: undefined,
-  etcdMember: undefined,
-  ...more,
-});
+const target = (more: Partial<Target>): Target => sampleTarget("instance", "peer-1", more);
 
 describe("the state of a schedule", () => {
   let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-state-"));
-  });
-  afterEach(() => rm(folder, { recursive: true }));
+  beforeEach(() => void (folder = scratchFolder()));
 
   it("survives its process, and continues after a truncated line", async () => {
     const first = await openStateFile(folder, simulatedClock());
@@ -194,40 +180,33 @@ describe("kills of the same group", () => {
   });
 
   it("are read from all runs on this platform, including manual ones; a run is found by its seed", async () => {
-    const out = await mkdtemp(join(tmpdir(), "firedrill-hits-"));
-    try {
-      const environment = sampleEnvironment();
-      const other = sampleEnvironment({ name: "other" });
-      await makeRun(out, "20260702T080000Z-drill-aaaa", {
-        seed: 7,
-        environment,
-        targets: [target({ group: "g" })],
-        at: "2026-07-02T08:00:00.000Z",
-        scenario: sampleScenario({}),
-      });
-      await makeRun(out, "20260702T090000Z-drill-bbbb", {
-        seed: 8,
-        environment: other,
-        targets: [target({ group: "elsewhere" })],
-        at: "2026-07-02T09:00:00.000Z",
-        scenario: sampleScenario({}),
-      });
-      await makeRun(out, "20260630T080000Z-drill-cccc", {
-        seed: 9,
-        environment,
-        targets: [target({ group: "old" })],
-        at: "2026-06-30T08:00:00.000Z",
-        scenario: sampleScenario({}),
-      });
-      const recent = await recentHits(out, nowMs - 4 * 3_600_000, platformKey(environment));
-      assert.deepEqual(
-        [...recent],
-        [["group g", { atMs: Date.parse("2026-07-02T08:00:00.000Z"), run: "20260702T080000Z-drill-aaaa" }]],
-      );
-      assert.equal(await findRunOf(out, 8, nowMs - 4 * 3_600_000), "20260702T090000Z-drill-bbbb");
-      assert.equal(await findRunOf(out, 10, nowMs - 4 * 3_600_000), undefined);
-    } finally {
-      await rm(out, { recursive: true });
-    }
+    const out = scratchFolder();
+    const environment = sampleEnvironment();
+    const other = sampleEnvironment({ name: "other" });
+    await makeRun(out, "20260702T080000Z-drill-aaaa", {
+      seed: 7,
+      environment,
+      targets: [target({ group: "g" })],
+      at: "2026-07-02T08:00:00.000Z",
+    });
+    await makeRun(out, "20260702T090000Z-drill-bbbb", {
+      seed: 8,
+      environment: other,
+      targets: [target({ group: "elsewhere" })],
+      at: "2026-07-02T09:00:00.000Z",
+    });
+    await makeRun(out, "20260630T080000Z-drill-cccc", {
+      seed: 9,
+      environment,
+      targets: [target({ group: "old" })],
+      at: "2026-06-30T08:00:00.000Z",
+    });
+    const recent = await recentHits(out, nowMs - 4 * 3_600_000, platformKey(environment));
+    assert.deepEqual(
+      [...recent],
+      [["group g", { atMs: Date.parse("2026-07-02T08:00:00.000Z"), run: "20260702T080000Z-drill-aaaa" }]],
+    );
+    assert.equal(await findRunOf(out, 8, nowMs - 4 * 3_600_000), "20260702T090000Z-drill-bbbb");
+    assert.equal(await findRunOf(out, 10, nowMs - 4 * 3_600_000), undefined);
   });
 });

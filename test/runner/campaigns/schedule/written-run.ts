@@ -2,14 +2,15 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Environment } from "../../../../runner/environment/environment.ts";
 import type { Entry } from "../../../../runner/journal/entries.ts";
-import type { UndoRecord } from "../../../../runner/core/plan.ts";
-import type { Target } from "../../../../runner/core/shapes.ts";
+import type { Target, UndoRecord } from "../../../../runner/core/index.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
+import { runStarted } from "../../journal-builder.ts";
+import { sampleScenario } from "../../sample-scenario.ts";
 
 export interface WrittenRun {
   readonly seed: number;
   readonly environment: Environment;
-  readonly scenario: Scenario;
+  readonly scenario?: Scenario;
   readonly targets: readonly Target[];
   readonly at: string;
   /** If given, its undo is left pending. */
@@ -20,7 +21,7 @@ export interface WrittenRun {
 export async function makeRun(
   out: string,
   name: string,
-  { seed, environment, scenario, targets, at, undo }: WrittenRun,
+  { seed, environment, scenario = sampleScenario(), targets, at, undo }: WrittenRun,
 ): Promise<void> {
   const entries: Entry[] = [
     {
@@ -28,15 +29,7 @@ export async function makeRun(
       at,
       t: 0,
       type: "run.started",
-      version: 1,
-      run: name,
-      firedrill: "0",
-      node: "24",
-      command: "firedrill run drill --env e.yaml",
-      seed,
-      scenario,
-      source: "drill",
-      environment,
+      ...runStarted({ run: name, command: "firedrill run drill --env e.yaml", seed, scenario, environment }),
     },
     {
       seq: 1,

@@ -111,14 +111,12 @@ describe("the promises of the gate, by simulation", () => {
     assert.ok(noiseOf(2) > 0.18);
   });
 
+  const usual = { now: 10, before: 10, tolerated: 0.1 };
   const unchanged: [what: string, gate: Parameters<typeof simulate>[0]][] = [
-    ["one objective, nothing tolerated", { objectives: 1, now: 10, before: 10, slower: 1, tolerated: 0 }],
-    ["8 objectives, nothing tolerated", { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0 }],
-    ["8 objectives, 10% tolerated as by default", { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0.1 }],
-    [
-      "8 objectives that scatter twice as much",
-      { objectives: 8, now: 10, before: 10, slower: 1, tolerated: 0.1, wider: 2 },
-    ],
+    ["one objective, nothing tolerated", { objectives: 1, ...usual, slower: 1, tolerated: 0 }],
+    ["8 objectives, nothing tolerated", { objectives: 8, ...usual, slower: 1, tolerated: 0 }],
+    ["8 objectives, 10% tolerated as by default", { objectives: 8, ...usual, slower: 1 }],
+    ["8 objectives that scatter twice as much", { objectives: 8, ...usual, slower: 1, wider: 2 }],
   ];
   for (const [what, gate] of unchanged) {
     it(`at most 1% of gates raise an alarm on a system that has not changed: ${what}`, () => {
@@ -128,8 +126,8 @@ describe("the promises of the gate, by simulation", () => {
   }
 
   const slowed: [what: string, gate: Parameters<typeof simulate>[0]][] = [
-    ["one objective", { objectives: 1, now: 10, before: 10, slower: 1.3, tolerated: 0.1 }],
-    ["one of 8 objectives", { objectives: 8, now: 10, before: 10, slower: 1.3, tolerated: 0.1 }],
+    ["one objective", { objectives: 1, ...usual, slower: 1.3 }],
+    ["one of 8 objectives", { objectives: 8, ...usual, slower: 1.3 }],
     ["one of 40, against 20 runs of before", { objectives: 40, now: 10, before: 20, slower: 1.3, tolerated: 0.1 }],
   ];
   for (const [what, gate] of slowed) {
@@ -140,7 +138,7 @@ describe("the promises of the gate, by simulation", () => {
   }
 
   it("find fewer slowdowns when times scatter twice as much, as docs/gate.md says", () => {
-    const gate = { objectives: 8, now: 10, before: 10, slower: 1.3, tolerated: 0.1, wider: 2 };
+    const gate = { objectives: 8, ...usual, slower: 1.3, wider: 2 };
     const { first } = simulate(gate, { gates: 300, seed: 2 });
     assert.ok(first < 0.5, `${(first * 100).toFixed(2)} %`);
   });

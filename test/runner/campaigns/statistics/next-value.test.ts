@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { fewestValues, mostValues, nextValue } from "../../../../runner/campaigns/past/expected.ts";
-import { seeded, type Rng } from "../../../../runner/core/rng.ts";
-
-/** A standard normal number, by Box-Muller. */
-const normal = (rng: Rng): number => Math.sqrt(-2 * Math.log(1 - rng.next())) * Math.cos(2 * Math.PI * rng.next());
+import { seeded } from "../../../../runner/core/rng.ts";
+import { normal } from "./noisy-runs.ts";
 
 describe("the predicted range of the next duration", () => {
   it("is right 19 times in 20, with the minimum of values and with many", () => {

@@ -28,7 +28,7 @@ function noise(rng: Rng, ofRun: number, wider: number): number {
 }
 
 /** A standard normal number, by Box-Muller. */
-function normal(rng: Rng): number {
+export function normal(rng: Rng): number {
   return Math.sqrt(-2 * Math.log(1 - rng.next())) * Math.cos(2 * Math.PI * rng.next());
 }
 

@@ -7,7 +7,7 @@ import { createMask } from "../../../../runner/core/mask.ts";
 import { exportTelemetry, type ExportOptions } from "../../../../runner/notifying/telemetry/export-run.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { judge } from "../../../judged.ts";
-import { JournalBuilder, answers, drill, instance } from "../../journal-builder.ts";
+import { answers, drill, instance, JournalBuilder } from "../../journal-builder.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { metricsIn, plain, spansIn, type SeenSpan } from "./otlp-definitions.ts";
 

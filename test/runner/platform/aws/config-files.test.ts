@@ -1,47 +1,35 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { ExpectedError } from "../../../../runner/core/errors.ts";
-import { seeded } from "../../../../runner/core/rng.ts";
+import { ExpectedError, seeded } from "../../../../runner/core/index.ts";
 import { worldOf } from "../worlds.ts";
 import { ownAwsHome } from "./own-home.ts";
+import { startServer, type TestServer } from "../http/server.ts";
 
 const account = "123456789012";
 
 // The expectations are what the aws command does with the same files.
 describe("AWS's configuration files", () => {
   const home = ownAwsHome();
-  let server: Server;
+  let server: TestServer;
   let url: string;
   /** The path and the key of each request. */
   const asked: string[] = [];
 
   beforeEach(async () => {
     asked.length = 0;
-    server = createServer((request, response) => {
+    server = await startServer((request, response) => {
       asked.push(`${request.url} ${/Credential=(\w+)/.exec(request.headers.authorization ?? "")?.[1]}`);
-      let body = "";
-      request
-        .on("data", (chunk: Buffer) => (body += chunk.toString()))
-        .on("end", () => {
-          const action = new URLSearchParams(body).get("Action")!;
-          const given =
-            "<Credentials><AccessKeyId>role</AccessKeyId><SecretAccessKey>a-secret</SecretAccessKey><SessionToken>a-token</SessionToken><Expiration>2100-01-01T00:00:00Z</Expiration></Credentials>";
-          response
-            .writeHead(200, { "content-type": "text/xml" })
-            .end(
-              `<${action}Response><${action}Result><Account>${account}</Account>${given}</${action}Result></${action}Response>`,
-            );
-        });
-    }).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const action = new URLSearchParams(server.requests.at(-1)!.body).get("Action")!;
+      const given =
+        "<Credentials><AccessKeyId>role</AccessKeyId><SecretAccessKey>a-secret</SecretAccessKey><SessionToken>a-token</SessionToken><Expiration>2100-01-01T00:00:00Z</Expiration></Credentials>";
+      response
+        .writeHead(200, { "content-type": "text/xml" })
+        .end(
+          `<${action}Response><${action}Result><Account>${account}</Account>${given}</${action}Result></${action}Response>`,
+        );
+    });
+    ({ url } = server);
   });
-  afterEach(async () => {
-    server.closeAllConnections();
-    await once(server.close(), "close");
-  });
+  afterEach(() => server.close());
 
   /** Calls GetCallerIdentity. */
   const ask = async (

@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer, type Server } from "node:http";
-import { realClock, type Clock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
-import type { Change } from "../../../../runner/platform/changes.ts";
+import { createMask, realClock, type Clock } from "../../../../runner/core/index.ts";
+import type { Change, World } from "../../../../runner/platform/index.ts";
 import type { SsmClient } from "../../../../runner/platform/aws/ssm.ts";
 import { activeShifts } from "../../../../runner/undoing/untaggable.ts";
-import type { World } from "../../../../runner/platform/world.ts";
 import { worldAt } from "../worlds.ts";
+import { startServer, type TestServer } from "../http/server.ts";
 
 interface Said {
   readonly status?: number;
@@ -17,7 +14,7 @@ interface Said {
 }
 
 describe("AWS services without a dedicated client", () => {
-  let server: Server;
+  let server: TestServer;
   let world: World;
   let asked: {
     readonly what: string;
@@ -27,43 +24,33 @@ describe("AWS services without a dedicated client", () => {
   }[];
   let say: (what: string) => Said;
   before(async () => {
-    server = createServer((request, response) => {
-      const chunks: Buffer[] = [];
-      request.on("data", (chunk: Buffer) => chunks.push(chunk));
-      request.on("end", () => {
-        const what = `${request.method} ${request.url}`;
-        const text = Buffer.concat(chunks).toString();
-        asked.push({
-          what,
-          signedFor: /\/([a-z]+)\/aws4_request/.exec(request.headers.authorization ?? "")?.[1] ?? "",
-          target: request.headers["x-amz-target"] as string | undefined,
-          body: text === "" ? undefined : JSON.parse(text),
-        });
-        const { status = 200, type, body } = say(what);
-        if (typeof body === "string")
-          return void response.writeHead(status, { "content-type": "text/html; charset=utf-8" }).end(body);
-        response
-          .writeHead(status, {
-            "content-type": "application/json",
-            "x-amzn-requestid": `req-${asked.length}`,
-            ...(type && { "x-amzn-errortype": type }),
-          })
-          .end(JSON.stringify(body));
+    server = await startServer((request, response) => {
+      const what = `${request.method} ${request.url}`;
+      const text = server.requests.at(-1)!.body;
+      asked.push({
+        what,
+        signedFor: /\/([a-z]+)\/aws4_request/.exec(request.headers.authorization ?? "")?.[1] ?? "",
+        target: request.headers["x-amz-target"] as string | undefined,
+        body: text === "" ? undefined : JSON.parse(text),
       });
+      const { status = 200, type, body } = say(what);
+      if (typeof body === "string")
+        return void response.writeHead(status, { "content-type": "text/html; charset=utf-8" }).end(body);
+      response
+        .writeHead(status, {
+          "content-type": "application/json",
+          "x-amzn-requestid": `req-${asked.length}`,
+          ...(type && { "x-amzn-errortype": type }),
+        })
+        .end(JSON.stringify(body));
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
   });
   beforeEach(() => {
     asked = [];
-    const { port } = server.address() as { port: number };
-    world = worldAt(`http://127.0.0.1:${port}`);
+    world = worldAt(server.url);
   });
   afterEach(() => world.close());
-  after(async () => {
-    server.closeAllConnections();
-    await once(server.close(), "close");
-  });
+  after(() => server.close());
 
   const experiment = {
     id: "EXP1",

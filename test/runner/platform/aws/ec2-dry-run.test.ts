@@ -4,6 +4,7 @@ import type { Ec2Client } from "../../../../runner/platform/aws/ec2.ts";
 import { loadKinds } from "../../../../runner/kinds/kinds.ts";
 import { eventually, imageId, startAws, zones, type AwsUnderTest } from "../../../lab/aws/aws-under-test.ts";
 import { ec2Behind } from "./ec2-behind.ts";
+import { awsError } from "../../faults/fake-errors.ts";
 
 const lacksTheRole = { lacks: "iam:PassRole", role: "arn:aws:iam::123456789012:role/machine" };
 
@@ -61,7 +62,7 @@ describe("an EC2 dry run", () => {
     const client = {
       async send({ input }: { input: object }) {
         asked.push(input);
-        throw Object.assign(new Error("would have succeeded"), { name: "DryRunOperation" });
+        throw awsError("DryRunOperation", "would have succeeded");
       },
     };
     const BlockDeviceMappings = ["xvda", "xvdf", "xvdg"].map((name, EbsCardIndex) => ({
@@ -120,15 +121,10 @@ describe("an EC2 dry run", () => {
   it("reports a read that was executed, and reverts any other call that was", async () => {
     await running(1);
     const examples = await ec2.examples(["CreateNetworkAcl", "CreateSecurityGroup"], []);
-    const said: Record<string, string> = {
-      CreateNetworkAcl: "the change was reverted",
-      CreateNetworkAclEntry: "the change was reverted",
-      CreateSecurityGroup: "the change was reverted",
-      CreateLaunchTemplate: "the change was reverted",
-      CreateTags: "the change was reverted",
-      DeleteTags: "it changed nothing",
-      ModifyNetworkInterfaceAttribute: "it changed nothing",
-    };
+    const reverted = "CreateNetworkAcl CreateNetworkAclEntry CreateSecurityGroup CreateLaunchTemplate CreateTags".split(
+      " ",
+    );
+    const harmless = ["DeleteTags", "ModifyNetworkInterfaceAttribute"];
     const before = await state();
     aws.sabotage.add("dry-run-ignored");
     assert.equal(await ec2.mayWe("DescribeInstances", examples), "ignored");
@@ -137,7 +133,8 @@ describe("an EC2 dry run", () => {
       "unknown",
       "it is about a rule that nobody has",
     );
-    for (const [action, what] of Object.entries(said)) {
+    for (const action of [...reverted, ...harmless]) {
+      const what = harmless.includes(action) ? "it changed nothing" : "the change was reverted";
       const message = `AWS carried out ${action}, although it was only a dry run (DryRun): ${what}; no more requests are sent to this endpoint`;
       await assert.rejects(ec2.mayWe(action, examples), { name: "DryRunIgnored", exitCode: 3, message }, action);
     }
@@ -175,7 +172,7 @@ describe("an EC2 dry run", () => {
         const ids = command.input.InstanceIds ?? command.input.Resources;
         if (command.input.DryRun && ids) asked.push(ids.toSorted());
         if (command.input.DryRun && ids?.includes(protectedOne))
-          throw Object.assign(new Error("You are not authorized"), { name: "UnauthorizedOperation" });
+          throw awsError("UnauthorizedOperation", "You are not authorized");
         return aws.ec2.send(command as never);
       },
     };

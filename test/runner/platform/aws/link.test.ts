@@ -1,22 +1,23 @@
 import assert from "node:assert/strict";
 import { createHash, generateKeyPairSync } from "node:crypto";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createServer as createProxy, type Server } from "node:http";
 import { createServer } from "node:https";
 import { connect as connectTcp, type AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { goesDirectly, httpsProxy } from "../../../../runner/platform/proxy.ts";
 import { endOfSession } from "../../../../runner/planning/doctor.ts";
 import { writeCertificates } from "../../../e2e/certificates.ts";
 import { worldOf } from "../worlds.ts";
 import { ownAwsHome } from "./own-home.ts";
+import { scratchFolder } from "../../scratch.ts";
+import { listen, stop } from "../../loopback.ts";
 
 const account = "123456789012";
+const ownKeys = "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n";
 
 describe("the connection to AWS", () => {
-  let folder: string;
+  const folder = scratchFolder();
   let aws: Server;
   let proxy: Server;
   /** The hosts that the proxy was asked for. */
@@ -25,7 +26,6 @@ describe("the connection to AWS", () => {
   const port = (server: Server): number => (server.address() as AddressInfo).port;
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-aws-"));
     await writeCertificates(folder, ["localhost"]);
     const answer = `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>${account}</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
     aws = createServer(
@@ -42,22 +42,13 @@ describe("the connection to AWS", () => {
       for (const end of [there, socket]) end.on("error", () => [there, socket].forEach((one) => one.destroy()));
       return undefined;
     });
-    for (const server of [aws, proxy]) {
-      server.listen(0, "127.0.0.1");
-      await once(server, "listening");
-    }
+    await Promise.all([aws, proxy].map(listen));
   });
   beforeEach(() => {
     asked.length = 0;
     letsThrough = true;
   });
-  after(async () => {
-    for (const server of [aws, proxy]) {
-      server.closeAllConnections();
-      await once(server.close(), "close");
-    }
-    rmSync(folder, { recursive: true });
-  });
+  after(() => Promise.all([aws, proxy].map(stop)));
 
   const ask = async (variables: Record<string, string>): Promise<string> => {
     const settings = {
@@ -73,10 +64,11 @@ describe("the connection to AWS", () => {
       await world.close();
     }
   };
+  const viaProxy = () => ({ HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` });
   const bundle = (): string => join(folder, "ca.pem");
 
   it("uses HTTPS_PROXY, and trusts AWS_CA_BUNDLE", async () => {
-    assert.equal(await ask({ HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}`, AWS_CA_BUNDLE: bundle() }), account);
+    assert.equal(await ask({ ...viaProxy(), AWS_CA_BUNDLE: bundle() }), account);
     assert.deepEqual(asked, [`localhost:${port(aws)}`]);
   });
 
@@ -88,7 +80,7 @@ describe("the connection to AWS", () => {
         "config",
         `[profile role]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\n[profile login]\nlogin_session = ${session}\n`,
       );
-      home.write("credentials", "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+      home.write("credentials", ownKeys);
       const dpopKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({
         type: "sec1",
         format: "pem",
@@ -113,7 +105,7 @@ describe("the connection to AWS", () => {
       it(`leads ${what}`, async () => {
         const world = worldOf(
           { aws: { region: "eu-south-2", accountId: account, profile } },
-          { variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` } },
+          { variables: viaProxy() },
         );
         try {
           await assert.rejects(endOfSession(world, { wallMs: Date.now(), takesMs: 60_000 }));
@@ -131,7 +123,7 @@ describe("the connection to AWS", () => {
     for (const region of ["eu-west-1", "cn-northwest-1", "us-gov-east-1", "us-isob-east-1", "eusc-de-east-1"]) {
       asked.length = 0;
       const settings = { region, accountId: account, credentials: { accessKeyId: "id", secretAccessKey: "secret" } };
-      const world = worldOf({ aws: settings }, { variables: { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}` } });
+      const world = worldOf({ aws: settings }, { variables: viaProxy() });
       try {
         await assert.rejects((await world.iam()).roleArn("drills"), /^ExpectedError: AWS GetRole: the proxy /);
         await assert.rejects((await world.waf()).acls(), /the proxy /);
@@ -164,7 +156,7 @@ describe("the connection to AWS", () => {
 
   it("names the proxy that refuses it", async () => {
     letsThrough = false;
-    const variables = { HTTPS_PROXY: `http://127.0.0.1:${port(proxy)}`, AWS_CA_BUNDLE: bundle() };
+    const variables = { ...viaProxy(), AWS_CA_BUNDLE: bundle() };
     await assert.rejects(ask(variables), {
       message: `AWS GetCallerIdentity: the proxy 127.0.0.1:${port(proxy)} does not let us through to localhost (HTTP 403); check HTTPS_PROXY and NO_PROXY`,
     });
@@ -182,13 +174,14 @@ describe("the connection to AWS", () => {
   });
 
   it("understands NO_PROXY: hosts, domains, ports and *", () => {
+    const ec2 = "ec2.eu-west-1.amazonaws.com";
     const cases: [noProxy: string, host: string, isDirect: boolean][] = [
-      ["amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
-      [".amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
-      ["*.amazonaws.com", "ec2.eu-west-1.amazonaws.com", true],
-      ["aws.com", "ec2.eu-west-1.amazonaws.com", false],
-      ["EC2.eu-west-1.amazonaws.com:443", "ec2.eu-west-1.amazonaws.com", true],
-      ["ec2.eu-west-1.amazonaws.com:444", "ec2.eu-west-1.amazonaws.com", false],
+      ["amazonaws.com", ec2, true],
+      [".amazonaws.com", ec2, true],
+      ["*.amazonaws.com", ec2, true],
+      ["aws.com", ec2, false],
+      ["EC2.eu-west-1.amazonaws.com:443", ec2, true],
+      ["ec2.eu-west-1.amazonaws.com:444", ec2, false],
       ["a,*", "b", true],
       ["", "b", false],
     ];
@@ -272,7 +265,7 @@ describe("the credentials of a profile", () => {
       "config",
       `[profile program]\ncredential_process = cat ${join(home.folder, "given.json")}\n[profile broken]\ncredential_process = false\n`,
     );
-    home.write("credentials", "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+    home.write("credentials", ownKeys);
     assert.deepEqual(await said("program"), []);
     assert.deepEqual(await said("own"), []);
     await assert.rejects(said("broken"), /AWS credentials: none found in profile broken; .*Command failed/);
@@ -283,7 +276,7 @@ describe("the credentials of a profile", () => {
       "config",
       `[profile sso]\nsso_start_url = https://sso.test/start\nsso_region = eu-west-1\nsso_account_id = ${account}\nsso_role_name = drills\n[profile code]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\nmfa_serial = arn:aws:iam::${account}:mfa/me\n`,
     );
-    home.write("credentials", "[own]\naws_access_key_id = id\naws_secret_access_key = secret\n");
+    home.write("credentials", ownKeys);
     await assert.rejects(said("sso"), {
       message: "AWS credentials: the SSO login has expired; log in again: aws sso login --profile sso",
     });

@@ -1,6 +1,6 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { scratchFolder } from "../../scratch.ts";
 
 /** Gives each test of a suite its own home folder for AWS's files, and none of this machine's AWS variables. */
 export function ownAwsHome() {
@@ -14,7 +14,7 @@ export function ownAwsHome() {
   };
   beforeEach(() => {
     forget();
-    home.folder = mkdtempSync(join(tmpdir(), "firedrill-aws-home-"));
+    home.folder = scratchFolder();
     Object.assign(process.env, {
       HOME: home.folder,
       AWS_CONFIG_FILE: join(home.folder, "config"),
@@ -26,7 +26,6 @@ export function ownAwsHome() {
   afterEach(() => {
     forget();
     Object.assign(process.env, before);
-    rmSync(home.folder, { recursive: true });
   });
   return home;
 }

@@ -1,5 +1,5 @@
-import { once } from "node:events";
-import { createServer, type IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
+import { startServer } from "../http/server.ts";
 
 /** The answer to one request: a status and the XML inside the root element, or an error code. */
 export type Said =
@@ -23,17 +23,18 @@ export async function startQueryServer(
   answer: (request: Record<string, string>) => Said | Promise<Said>,
 ): Promise<QueryServer> {
   const requests: Record<string, string>[] = [];
-  const server = createServer((request, response) => {
-    respond(request).then(
+  const server = await startServer((request, response) => {
+    respond(server.requests.at(-1)!.body, request).then(
       ({ status, body, requestId }) =>
         response.writeHead(status, { "content-type": "text/xml", "x-amzn-requestid": requestId }).end(body),
       (error: unknown) => response.writeHead(500).end(String(error)),
     );
   });
-  async function respond(request: IncomingMessage): Promise<{ status: number; body: string; requestId: string }> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk as Buffer);
-    const parameters = Object.fromEntries(new URLSearchParams(Buffer.concat(chunks).toString()));
+  async function respond(
+    form: string,
+    request: IncomingMessage,
+  ): Promise<{ status: number; body: string; requestId: string }> {
+    const parameters = Object.fromEntries(new URLSearchParams(form));
     requests.push({ ...parameters, agent: request.headers["user-agent"] ?? "" });
     const requestId = `req-${requests.length}`;
     const action = parameters["Action"] ?? "";
@@ -43,17 +44,7 @@ export async function startQueryServer(
     const { error, status, message = "no" } = said;
     return { status, body: errorBody(parameters["Version"] ?? "", error, message), requestId };
   }
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  return {
-    endpoint: `http://127.0.0.1:${port}`,
-    requests,
-    async close() {
-      server.closeAllConnections();
-      await once(server.close(), "close");
-    },
-  };
+  return { endpoint: server.url, requests, close: server.close };
 }
 
 /** EC2 wraps once, the other services twice. */

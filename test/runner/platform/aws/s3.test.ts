@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { worldAt } from "../worlds.ts";
+import { startServer } from "../http/server.ts";
 
 describe("a bucket in another region", () => {
   for (const [status, code] of [
@@ -11,7 +9,7 @@ describe("a bucket in another region", () => {
   ] as const) {
     it(`is read there after ${status} ${code}, and from then on directly`, async () => {
       const signedFor: string[] = [];
-      const server = createServer(({ headers, url }, response) => {
+      const server = await startServer(({ headers, url }, response) => {
         const region = /([\w-]+)\/s3\/aws4_request/.exec(headers.authorization!)![1]!;
         const refuse = (statusCode: number, why: string) =>
           response
@@ -23,9 +21,7 @@ describe("a bucket in another region", () => {
           response.writeHead(200, { "content-type": "application/json" }).end('{"Statement":[]}');
         else refuse(404, "NoSuchPublicAccessBlockConfiguration");
       });
-      await once(server.listen(0, "127.0.0.1"), "listening");
-      const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const world = worldAt(endpoint);
+      const world = worldAt(server.url);
       try {
         const s3 = await world.s3();
         for (let look = 0; look < 2; look += 1)
@@ -33,8 +29,7 @@ describe("a bucket in another region", () => {
         assert.deepEqual(signedFor.toSorted(), [...Array<string>(4).fill("af-south-1"), "eu-west-1", "eu-west-1"]);
       } finally {
         await world.close();
-        server.closeAllConnections();
-        server.close();
+        await server.close();
       }
     });
   }

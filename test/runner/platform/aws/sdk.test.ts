@@ -1,24 +1,29 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer } from "node:net";
-import { actFor, type Change } from "../../../../runner/platform/changes.ts";
+import { actFor, type Change, type World } from "../../../../runner/platform/index.ts";
 import { ExpectedError } from "../../../../runner/core/errors.ts";
-import type { World } from "../../../../runner/platform/world.ts";
 import { startQueryServer, type QueryServer, type Said } from "./query-server.ts";
 import { worldAt, worldOf } from "../worlds.ts";
+import { listen, stop } from "../../loopback.ts";
+import type { Ec2Client } from "../../../../runner/platform/aws/ec2.ts";
 
 const nothing: Said = { xml: "" };
+const reserved = (instances: string): string =>
+  `<reservationSet><item><instancesSet>${instances}</instancesSet></item></reservationSet>`;
 
 describe("the AWS clients", () => {
   let server: QueryServer;
   let world: World;
+  let ec2: Ec2Client;
   let say: (request: Record<string, string>) => Said | Promise<Said>;
   before(async () => {
     server = await startQueryServer((request) => say(request));
   });
-  beforeEach(() => {
+  beforeEach(async () => {
     server.requests.length = 0;
+    say = () => nothing;
     world = worldAt(server.endpoint);
+    ec2 = await world.ec2();
   });
   afterEach(() => world.close());
   after(() => server.close());
@@ -32,21 +37,18 @@ describe("the AWS clients", () => {
   for (const [name, raw] of Object.entries(notAnswers)) {
     it(`do not take ${name} for "there are none"`, async () => {
       say = () => ({ raw });
-      await assert.rejects((await world.ec2()).instances(), /DescribeInstances: the response is not from AWS/);
+      await assert.rejects(ec2.instances(), /DescribeInstances: the response is not from AWS/);
     });
   }
 
   it("retry a read after a malformed answer, but not a change", async () => {
     let asked = 0;
     say = () => ((asked += 1) < 3 ? { raw: "" } : nothing);
-    assert.deepEqual(await (await world.ec2()).instances(), []);
+    assert.deepEqual(await ec2.instances(), []);
     assert.equal(asked, 3);
     server.requests.length = 0;
     say = () => ({ raw: "" });
-    await assert.rejects(
-      (await world.ec2()).terminate(["i-1"]),
-      /TerminateInstances: the response is not from AWS \(nothing\)/,
-    );
+    await assert.rejects(ec2.terminate(["i-1"]), /TerminateInstances: the response is not from AWS \(nothing\)/);
     assert.equal(server.requests.length, 1);
   });
 
@@ -56,9 +58,9 @@ describe("the AWS clients", () => {
       const id = NextToken === undefined ? "i-1" : "i-2";
       const item = `<item><instanceId>${id}</instanceId><instanceState><name>running</name></instanceState></item>`;
       const next = NextToken === undefined ? "<nextToken>more</nextToken>" : "";
-      return { xml: `<reservationSet><item><instancesSet>${item}</instancesSet></item></reservationSet>${next}` };
+      return { xml: reserved(item) + next };
     };
-    const instances = await (await world.ec2()).instances();
+    const instances = await ec2.instances();
     assert.deepEqual(
       instances.map(({ id, state }) => [id, state]),
       [
@@ -71,16 +73,16 @@ describe("the AWS clients", () => {
 
   it("read an instance with its name, zone, address and volumes", async () => {
     say = () => ({
-      xml: `<reservationSet><item><instancesSet><item>
+      xml: reserved(`<item>
         <instanceId>i-1</instanceId><instanceState><name>running</name></instanceState>
         <privateIpAddress>10.200.0.7</privateIpAddress><placement><availabilityZone>eu-west-1a</availabilityZone></placement>
         <tagSet><item><key>Name</key><value>peer-1.etcd3.test</value></item></tagSet>
         <rootDeviceName>/dev/sda</rootDeviceName>
         <blockDeviceMapping><item><deviceName>/dev/sda</deviceName><ebs><volumeId>vol-0</volumeId><deleteOnTermination>true</deleteOnTermination></ebs></item><item><deviceName>/dev/xvdf</deviceName>
           <ebs><volumeId>vol-1</volumeId><deleteOnTermination>false</deleteOnTermination></ebs></item></blockDeviceMapping>
-      </item></instancesSet></item></reservationSet>`,
+      </item>`),
     });
-    assert.deepEqual(await (await world.ec2()).instances({ ids: ["i-1"] }), [
+    assert.deepEqual(await ec2.instances({ ids: ["i-1"] }), [
       {
         id: "i-1",
         name: "peer-1.etcd3.test",
@@ -104,9 +106,11 @@ describe("the AWS clients", () => {
       `<item><privateIpAddress>${pod}</privateIpAddress><primary>false</primary></item></privateIpAddressesSet></item>`;
     const interfaces = addresses("10.200.0.7", "10.200.0.81") + addresses("10.200.0.9", "10.200.0.82");
     say = () => ({
-      xml: `<reservationSet><item><instancesSet><item><instanceId>i-1</instanceId><networkInterfaceSet>${interfaces}</networkInterfaceSet></item></instancesSet></item></reservationSet>`,
+      xml: reserved(
+        `<item><instanceId>i-1</instanceId><networkInterfaceSet>${interfaces}</networkInterfaceSet></item>`,
+      ),
     });
-    const [instance] = await (await world.ec2()).instances();
+    const [instance] = await ec2.instances();
     assert.deepEqual(instance!.addresses, ["10.200.0.7", "10.200.0.9"]);
   });
 
@@ -118,9 +122,9 @@ describe("the AWS clients", () => {
       item("i-2", tag("Name", "") + tag("aws:autoscaling:groupName", "web")),
       item("i-3", ""),
     ];
-    say = () => ({ xml: `<reservationSet><item><instancesSet>${all.join("")}</instancesSet></item></reservationSet>` });
+    say = () => ({ xml: reserved(all.join("")) });
     assert.deepEqual(
-      (await (await world.ec2()).instances()).map(({ name }) => name),
+      (await ec2.instances()).map(({ name }) => name),
       ["web", "web", "i-3"],
     );
   });
@@ -154,8 +158,6 @@ describe("the AWS clients", () => {
   });
 
   it("terminate a machine as a crash, unless asked to shut it down first", async () => {
-    say = () => nothing;
-    const ec2 = await world.ec2();
     await ec2.terminate(["i-1"]);
     await ec2.terminate(["i-1"], { shutdown: true });
     assert.deepEqual(
@@ -166,7 +168,7 @@ describe("the AWS clients", () => {
 
   it("read a machine's protections", async () => {
     say = ({ Attribute }) => ({ xml: `<${Attribute}><value>${Attribute === "disableApiStop"}</value></${Attribute}>` });
-    const ec2 = await world.ec2();
+
     assert.deepEqual(
       [await ec2.isProtected("i-1", "disableApiStop"), await ec2.isProtected("i-1", "disableApiTermination")],
       [true, false],
@@ -174,9 +176,8 @@ describe("the AWS clients", () => {
   });
 
   it("split large queries into as many requests as AWS needs", async () => {
-    say = () => nothing;
     const many = Array.from({ length: 250 }, (_, index) => `x-${index}`);
-    const [ec2, autoScaling] = [await world.ec2(), await world.autoScaling()];
+    const autoScaling = await world.autoScaling();
     const asked = async (call: Promise<unknown>, value: RegExp): Promise<number[]> => {
       await call;
       return server.requests.splice(0).map((request) => Object.keys(request).filter((key) => value.test(key)).length);
@@ -192,7 +193,7 @@ describe("the AWS clients", () => {
 
   it("create a launch template whose bid can't win, however small the instance type", async () => {
     say = () => ({ xml: "<launchTemplate><launchTemplateId>lt-1</launchTemplateId></launchTemplate>" });
-    const ec2 = await world.ec2();
+
     const types = {
       "t4g.nano": "t4g.large",
       "t3.micro": "t3.large",
@@ -217,13 +218,13 @@ describe("the AWS clients", () => {
     say = () => ({
       xml: `<availabilityZoneInfo>${zone("us-east-1a", "us-east-1")}${zone("us-east-1-bos-1a", "us-east-1")}</availabilityZoneInfo>`,
     });
-    assert.deepEqual(await (await world.ec2()).regions(), ["us-east-1"]);
+    assert.deepEqual(await ec2.regions(), ["us-east-1"]);
     assert.deepEqual(
       server.requests.map(({ Action }) => Action),
       ["DescribeAvailabilityZones"],
     );
     say = () => nothing;
-    assert.deepEqual(await (await world.ec2()).regions(), []);
+    assert.deepEqual(await ec2.regions(), []);
   });
 
   it("name the version and the run in audit logs", async () => {
@@ -247,7 +248,7 @@ describe("the AWS clients", () => {
     say = () => ((left -= 1) >= 0 ? { error: "RequestLimitExceeded", status: 503 } : nothing);
     const told: string[] = [];
     world.onNote((text) => told.push(text));
-    assert.deepEqual(await (await world.ec2()).instances(), []);
+    assert.deepEqual(await ec2.instances(), []);
     assert.equal(world.calls.byAction.get("DescribeInstances"), 3);
     assert.equal(told.length, 1);
     assert.match(told[0]!, /throttling DescribeInstances \(RequestLimitExceeded\)/);
@@ -257,14 +258,12 @@ describe("the AWS clients", () => {
     let told: Change[];
     beforeEach(() => {
       told = [];
-      server.requests.length = 0;
       world.onChange((change) => told.push(change));
     });
     const inShort = () => told.map(({ action, target, requestId, outcome }) => [action, target, requestId, outcome]);
 
     it("with its resources, request id and fault, but no reads", async () => {
-      say = () => nothing;
-      const [ec2, groups] = await Promise.all([world.ec2(), world.autoScaling()]);
+      const groups = await world.autoScaling();
       await ec2.instances();
       await actFor({ fault: "kill", during: "inject" }, () => ec2.terminate(["i-1", "i-2"]));
       await groups.suspend("peer-1", ["Launch"]);
@@ -288,7 +287,7 @@ describe("the AWS clients", () => {
         (left -= 1) >= 0
           ? { error: "RequestLimitExceeded", status: 503 }
           : { error: "UnauthorizedOperation", status: 403 };
-      await assert.rejects((await world.ec2()).stop(["i-1"]));
+      await assert.rejects(ec2.stop(["i-1"]));
       assert.deepEqual(inShort(), [
         ["StopInstances", "i-1", "req-1", "RequestLimitExceeded"],
         ["StopInstances", "i-1", "req-2", "UnauthorizedOperation"],
@@ -297,14 +296,14 @@ describe("the AWS clients", () => {
 
     it("without a request id when no answer came", async () => {
       say = () => new Promise<Said>(() => {});
-      await assert.rejects((await world.ec2()).stop(["i-1"], { signal: AbortSignal.timeout(100) }));
+      await assert.rejects(ec2.stop(["i-1"], { signal: AbortSignal.timeout(100) }));
       while (told.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
       assert.deepEqual(inShort(), [["StopInstances", "i-1", null, "no answer (AbortError)"]]);
     });
 
     it("but no dry runs", async () => {
       say = () => ({ error: "DryRunOperation", status: 412 });
-      assert.equal(await (await world.ec2()).mayWe("StopInstances", { instances: [{ InstanceId: "i-1" }] }), "allowed");
+      assert.equal(await ec2.mayWe("StopInstances", { instances: [{ InstanceId: "i-1" }] }), "allowed");
       assert.deepEqual(told, []);
       assert.deepEqual([...world.calls.byAction], [["StopInstances (dry run)", 1]]);
     });
@@ -312,7 +311,7 @@ describe("the AWS clients", () => {
 
   it("stop waiting at once when aborted", async () => {
     say = () => new Promise<Said>(() => {});
-    const ec2 = await world.ec2();
+
     await assert.rejects(ec2.instances({ signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
   });
 
@@ -327,7 +326,7 @@ describe("the AWS clients", () => {
 
   it("send nothing when there is nothing to kill", async () => {
     say = () => assert.fail("asked");
-    await (await world.ec2()).terminate([]);
+    await ec2.terminate([]);
   });
 
   const mistakes: [string, Said, RegExp][] = [
@@ -342,7 +341,7 @@ describe("the AWS clients", () => {
   for (const [what, said, expected] of mistakes) {
     it(`explain it when one ${what}`, async () => {
       say = () => said;
-      const ec2 = await world.ec2();
+
       await assert.rejects(
         ec2.terminate(["i-1"]),
         (error) => error instanceof ExpectedError && expected.test(error.message),
@@ -351,14 +350,12 @@ describe("the AWS clients", () => {
   }
 
   it("explain an unreachable endpoint", async () => {
-    const placeholder = createServer().listen(0, "127.0.0.1");
-    await once(placeholder, "listening");
-    const { port } = placeholder.address() as { port: number };
-    await once(placeholder.close(), "close");
+    const placeholder = createServer();
+    const port = await listen(placeholder);
+    await stop(placeholder);
     const lost = worldAt(`http://127.0.0.1:${port}`);
-    const ec2 = await lost.ec2();
     await assert.rejects(
-      ec2.instances(),
+      (await lost.ec2()).instances(),
       (error) => error instanceof ExpectedError && error.message.includes(`http://127.0.0.1:${port} can't be reached`),
     );
     await lost.close();

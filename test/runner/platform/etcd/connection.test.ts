@@ -1,10 +1,18 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer, type Http2Server, type ServerHttp2Session } from "node:http2";
-import { realClock as clock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
-import { etcdDialler, tokensOf, type Login, type Tokens } from "../../../../runner/platform/etcd/connection.ts";
+import { createServer as createTcpServer } from "node:net";
+import { createMask, DeadlineExceeded, realClock, realClock as clock } from "../../../../runner/core/index.ts";
+import {
+  etcdDialler,
+  tokensOf,
+  type EtcdConnection,
+  type Login,
+  type Tokens,
+} from "../../../../runner/platform/etcd/connection.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
+import { EtcdFailure, failureOf, TlsFailure } from "../../../../runner/platform/etcd/failure.ts";
+import { EtcdLink } from "../../../../runner/platform/etcd/link.ts";
+import { listen, stop } from "../../loopback.ts";
 
 /** A cluster whose logins take `loginMs`, and whose members accept each other's tokens. */
 function cluster({ loginMs = 100 } = {}) {
@@ -60,12 +68,11 @@ describe("etcd tokens", () => {
 
 describe("a request to etcd", () => {
   let server: Http2Server;
+  let port: number;
   const sessions = new Set<ServerHttp2Session>();
   const asked: { path: string; agent: string }[] = [];
 
-  before(async function () {
-    // The library takes a while to load on a busy machine.
-    this.timeout(30_000);
+  before(async () => {
     server = createServer();
     server.on("session", (session) => {
       sessions.add(session);
@@ -75,18 +82,14 @@ describe("a request to etcd", () => {
       asked.push({ path: String(headers[":path"]), agent: String(headers["user-agent"]) });
       stream.respond({ ":status": 200, "content-type": "application/grpc", "grpc-status": "12" }, { endStream: true });
     });
-    server.listen(0, "127.0.0.1");
-    await once(server, "listening");
+    port = await listen(server);
   });
   after(async () => {
     for (const session of sessions) session.destroy();
-    const closed = once(server, "close");
-    server.close();
-    await closed;
+    await stop(server);
   });
 
   it("names the run, over a bare session and through the library", async () => {
-    const { port } = server.address() as { port: number };
     const endpoint = new URL(`http://127.0.0.1:${port}`);
     const dial = await etcdDialler(
       { endpoints: [endpoint.href], clusterId: "0", prefix: "firedrill/" },
@@ -105,5 +108,84 @@ describe("a request to etcd", () => {
     );
     assert.equal(asked[0]!.agent, "firedrill/1.2.3 run/r1");
     assert.match(asked[1]!.agent, /^firedrill\/1\.2\.3 run\/r1 grpc-node/);
+  });
+});
+
+describe("a link to an etcd member", () => {
+  it("never calls a lost write unsent because new connections fail their handshake", async () => {
+    const server = createTcpServer((socket) => socket.destroy());
+    const redialled = Promise.withResolvers<void>();
+    let [isDialled, writes] = [false, 0];
+    const connection = {
+      greet: () => (writes === 0 ? Promise.resolve() : new Promise(() => {})),
+      put: async () => {
+        if (writes++ > 0) await redialled.promise.then(() => realClock.sleep(1));
+        throw new EtcdFailure("lost", "connection lost");
+      },
+      close() {},
+    } as unknown as EtcdConnection;
+    const link = new EtcdLink({
+      endpoint: new URL(`https://member.test:${await listen(server)}`),
+      dns: { addresses: async () => ["127.0.0.1"] },
+      clock: realClock,
+      async dial() {
+        if (isDialled) redialled.resolve();
+        if (isDialled) throw new TlsFailure("its certificate has expired", {});
+        isDialled = true;
+        return connection;
+      },
+    });
+    try {
+      await assert.rejects(link.put(Buffer.alloc(0), 10_000), { unsent: false });
+      await assert.rejects(link.put(Buffer.alloc(0), 10_000), { unsent: false, message: /expired/ });
+    } finally {
+      link.close();
+      server.close();
+    }
+  });
+});
+
+describe("why an etcd member did not answer", () => {
+  const cases: [string, string, string][] = [
+    [
+      "GRPCDeadlineExceededError: 4 DEADLINE_EXCEEDED: Deadline exceeded after 0.501s,metadata filters: 0.001s",
+      "silent",
+      "no answer",
+    ],
+    [
+      "GRPCUnavailableError: 14 UNAVAILABLE: No connection established. Last error: Error: connect ECONNREFUSED 10.0.0.1:2379",
+      "refused",
+      "connection refused",
+    ],
+    ["connect EHOSTUNREACH 10.0.0.1:2379", "refused", "no route to the host"],
+    ["connect ENETUNREACH 10.0.0.1:2379", "refused", "no route to the network"],
+    ["GRPCUnavailableError: 14 UNAVAILABLE: Connection dropped", "lost", "connection lost"],
+    ["read ECONNRESET", "lost", "connection reset"],
+    [
+      "14 UNAVAILABLE: No connection established. Last error: 401D:error:0A000412:SSL routines:ssl3_read_bytes:ssl/tls alert bad certificate:../deps",
+      "refused",
+      "TLS: the handshake with the member failed",
+    ],
+    [
+      "14 UNAVAILABLE: Last error: Error [ERR_TLS_CERT_ALTNAME_INVALID]: Hostname/IP does not match certificate's altnames: Host: other.test.",
+      "refused",
+      "TLS: the handshake with the member failed",
+    ],
+    ["GRPCUnavailableError: 14 UNAVAILABLE: etcdserver: leader changed", "answered", "etcdserver: leader changed"],
+    [
+      "GRPCUnavailableError: 14 UNAVAILABLE: etcdserver: request timed out",
+      "answered",
+      "etcdserver: request timed out",
+    ],
+  ];
+  for (const [message, kind, says] of cases) {
+    it(`is told in few words that come again: ${says}`, () => {
+      const failure = failureOf(new Error(message));
+      assert.deepEqual([failure.kind, failure.message], [kind, says]);
+    });
+  }
+
+  it("counts our own timeout as silence", () => {
+    assert.equal(failureOf(new DeadlineExceeded("knock", 1000)).kind, "silent");
   });
 });

@@ -7,6 +7,9 @@ import type { World } from "../../../../runner/platform/world.ts";
 /** An endpoint: its cluster or its failure, and the members that it lists. */
 type Endpoint = readonly [cluster: string | EtcdFailure, lists?: string];
 
+const beef = (lists: string): Endpoint => ["beef", lists];
+const cafe = (lists: string): Endpoint => ["cafe", lists];
+
 /** Each endpoint is the member with its letter, and they answer in this order. */
 async function seen(endpoints: readonly Endpoint[], first: number): Promise<unknown> {
   const letter = (index: number): string => "abcdefghi"[index]!;
@@ -37,48 +40,32 @@ describe("etcd's members, whichever answers first", () => {
   const cases: readonly [what: string, endpoints: readonly Endpoint[], seen: object][] = [
     [
       "are all that answer for one cluster",
-      [
-        ["beef", "abc"],
-        ["beef", "abc"],
-        ["beef", "abc"],
-      ],
+      [beef("abc"), beef("abc"), beef("abc")],
       { cluster: "beef", heard: "a b c", strangers: "" },
     ],
     [
       "are not who answers for another cluster than the environment names",
-      [["beef", "abc"], [down], [otherCluster("cafe")]],
+      [beef("abc"), [down], [otherCluster("cafe")]],
       { cluster: "beef", heard: "a -b -c", strangers: "c:1 for c" },
     ],
     [
       "are not the few that answer for another where none is named yet",
-      [
-        ["cafe", "a"],
-        ["beef", "abc"],
-        ["beef", "abc"],
-      ],
+      [cafe("a"), beef("abc"), beef("abc")],
       { cluster: "beef", heard: "-a b c", strangers: "a:1 for a" },
     ],
     [
       "are not one that was forced to stand alone and kept the id of the cluster",
-      [["beef", "a"], ["beef", "abc"], [down]],
+      [beef("a"), beef("abc"), [down]],
       { cluster: "beef", heard: "-a b -c", strangers: "a:1 for a" },
     ],
     [
       "are also those whose list is a little old",
-      [
-        ["beef", "abc"],
-        ["beef", "abcd"],
-        ["beef", "abcd"],
-        ["beef", "abcd"],
-      ],
+      [beef("abc"), beef("abcd"), beef("abcd"), beef("abcd")],
       { cluster: "beef", heard: "a b c d", strangers: "" },
     ],
     [
       "are those that are listed, also by one that is only starting",
-      [
-        ["beef", ""],
-        ["beef", "ab"],
-      ],
+      [beef(""), beef("ab")],
       { cluster: "beef", heard: "a b", strangers: "" },
     ],
   ];
@@ -89,20 +76,11 @@ describe("etcd's members, whichever answers first", () => {
   }
 
   it("are an error naming both clusters if the answers are tied", () =>
-    assert.rejects(
-      seen(
-        [
-          ["cafe", "a"],
-          ["beef", "b"],
-        ],
-        0,
-      ),
-      {
-        exitCode: 2,
-        message:
-          "the endpoints belong to different clusters: a:1 of etcd cluster cafe; b:1 of etcd cluster beef; list the endpoints of just one",
-      },
-    ));
+    assert.rejects(seen([cafe("a"), beef("b")], 0), {
+      exitCode: 2,
+      message:
+        "the endpoints belong to different clusters: a:1 of etcd cluster cafe; b:1 of etcd cluster beef; list the endpoints of just one",
+    }));
   it("are an error if no answer is from the environment's cluster", () =>
     assert.rejects(seen([[otherCluster("cafe")], [otherCluster("cafe")]], 0), {
       exitCode: 3,

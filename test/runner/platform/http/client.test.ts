@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { ServerResponse } from "node:http";
-import { createServer, type AddressInfo, type Socket } from "node:net";
+import type { RequestListener, ServerResponse } from "node:http";
+import { createServer, type Socket } from "node:net";
 import { lookupBy, type DnsClient } from "../../../../runner/platform/network.ts";
 import { httpSender, type SenderOptions } from "../../../../runner/platform/http/client.ts";
 import { realClock } from "../../../../runner/core/clock.ts";
@@ -10,6 +10,7 @@ import { createClusterCertificates } from "../../../../lab/kubernetes/certificat
 import { requestSchema } from "../../../../scenarios/traffic.ts";
 import { ownPatterns } from "../own-patterns.ts";
 import { startServer, type TestServer } from "./server.ts";
+import { listen } from "../../loopback.ts";
 
 const dns: DnsClient = {
   async addresses(name) {
@@ -24,8 +25,8 @@ const own: SenderOptions = {
   clock: realClock,
 };
 
-const senderTo = ({ port }: TestServer, options: Partial<SenderOptions> = {}): Sender =>
-  httpSender(requestSchema.parse({ url: `http://127.0.0.1:${port}/`, connection: "keep-alive" }), {
+const senderTo = ({ url }: TestServer, options: Partial<SenderOptions> = {}): Sender =>
+  httpSender(requestSchema.parse({ url, connection: "keep-alive" }), {
     ...own,
     ...options,
   });
@@ -42,8 +43,11 @@ async function ask(spec: Record<string, unknown>, times = 1, options: Partial<Se
 
 describe("the HTTP sender", () => {
   const servers: TestServer[] = [];
-  const serve = async (...given: Parameters<typeof startServer>): Promise<TestServer> => {
-    const server = await startServer(...given);
+  const serve = async (
+    answer: RequestListener = (_, response) => void response.end("ok"),
+    tls?: { key: string; cert: string },
+  ): Promise<TestServer> => {
+    const server = await startServer(answer, tls);
     servers.push(server);
     return server;
   };
@@ -71,8 +75,8 @@ describe("the HTTP sender", () => {
   });
 
   it("reuses a connection, or opens one per request", async () => {
-    const server = await serve((_, response) => void response.end("ok"));
-    const url = `http://127.0.0.1:${server.port}/`;
+    const server = await serve();
+    const url = server.url;
     assert.deepEqual(await ask({ url, connection: "keep-alive" }, 5), Array(5).fill("ok"));
     assert.equal(server.connections.size, 1);
     assert.deepEqual(await ask({ url, connection: "close" }, 5), Array(5).fill("ok"));
@@ -81,7 +85,7 @@ describe("the HTTP sender", () => {
   });
 
   it("sends a proxy the absolute URL, which linkerd 1.x routes by", async () => {
-    const proxy = await serve((_, response) => void response.end("ok"));
+    const proxy = await serve();
     assert.deepEqual(await ask({ url: "http://payments/health?x=1", proxy: `127.0.0.1:${proxy.port}` }), ["ok"]);
     assert.equal(proxy.requests[0]?.line, "GET http://payments/health?x=1 HTTP/1.1");
     assert.equal(proxy.requests[0].headers.host, "payments");
@@ -99,28 +103,25 @@ describe("the HTTP sender", () => {
   ] as const) {
     it(`takes ${answer[0]} "${answer[1]}" for ${is} where ${JSON.stringify(expect)} is expected`, async () => {
       const server = await serve((_, response) => void response.writeHead(answer[0]).end(answer[1]));
-      assert.deepEqual(await ask({ url: `http://127.0.0.1:${server.port}/`, expect }), [is]);
+      assert.deepEqual(await ask({ url: server.url, expect }), [is]);
     });
   }
 
   it("distinguishes a refused connection, a reset, and another protocol", async () => {
     const gone = await startServer(() => {});
     await gone.close();
-    assert.deepEqual(await ask({ url: `http://127.0.0.1:${gone.port}/` }), ["refused"]);
+    assert.deepEqual(await ask({ url: gone.url }), ["refused"]);
 
     const cutting = await serve((request) => void request.socket.destroy());
-    assert.deepEqual(await ask({ url: `http://127.0.0.1:${cutting.port}/` }), ["reset"]);
+    assert.deepEqual(await ask({ url: cutting.url }), ["reset"]);
 
     const halfway = await serve((request, response) => {
       response.writeHead(200, { "content-length": 100 }).write("begins", () => request.socket.destroy());
     });
-    assert.deepEqual(await ask({ url: `http://127.0.0.1:${halfway.port}/` }), ["reset"]);
+    assert.deepEqual(await ask({ url: halfway.url }), ["reset"]);
 
-    const other = createServer((socket) => void socket.end("220 smtp.example.com\r\n")).listen(0, "127.0.0.1");
-    await once(other, "listening");
-    assert.deepEqual(await ask({ url: `http://127.0.0.1:${(other.address() as AddressInfo).port}/` }), [
-      "wrong answer",
-    ]);
+    const other = createServer((socket) => void socket.end("220 smtp.example.com\r\n"));
+    assert.deepEqual(await ask({ url: `http://127.0.0.1:${await listen(other)}/` }), ["wrong answer"]);
     other.close();
   });
 
@@ -131,7 +132,7 @@ describe("the HTTP sender", () => {
 
   it("speaks TLS, and accepts only a trusted certificate for the right name", async () => {
     const { ca, key, cert } = await createClusterCertificates(["pay.here.test"]);
-    const server = await serve((_, response) => void response.end("ok"), { key, cert });
+    const server = await serve(undefined, { key, cert });
     const url = `https://pay.here.test:${server.port}/`;
     assert.deepEqual(await ask({ url }, 2, { ca }), ["ok", "ok"]);
     assert.deepEqual(await ask({ url }), ["tls"]);
@@ -184,9 +185,8 @@ describe("the HTTP sender", () => {
         const isServed = !isTroubled;
         accepted += 1;
         socket.on("error", () => socket.destroy()).on("data", () => (isServed ? socket.write(ok) : socket.destroy()));
-      }).listen(0, "127.0.0.1");
-      await once(server, "listening");
-      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+      });
+      const url = `http://127.0.0.1:${await listen(server)}/`;
       const sender = httpSender(requestSchema.parse({ url, connection }), {
         ...own,
         clock: { ...realClock, now: () => nowMs },
@@ -224,7 +224,7 @@ describe("the HTTP sender", () => {
   });
 
   it("doesn't mistake a stray response for that of the next request", async () => {
-    const server = await serve((_, response) => void response.end("ok"));
+    const server = await serve();
     const sender = senderTo(server);
     assert.equal(await told(sender), "ok");
     const [socket] = server.connections;
@@ -242,17 +242,16 @@ describe("the HTTP sender", () => {
           .on("error", () => {})
           .once("data", () => socket.pause().write("HTTP/1.1 413 Too Large\r\ncontent-length: 0\r\n\r\n")),
     );
-    hasty.listen(0, "127.0.0.1");
-    await once(hasty, "listening");
-    const url = `http://127.0.0.1:${(hasty.address() as AddressInfo).port}/`;
+
+    const url = `http://127.0.0.1:${await listen(hasty)}/`;
     assert.deepEqual(await ask({ url, method: "POST", body: large }, 2), Array(2).fill("413, expected 2xx"));
     hasty.close();
   });
 
   it("sends a chunked body if the drill says so", async () => {
-    const server = await serve((_, response) => void response.end("ok"));
+    const server = await serve();
     const spec = {
-      url: `http://127.0.0.1:${server.port}/`,
+      url: server.url,
       method: "POST",
       headers: { "Transfer-Encoding": "chunked" },
     };

@@ -1,11 +1,12 @@
-import { once } from "node:events";
 import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import type { Socket } from "node:net";
+import { listen, stop } from "../../loopback.ts";
 
 /** A loopback server that records its requests. */
 export interface TestServer {
   readonly port: number;
+  readonly url: string;
   /** `GET /x HTTP/1.1` and the headers, as they came. */
   readonly requests: { readonly line: string; readonly headers: IncomingMessage["headers"]; readonly body: string }[];
   readonly connections: Set<Socket>;
@@ -33,16 +34,12 @@ export async function startServer(
   };
   const server: Server = tls ? createTlsServer(tls, listener) : createServer(listener);
   server.on("connection", (socket: Socket) => connections.add(socket));
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  const port = await listen(server);
   return {
-    port: (server.address() as AddressInfo).port,
+    port,
+    url: `${tls ? "https" : "http"}://127.0.0.1:${port}`,
     requests,
     connections,
-    async close() {
-      server.closeAllConnections();
-      server.close();
-      await once(server, "close");
-    },
+    close: () => stop(server),
   };
 }

@@ -3,7 +3,15 @@ import type { Change } from "../../../../runner/platform/changes.ts";
 import { isPassing, KubernetesFailure } from "../../../../runner/platform/kubernetes/failure.ts";
 import { mayWe } from "../../../../runner/platform/kubernetes/api.ts";
 import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
-import { connectTo, failure, startKubernetesServer, type Asked, type KubernetesServer, type Said } from "./server.ts";
+import {
+  connectTo,
+  failure,
+  listPods,
+  startKubernetesServer,
+  type Asked,
+  type KubernetesServer,
+  type Said,
+} from "./server.ts";
 
 describe("the Kubernetes client", () => {
   let server: KubernetesServer;
@@ -11,15 +19,14 @@ describe("the Kubernetes client", () => {
   const told: Change[] = [];
   let answer: (asked: Asked) => Said | Promise<Said>;
 
-  before(async function () {
-    // The library takes a while to load on a busy machine.
-    this.timeout(30_000);
+  before(async () => {
     server = await startKubernetesServer((asked) => answer(asked));
     client = clientOn(await connectTo(server.kubeconfig, "lab", (change) => told.push(change)));
   });
   beforeEach(() => {
     server.asked.length = 0;
     told.length = 0;
+    answer = () => ({ status: 200, body: { kind: "Pod" } });
   });
   after(async () => {
     await client.close();
@@ -27,6 +34,10 @@ describe("the Kubernetes client", () => {
   });
 
   const pod = { namespace: "shop", name: "web-1", uid: "u-1" };
+  const firstPage = {
+    status: 200,
+    body: { metadata: { continue: "2" }, items: [{ metadata: { name: "n-1", uid: "u" } }] },
+  };
 
   it("uses the environment's context, not the current one, and identifies itself", async () => {
     answer = () => ({ status: 200, body: { metadata: { name: "kube-system", uid: "cluster-1" } } });
@@ -47,7 +58,6 @@ describe("the Kubernetes client", () => {
       told.map(({ service, action, target, outcome }) => [service, action, target, outcome].join(" | "));
 
     it("under the audit id that it sent, but no reads", async () => {
-      answer = () => ({ status: 200, body: { kind: "Pod" } });
       await client.podUid(pod);
       await client.deletePod(pod);
       await client.evictPod(pod);
@@ -117,12 +127,12 @@ describe("the Kubernetes client", () => {
   it("cancels pending requests when closed, which is not a defect", async () => {
     answer = () => undefined;
     const connection = await connectTo(server.kubeconfig);
-    const asked = [1, 2].map(() => connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" }));
+    const asked = [1, 2].map(() => connection.request(listPods));
     while (server.asked.length < 2) await new Promise((resolve) => setImmediate(resolve));
     const ended = Promise.all(asked.map((one) => assert.rejects(one, { name: "ExpectedError", exitCode: 4 })));
     await connection.close();
     await ended;
-    await assert.rejects(connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" }), {
+    await assert.rejects(connection.request(listPods), {
       name: "ExpectedError",
       exitCode: 4,
     });
@@ -140,7 +150,6 @@ describe("the Kubernetes client", () => {
   });
 
   it("puts a deletion's grace and precondition in the body, as the server then ignores the query", async () => {
-    answer = () => ({ status: 200, body: { kind: "Pod" } });
     await client.deletePod(pod, { graceSeconds: 0 });
     const [asked] = server.asked;
     assert.deepEqual([asked!.method, asked!.path], ["DELETE", "/api/v1/namespaces/shop/pods/web-1"]);
@@ -206,9 +215,7 @@ describe("the Kubernetes client", () => {
 
   it("gives up on a list whose token keeps expiring, without calling it bad input", async () => {
     answer = ({ path }) =>
-      path.includes("continue=")
-        ? failure(410, "Expired", "The provided continue parameter is too old")
-        : { status: 200, body: { metadata: { continue: "2" }, items: [{ metadata: { name: "n-1", uid: "u" } }] } };
+      path.includes("continue=") ? failure(410, "Expired", "The provided continue parameter is too old") : firstPage;
     await assert.rejects(client.nodes(), {
       exitCode: 4,
       message: /list nodes: The provided continue parameter is too old \(410\)/,
@@ -237,10 +244,7 @@ describe("the Kubernetes client", () => {
   });
 
   it("reports an error on any page", async () => {
-    answer = ({ path }) =>
-      path.includes("continue=2")
-        ? failure(403, "Forbidden", "not you")
-        : { status: 200, body: { metadata: { continue: "2" }, items: [{ metadata: { name: "n-1", uid: "u" } }] } };
+    answer = ({ path }) => (path.includes("continue=2") ? failure(403, "Forbidden", "not you") : firstPage);
     await assert.rejects(client.nodes(), /not you/);
   });
 
@@ -407,7 +411,7 @@ describe("the Kubernetes client", () => {
     const gone = await startKubernetesServer(() => undefined);
     const lost = await connectTo(gone.kubeconfig);
     await gone.close();
-    // The kubeconfig was read before its folder was removed with the server.
+
     await assert.rejects(
       clientOn(lost).clusterUid(),
       /can't be reached \(ECONNREFUSED\); check the kubeconfig and the network/,

@@ -7,6 +7,7 @@ describe("renewable credentials", () => {
   let fetched: number;
   let lastsMs: number | undefined;
   let fails: boolean;
+  let source: ReturnType<typeof renewed>;
   const fetch = async (): Promise<Given> => {
     fetched += 1;
     const mine = fetched;
@@ -19,12 +20,11 @@ describe("renewable credentials", () => {
     fetched = 0;
     lastsMs = 600_000;
     fails = false;
+    source = renewed(fetch, clock);
   });
-  const tokenOf = async (source: ReturnType<typeof renewed>): Promise<string | undefined> =>
-    (await clock.until(source.get())).token;
+  const tokenOf = async (): Promise<string | undefined> => (await clock.until(source.get())).token;
 
   it("are fetched once for all waiters", async () => {
-    const source = renewed(fetch, clock);
     assert.deepEqual(
       (await clock.until(Promise.all([source.get(), source.get()]))).map(({ token }) => token),
       ["token-1", "token-1"],
@@ -33,43 +33,40 @@ describe("renewable credentials", () => {
   });
 
   it("are fetched before the old ones expire, which stay in use meanwhile and on failure", async () => {
-    const source = renewed(fetch, clock);
-    assert.equal(await tokenOf(source), "token-1");
+    assert.equal(await tokenOf(), "token-1");
     await clock.advance(545_000);
     fails = true;
-    assert.equal(await tokenOf(source), "token-1");
+    assert.equal(await tokenOf(), "token-1");
     await clock.advance(10_000);
     fails = false;
-    assert.equal(await tokenOf(source), "token-1");
+    assert.equal(await tokenOf(), "token-1");
     await clock.advance(1_000);
-    assert.equal(await tokenOf(source), "token-3");
+    assert.equal(await tokenOf(), "token-3");
   });
 
   it("are awaited once the old ones have expired", async () => {
-    const source = renewed(fetch, clock);
-    await tokenOf(source);
+    await tokenOf();
     await clock.advance(700_000);
-    assert.equal(await tokenOf(source), "token-2");
+    assert.equal(await tokenOf(), "token-2");
   });
 
   it("aren't fetched in a loop if that fails, or they expire at once", async () => {
     fails = true;
-    const source = renewed(fetch, clock);
+
     await assert.rejects(clock.until(source.get()), /no login 1/);
     await assert.rejects(source.get(), /no login 1/);
     await clock.advance(6_000);
     fails = false;
     lastsMs = -1;
-    assert.deepEqual([await tokenOf(source), await tokenOf(source)], ["token-2", "token-2"]);
+    assert.deepEqual([await tokenOf(), await tokenOf()], ["token-2", "token-2"]);
   });
 
   it("are refetched when the server rejects them, but not every time", async () => {
-    const source = renewed(fetch, clock);
-    await tokenOf(source);
+    await tokenOf();
     assert.equal(source.refused(source.generation()), true);
-    assert.equal(await tokenOf(source), "token-2");
+    assert.equal(await tokenOf(), "token-2");
     assert.equal(source.refused(1), true, "there are others by now");
     assert.equal(source.refused(2), false);
-    assert.equal(await tokenOf(source), "token-2");
+    assert.equal(await tokenOf(), "token-2");
   });
 });

@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { WebSocketServer } from "ws";
 import { isPassing, KubernetesFailure } from "../../../../runner/platform/kubernetes/failure.ts";
 import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
@@ -19,16 +16,14 @@ const container = { namespace: "shop", pod: "web-1", container: "app" };
 describe("a command in a container", () => {
   let server: WebSocketServer;
   let client: KubernetesClient;
-  let folder: string;
+
   let status: object;
   let protocol: string;
   beforeEach(() => {
     protocol = "v5.channel.k8s.io";
   });
 
-  before(async function () {
-    // The library takes a while to load on a busy machine.
-    this.timeout(30_000);
+  before(async () => {
     server = new WebSocketServer({ host: "127.0.0.1", port: 0, handleProtocols: () => protocol });
     server.on("connection", (socket, { url }) => {
       const end = (): void => {
@@ -46,15 +41,12 @@ describe("a command in a container", () => {
       });
     });
     await once(server, "listening");
-    folder = await mkdtemp(join(tmpdir(), "firedrill-exec-"));
-    const kubeconfig = join(folder, "config");
-    await writeFile(kubeconfig, kubeconfigFor(`http://127.0.0.1:${(server.address() as AddressInfo).port}`));
+    const kubeconfig = kubeconfigFor(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
     client = clientOn(await connectTo(kubeconfig));
   });
   after(async () => {
     await client.close();
     server.close();
-    await rm(folder, { recursive: true });
   });
 
   const failed = (message: string): object => ({

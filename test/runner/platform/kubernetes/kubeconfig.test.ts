@@ -1,13 +1,21 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { stringify } from "yaml";
 import type { Environment } from "../../../../runner/environment/environment.ts";
 import { readKubeconfig } from "../../../../runner/platform/kubernetes/kubeconfig.ts";
 import { kubectl } from "../../../../runner/undoing/by-hand.ts";
-import { connectTo, failure, startKubernetesServer, type Asked, type KubernetesServer, type Said } from "./server.ts";
+import {
+  connectTo,
+  failure,
+  listPods,
+  startKubernetesServer,
+  type Asked,
+  type KubernetesServer,
+  type Said,
+} from "./server.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 /** All requests go to a server that records their credentials. */
 describe("a kubeconfig", () => {
@@ -20,12 +28,11 @@ describe("a kubeconfig", () => {
     server = await startKubernetesServer((asked) => answer(asked));
   });
   after(() => server.close());
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-kubeconfig-"));
+  beforeEach(() => {
+    folder = scratchFolder();
     answer = yes;
     server.asked.length = 0;
   });
-  afterEach(() => rm(folder, { recursive: true }));
 
   const file = async (name: string, text: string): Promise<string> => {
     const path = join(folder, name);
@@ -43,8 +50,7 @@ describe("a kubeconfig", () => {
   const tokensShown = async (kubeconfig: string, times = 1): Promise<string[]> => {
     const connection = await connectTo(kubeconfig);
     try {
-      for (let n = 0; n < times; n += 1)
-        await connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" });
+      for (let n = 0; n < times; n += 1) await connection.request(listPods);
     } finally {
       await connection.close();
     }
@@ -306,7 +312,7 @@ describe("a kubeconfig", () => {
       answer = () => failure(401, "Unauthorized", "Unauthorized");
       const connection = await connectTo(await write({ exec }));
       for (let n = 0; n < 5; n += 1)
-        await assert.rejects(connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" }), {
+        await assert.rejects(connection.request(listPods), {
           status: 401,
         });
       await connection.close();
@@ -320,7 +326,7 @@ describe("a kubeconfig", () => {
     it("says where to get a missing plugin", async () => {
       const connection = await connectTo(await write({ exec: { ...exec, installHint: "get it from example.com" } }));
       await assert.rejects(
-        connection.request({ verb: "list", resource: "pods", path: "/api/v1/pods" }),
+        connection.request(listPods),
         /exec plugin \/.*\/bin\/plugin gave no credentials: .*\/bin\/plugin was not found: get it from example\.com/,
       );
       await connection.close();

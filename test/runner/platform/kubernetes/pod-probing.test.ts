@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { DeadlineExceeded, realClock } from "../../../../runner/core/clock.ts";
 import { refusal, silence } from "../../../../runner/platform/kubernetes/failure.ts";
 import { questionOf } from "../../../../runner/platform/kubernetes/objects.ts";
 import { connectPods } from "../../../../runner/platform/kubernetes/pod-probing.ts";
+import { listen, stop } from "../../loopback.ts";
 
 const call = { verb: "get", resource: "pods/proxy" };
 const unavailable = (why: string) =>
@@ -39,8 +39,7 @@ describe("a pod's health check", () => {
     const server = createServer((request, response) => {
       if (request.url !== "/hangs") response.writeHead(Number(request.url!.slice(1))).end(request.headers.host);
     });
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    const { port } = server.address() as AddressInfo;
+    const port = await listen(server);
     const client = behind(() => Promise.reject(new Error("nothing is asked")));
     const ask = (path?: string) =>
       client.ask(
@@ -61,8 +60,7 @@ describe("a pod's health check", () => {
       "silent",
       "silent",
     ]);
-    server.closeAllConnections();
-    await new Promise((resolve) => server.close(resolve));
+    await stop(server);
     assert.equal(await ask(), "silent");
   });
 

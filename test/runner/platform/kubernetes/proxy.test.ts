@@ -2,15 +2,16 @@ import assert from "node:assert/strict";
 import { proxyByVariables } from "../../../../runner/platform/kubernetes/proxy.ts";
 
 const proxy = "http://proxy:3128";
+const api = "https://api.example.com";
 
 describe("the API server's proxy, from variables", () => {
   const cases: [server: string, variables: Record<string, string>, expected: string | undefined][] = [
-    ["https://api.example.com", { HTTPS_PROXY: proxy }, proxy],
-    ["https://api.example.com", { https_proxy: "proxy:3128" }, proxy],
-    ["https://api.example.com", { HTTPS_PROXY: proxy, https_proxy: "http://other" }, proxy],
-    ["https://api.example.com", { HTTP_PROXY: proxy }, undefined],
+    [api, { HTTPS_PROXY: proxy }, proxy],
+    [api, { https_proxy: "proxy:3128" }, proxy],
+    [api, { HTTPS_PROXY: proxy, https_proxy: "http://other" }, proxy],
+    [api, { HTTP_PROXY: proxy }, undefined],
     ["http://api.example.com", { HTTP_PROXY: proxy }, proxy],
-    ["https://api.example.com", { HTTPS_PROXY: "socks5://proxy:1080" }, "socks5://proxy:1080"],
+    [api, { HTTPS_PROXY: "socks5://proxy:1080" }, "socks5://proxy:1080"],
     ["https://localhost:6443", { HTTPS_PROXY: proxy }, undefined],
     ["https://127.0.0.3:6443", { HTTPS_PROXY: proxy }, undefined],
     ["https://[::1]:6443", { HTTPS_PROXY: proxy }, undefined],
@@ -21,15 +22,15 @@ describe("the API server's proxy, from variables", () => {
   }
 
   const leftOut: [noProxy: string, server: string, direct: boolean][] = [
-    ["*", "https://api.example.com", true],
-    ["example.com", "https://api.example.com", true],
+    ["*", api, true],
+    ["example.com", api, true],
     ["example.com", "https://example.com", true],
     ["example.com", "https://anexample.com", false],
     [".example.com", "https://example.com", false],
-    ["*.example.com", "https://api.example.com", true],
+    ["*.example.com", api, true],
     ["other, API.example.com:6443", "https://api.example.com:6443", true],
-    ["api.example.com:6443", "https://api.example.com", false],
-    ["api.example.com:443", "https://api.example.com", true],
+    ["api.example.com:6443", api, false],
+    ["api.example.com:443", api, true],
     ["10.0.0.0/8", "https://10.1.2.3:6443", true],
     ["10.0.0.0/8", "https://11.1.2.3:6443", false],
     ["10.0.0.0/99", "https://10.1.2.3:6443", false],
@@ -37,7 +38,7 @@ describe("the API server's proxy, from variables", () => {
     ["10.1.2.3:443", "https://10.1.2.3:6443", false],
     ["fd00::/8", "https://[fd00::7]:6443", true],
     ["fd00::7", "https://[fd00::7]:6443", true],
-    ["", "https://api.example.com", false],
+    ["", api, false],
   ];
   for (const [noProxy, server, direct] of leftOut) {
     it(`NO_PROXY=${noProxy} ${direct ? "leaves out" : "does not mean"} ${server}`, () => {
@@ -50,7 +51,7 @@ describe("the API server's proxy, from variables", () => {
 
   it("is rejected if invalid, without showing a possible password", () => {
     assert.throws(
-      () => proxyByVariables(new URL("https://api.example.com"), { HTTPS_PROXY: "ftp://me:secret@proxy" }),
+      () => proxyByVariables(new URL(api), { HTTPS_PROXY: "ftp://me:secret@proxy" }),
       (error: Error) =>
         /variable HTTPS_PROXY is not a usable proxy/.test(error.message) && !error.message.includes("secret"),
     );

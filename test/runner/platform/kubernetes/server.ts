@@ -1,12 +1,12 @@
-import { once } from "node:events";
+import { text as textOf } from "node:stream/consumers";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { writeFileSync } from "node:fs";
 import type { Change } from "../../../../runner/platform/changes.ts";
-import { realClock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
+import { createMask, realClock } from "../../../../runner/core/index.ts";
 import { openKubernetes, type KubernetesConnection } from "../../../../runner/platform/kubernetes/connection.ts";
+import { scratchFolder } from "../../scratch.ts";
+import { listen, stop } from "../../loopback.ts";
 
 export interface Asked {
   readonly method: string;
@@ -64,28 +64,19 @@ export async function startKubernetesServer(answer: (asked: Asked) => Said | Pro
       .catch((error: unknown) => socket.destroy(error as Error));
   });
   server.on("connection", () => (connections.count += 1));
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  const url = `http://127.0.0.1:${port}`;
-  const folder = await mkdtemp(join(tmpdir(), "firedrill-kubeconfig-"));
-  const kubeconfig = join(folder, "config");
-  await writeFile(kubeconfig, kubeconfigFor(url));
-  return {
-    url,
-    kubeconfig,
-    asked,
-    connections,
-    async close() {
-      server.closeAllConnections();
-      await once(server.close(), "close");
-      await rm(folder, { recursive: true });
-    },
-  };
+  const url = `http://127.0.0.1:${await listen(server)}`;
+  return { url, kubeconfig: kubeconfigFor(url), asked, connections, close: () => stop(server) };
 }
 
+/** Writes a kubeconfig whose only context is `c`. @returns its path */
+export function writeKubeconfig(cluster: object, user: object = {}): string {
+  const contexts = [{ name: "c", context: { cluster: "c", user: "u" } }];
+  return written(JSON.stringify({ clusters: [{ name: "c", cluster }], users: [{ name: "u", user }], contexts }));
+}
+
+/** Writes a kubeconfig with a good context `lab`, another current one, and a broken one. @returns its path */
 export function kubeconfigFor(url: string): string {
-  return `apiVersion: v1
+  return written(`apiVersion: v1
 kind: Config
 current-context: other
 clusters: [{ name: c, cluster: { server: '${url}', insecure-skip-tls-verify: true } }]
@@ -94,7 +85,13 @@ contexts:
   - { name: lab, context: { cluster: c, user: u } }
   - { name: other, context: { cluster: c, user: other } }
   - { name: nowhere, context: { cluster: missing, user: u } }
-`;
+`);
+}
+
+function written(text: string): string {
+  const path = join(scratchFolder(), "config");
+  writeFileSync(path, text);
+  return path;
 }
 
 export function connectTo(
@@ -108,6 +105,8 @@ export function connectTo(
   );
 }
 
+export const listPods = { verb: "list", resource: "pods", path: "/api/v1/pods" };
+
 /** A Status as the API server writes it. */
 export function failure(code: number, reason: string, message: string, details: object = {}): Said {
   return {
@@ -117,9 +116,7 @@ export function failure(code: number, reason: string, message: string, details: 
 }
 
 async function read(request: IncomingMessage): Promise<Asked> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of request) chunks.push(chunk as Buffer);
-  const text = Buffer.concat(chunks).toString();
+  const text = await textOf(request);
   return {
     method: request.method ?? "",
     path: request.url ?? "",

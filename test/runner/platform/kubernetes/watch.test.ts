@@ -4,6 +4,8 @@ import { watchCluster } from "../../../../runner/platform/kubernetes/watches.ts"
 import { FakeKubernetesApi, rawPod, refused } from "../../fake-kubernetes-api.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
+let close: (() => Promise<void>) | undefined;
+
 async function setUp(pods = 3) {
   const clock = simulatedClock();
   const api = new FakeKubernetesApi(clock);
@@ -14,7 +16,7 @@ async function setUp(pods = 3) {
   await clock.advance(20);
   const changes: Change<WatchedPod>[] = [];
   collection.onChange((change) => changes.push(change));
-  const close = async (): Promise<void> => clock.until(watches.close());
+  close = () => clock.until(watches.close());
   const readyNow = (): number => [...collection.items.values()].filter(({ ready }) => ready).length;
   /** Whether it is known by `withinMs` from now. */
   const settles = async (withinMs: number): Promise<boolean> => {
@@ -27,12 +29,17 @@ async function setUp(pods = 3) {
       ),
     );
   };
-  return { clock, api, notes, watches, collection, changes, close, readyNow, settles };
+  return { clock, api, notes, watches, collection, changes, readyNow, settles };
 }
 
 describe("a watch of a Kubernetes collection", () => {
+  afterEach(async () => {
+    await close?.();
+    close = undefined;
+  });
+
   it("lists once, and reports each change with its arrival time", async () => {
-    const { clock, api, collection, changes, close } = await setUp();
+    const { clock, api, collection, changes } = await setUp();
     assert.equal(collection.items.size, 3);
     assert.equal(collection.doubt(), undefined);
     await clock.advance(700);
@@ -44,11 +51,10 @@ describe("a watch of a Kubernetes collection", () => {
     assert.deepEqual([before?.ready, after?.ready, live], [true, false, true]);
     assert.equal(seenMs, atMs);
     assert.ok(notYetMs < atMs && notYetMs >= atMs - 60, `not yet ${atMs - notYetMs} ms before`);
-    await close();
   });
 
   it("reports additions and deletions", async () => {
-    const { clock, api, collection, changes, close } = await setUp();
+    const { clock, api, collection, changes } = await setUp();
     api.remove("uid-web-1");
     api.put("pods", rawPod("web-4", { ready: false, node: "" }));
     await clock.advance(1);
@@ -60,24 +66,21 @@ describe("a watch of a Kubernetes collection", () => {
       ],
     );
     assert.deepEqual([...collection.items.keys()], ["uid-web-2", "uid-web-3", "uid-web-4"]);
-    await close();
   });
 
   it("is shared by all who watch the same collection", async () => {
-    const { watches, collection, close } = await setUp();
+    const { watches, collection } = await setUp();
     assert.equal(await watches.open({ collection: "pods", namespace: "shop" }), collection);
-    await close();
   });
 
   it("lists in pages", async () => {
-    const { api, collection, close } = await setUp(1_234);
+    const { api, collection } = await setUp(1_234);
     assert.equal(collection.items.size, 1_234);
     assert.equal(api.lists().filter(({ query }) => query?.["limit"] === 500).length, 3);
-    await close();
   });
 
   it("resumes when the server ends it every second, and is blind only while reconnecting", async () => {
-    const { clock, api, collection, changes, close, settles } = await setUp();
+    const { clock, api, collection, changes, settles } = await setUp();
     for (let second = 0; second < 20; second += 1) {
       await clock.advance(990);
       api.endStreams();
@@ -88,11 +91,10 @@ describe("a watch of a Kubernetes collection", () => {
     }
     assert.equal(changes.length, 20);
     assert.equal(api.lists().filter(({ accept }) => accept === undefined).length, 1, "it never listed again");
-    await close();
   });
 
   it("gives a missed change an error bar that covers the gap", async () => {
-    const { clock, api, changes, close } = await setUp();
+    const { clock, api, changes } = await setUp();
     api.down = refused();
     api.endStreams(new Error("reset"));
     const lostMs = clock.now();
@@ -104,11 +106,10 @@ describe("a watch of a Kubernetes collection", () => {
     const [change] = changes;
     assert.ok(change && !change.live);
     assert.ok(change.notYetMs <= lostMs && change.seenMs >= lostMs + 7_000);
-    await close();
   });
 
   it("is in doubt while the API is down, and says why", async () => {
-    const { clock, api, collection, close, settles } = await setUp();
+    const { clock, api, collection, settles } = await setUp();
     api.down = refused();
     api.endStreams(new Error("reset"));
     await clock.advance(100);
@@ -118,22 +119,20 @@ describe("a watch of a Kubernetes collection", () => {
     }
     api.down = undefined;
     assert.ok(await settles(1_100));
-    await close();
   });
 
   it("is in doubt when the stream stays open but the API hangs, as when etcd is down", async () => {
-    const { clock, api, collection, close, settles } = await setUp();
+    const { clock, api, collection, settles } = await setUp();
     api.down = new Error("504");
     await clock.advance(5_000);
     assert.match(collection.doubt() ?? "", /silent, and the list does not answer: 504/);
     api.down = undefined;
     assert.ok(await settles(1_100));
     assert.equal(collection.items.size, 3);
-    await close();
   });
 
   it("relists when the stream says that its resource version is too old", async () => {
-    const { clock, api, changes, collection, close } = await setUp();
+    const { clock, api, changes, collection } = await setUp();
     await clock.advance(2_000);
     api.down = refused();
     api.endStreams();
@@ -153,12 +152,11 @@ describe("a watch of a Kubernetes collection", () => {
       ],
     );
     assert.equal(api.lists().filter(({ accept }) => accept === undefined).length, 2);
-    await close();
   });
 
   for (const endless of [false, true]) {
     it(`finds the truth within two seconds when the watch stalls silently${endless ? ", and never ends" : ""}`, async () => {
-      const { clock, api, changes, notes, readyNow, close } = await setUp();
+      const { clock, api, changes, notes, readyNow } = await setUp();
       await clock.advance(10_000);
       api.stalled = true;
       api.endless = endless;
@@ -171,12 +169,11 @@ describe("a watch of a Kubernetes collection", () => {
       assert.ok(changes.every(({ live, seenMs, notYetMs }) => !live && seenMs - notYetMs < 2_500));
       assert.equal(notes.length, 1);
       assert.match(notes[0]!, /the watch of pods in namespace shop had stalled/);
-      await close();
     });
   }
 
   it("doesn't mistake a slightly late watch for a stalled one", async () => {
-    const { clock, api, notes, close } = await setUp();
+    const { clock, api, notes } = await setUp();
     for (let round = 0; round < 30; round += 1) {
       api.stalled = true;
       const name = `late-${round}`;
@@ -191,11 +188,10 @@ describe("a watch of a Kubernetes collection", () => {
       await clock.advance(350);
     }
     assert.deepEqual(notes, []);
-    await close();
   });
 
   it("relists a large collection only when its watch sends nothing, not even bookmarks", async () => {
-    const { clock, api, collection, close, notes } = await setUp(1_200);
+    const { clock, api, collection, notes } = await setUp(1_200);
     const lists = (): number =>
       api.lists().filter(({ query, accept }) => accept === undefined && query?.["limit"] === 500).length;
     await clock.advance(60_000);
@@ -213,11 +209,10 @@ describe("a watch of a Kubernetes collection", () => {
     await clock.advance(8_000);
     assert.equal(collection.items.get("uid-web-777")?.ready, false);
     assert.equal(notes.length, 1);
-    await close();
   });
 
   it("trusts a large watch that is quiet because nothing changes, and notices a later stall", async () => {
-    const { clock, api, collection, close, notes } = await setUp(1_200);
+    const { clock, api, collection, notes } = await setUp(1_200);
     await clock.advance(10_000);
     api.bookmarks = false;
     await clock.advance(60_000);
@@ -229,12 +224,11 @@ describe("a watch of a Kubernetes collection", () => {
     api.put("pods", rawPod("web-777", { ready: false }));
     await clock.advance(11_000);
     assert.deepEqual([collection.items.get("uid-web-777")?.ready, notes.length], [false, 1]);
-    await close();
   });
 
   for (const bookmarks of [true, false]) {
     it(`dates what a large watch missed while it stalled to before it happened, ${bookmarks ? "with" : "without"} bookmarks`, async () => {
-      const { clock, api, changes, close } = await setUp(1_200);
+      const { clock, api, changes } = await setUp(1_200);
       await clock.advance(10_000);
       api.bookmarks = bookmarks;
       await clock.advance(20_500);
@@ -247,12 +241,11 @@ describe("a watch of a Kubernetes collection", () => {
         changes.map(({ after, notYetMs }) => [after?.name, notYetMs <= atMs, notYetMs >= atMs - 4_500]),
         [["web-777", true, true]],
       );
-      await close();
     });
   }
 
   it("backs off when the server ends a watch at once", async () => {
-    const { clock, api, close } = await setUp();
+    const { clock, api } = await setUp();
     const before = api.requests.length;
     for (let step = 0; step < 1_000; step += 1) {
       api.endStreams();
@@ -260,18 +253,16 @@ describe("a watch of a Kubernetes collection", () => {
     }
     const opened = api.requests.slice(before).filter(({ verb }) => verb === "watch").length;
     assert.ok(opened < 40, `opened ${opened} times in 10 s`);
-    await close();
   });
 
   it("dates events that arrived during a stall to before it", async () => {
-    const { clock, api, changes, close } = await setUp();
+    const { clock, api, changes } = await setUp();
     await clock.advance(700);
     const stoodMs = clock.now();
     api.put("pods", rawPod("web-1", { ready: false }));
     clock.standStill(400);
     await clock.advance(60);
     assert.ok(changes[0]!.notYetMs <= stoodMs);
-    await close();
   });
 
   it("reports clock skew once, and never uses the API's timestamps", async () => {

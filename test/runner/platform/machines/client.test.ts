@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { clientOf } from "../../../../runner/platform/machines/client.ts";
+import { realClock, type Node } from "../../../../runner/core/index.ts";
+import type { KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
+import { reachByKubernetes } from "../../../../runner/platform/machines/kubernetes.ts";
 
 describe("the state of a change on a machine", () => {
   const saying = (output: string) =>
@@ -20,5 +23,25 @@ describe("the state of a change on a machine", () => {
       ),
     );
     await assert.rejects(saying("Welcome!"), /printed “Welcome!”$/);
+  });
+});
+
+describe("node access through pods", () => {
+  it("says what to do if the namespace forbids privileged pods", async () => {
+    const refusal =
+      'pods "firedrill-way-1" is forbidden: violates PodSecurity "restricted:latest": host namespaces (hostPID=true), privileged (container "way" must not set securityContext.privileged=true)';
+    const client: Partial<KubernetesClient> = {
+      nodes: async () => [{ name: "node-1" } as Node],
+      all: async () => [],
+      create: () => Promise.reject(new Error(refusal)),
+    };
+    const way = reachByKubernetes(
+      { image: "busybox", namespace: "shop" },
+      { connect: async () => client as KubernetesClient, clock: realClock },
+    );
+    await assert.rejects(
+      way.run({ id: "node-1", name: "node-1" }, "true"),
+      /^MachineUnreachable: node-1 can't be reached by a pod: namespace shop has the Pod Security level restricted, but only a privileged pod can access its node; set reach\.kubernetes\.namespace to one with the level privileged, or use a fault that needs no pod, such as container-signal$/,
+    );
   });
 });

@@ -1,15 +1,13 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
-import { mkdtemp, readFile, realpath, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { existsSync, realpathSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { connectCommands } from "../../../../runner/platform/machines/commands.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 describe("a local command", () => {
-  let folder: string;
-  before(async () => (folder = await realpath(await mkdtemp(join(tmpdir(), "firedrill-commands-")))));
-  after(() => rm(folder, { recursive: true }));
+  const folder = realpathSync(scratchFolder());
   const client = () =>
     connectCommands({
       clock: realClock,

@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { reachBySsh } from "../../../../runner/platform/machines/ssh.ts";
 import type { MachineWay } from "../../../../runner/platform/machines/way.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 const machine = { id: "i-1", name: "peer-1", address: "192.0.2.1" };
 
 describe("ssh failures", () => {
   let folder: string;
-  beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "firedrill-ssh-"))));
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => (folder = scratchFolder()));
 
   /** With a script in place of `ssh`. */
   const wayBy = (does: string, patienceMs?: number): MachineWay => {

@@ -21,7 +21,7 @@ describe("the Prometheus client", () => {
 
   async function asked(given?: string): Promise<unknown> {
     const client = connectPrometheus(
-      { url: `http://127.0.0.1:${server.port}/`, ...(given === undefined ? {} : { token: given }) },
+      { url: `${server.url}/`, ...(given === undefined ? {} : { token: given }) },
       { lookup, userAgent: "firedrill/0" },
     );
     try {

@@ -1,21 +1,24 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { hostname, tmpdir } from "node:os";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import {
   askToStop,
   breakLock,
+  brokenBy,
   freeDeadLock,
   lockStanding,
   takeLock,
+  untaggedBy,
   type Lock,
-} from "../../../../runner/recovery/lock/lock.ts";
-import { brokenBy, untaggedBy, type LockRecord, type LockStore } from "../../../../runner/recovery/lock/record.ts";
+  type LockRecord,
+  type LockStore,
+} from "../../../../runner/recovery/index.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { writeDeadRun } from "../dead-run.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 const deadPid = (): number => spawnSync(process.execPath, ["-e", "0"]).pid;
 
@@ -31,10 +34,13 @@ export function takeIn(store: LockStore, run: string, more?: More): Promise<Lock
 }
 
 /** The tests that every lock store must pass. */
-export function describeLocks(name: string, open: () => Promise<{ store: LockStore; end: () => Promise<void> }>): void {
+export function describeLocks(
+  name: string,
+  open: () => Promise<{ store: LockStore; end?: () => Promise<void> }>,
+): void {
   describe(`the lock of an environment, ${name}`, () => {
     let store: LockStore;
-    let end: () => Promise<void>;
+    let end: (() => Promise<void>) | undefined;
     const notes: string[] = [];
     const take = (run: string, more?: More): Promise<Lock> =>
       takeIn(store, run, { note: (text) => notes.push(text), ...more });
@@ -57,7 +63,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       notes.length = 0;
       ({ store, end } = await open());
     });
-    afterEach(() => end());
+    afterEach(() => end?.());
 
     it("on hold, stops the current run and blocks new ones, but never an undo", async () => {
       const hold = { reason: "incident 42", by: "ada@ops-1", since: "2026-12-01T10:00:00.000Z" };
@@ -134,25 +140,21 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     });
 
     it("of a dead run is never taken over while it left something broken, wherever its journal is", async () => {
-      const out = await mkdtemp(join(tmpdir(), "firedrill-runs-"));
-      try {
-        await leftBy({ folder: await writeDeadRun(join(out, "run-1"), { faults: ["f"] }), renewed: longAgo });
-        await assert.rejects(take("run-2"), {
-          exitCode: 3,
-          message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
-        });
-        assert.deepEqual((await lockStanding(store, realClock)).left, [
-          `run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
-        ]);
-        await leftBy({
-          folder: await writeDeadRun(join(out, "later", "run-1"), { faults: ["f"], undone: ["f"] }),
-          renewed: longAgo,
-        });
-        assert.deepEqual((await lockStanding(store, realClock)).left, []);
-        await (await take("run-2")).release();
-      } finally {
-        await rm(out, { recursive: true });
-      }
+      const out = scratchFolder();
+      await leftBy({ folder: await writeDeadRun(join(out, "run-1"), { faults: ["f"] }), renewed: longAgo });
+      await assert.rejects(take("run-2"), {
+        exitCode: 3,
+        message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
+      });
+      assert.deepEqual((await lockStanding(store, realClock)).left, [
+        `run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
+      ]);
+      await leftBy({
+        folder: await writeDeadRun(join(out, "later", "run-1"), { faults: ["f"], undone: ["f"] }),
+        renewed: longAgo,
+      });
+      assert.deepEqual((await lockStanding(store, realClock)).left, []);
+      await (await take("run-2")).release();
     });
 
     for (const [where, record] of [

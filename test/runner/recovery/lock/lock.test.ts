@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
-import { fileStore } from "../../../../runner/recovery/lock/file-store.ts";
-import { lockStore } from "../../../../runner/recovery/lock/lock.ts";
-import type { LockRecord, LockStore } from "../../../../runner/recovery/lock/record.ts";
+import { fileStore, lockStore, type LockRecord, type LockStore } from "../../../../runner/recovery/index.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { describeLocks, shifted, takeIn, until } from "./any-store.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 function memoryStore(): LockStore {
   let record: LockRecord | undefined;
@@ -23,10 +21,7 @@ function memoryStore(): LockStore {
 }
 const gone = (): Promise<never> => Promise.reject(new Error("gone"));
 
-describeLocks("in a file", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
-  return { store: fileStore(join(folder, "lock"), realClock), end: () => rm(folder, { recursive: true }) };
-});
+describeLocks("in a file", async () => ({ store: fileStore(join(scratchFolder(), "lock"), realClock) }));
 
 describe("the lock of an environment", () => {
   it("is renewed while held, and not lost while it can't be read", async () => {
@@ -76,15 +71,13 @@ describe("the lock of an environment", () => {
   });
 
   it("is taken over if a crash left it half-written or mid-update", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
-    const path = join(folder, "lock");
+    const path = join(scratchFolder(), "lock");
     await writeFile(path, '{"run":"de');
     await writeFile(`${path}.changing`, "x");
     const clock = shifted(6_000);
     const lock = await takeIn(fileStore(path, clock), "run-2", { clock });
     assert.equal((JSON.parse(await readFile(path, "utf8")) as LockRecord).run, "run-2");
     await lock.release();
-    await rm(folder, { recursive: true });
   });
 
   for (const [what, text] of [
@@ -94,13 +87,11 @@ describe("the lock of an environment", () => {
     ["a word", "null"],
   ] as const) {
     it(`in a file with ${what} of somebody else's is refused, and the file left as it is`, async () => {
-      const folder = await mkdtemp(join(tmpdir(), "firedrill-lock-"));
-      const path = join(folder, "notes");
+      const path = join(scratchFolder(), "notes");
       await writeFile(path, text);
       const store = fileStore(path, realClock);
       await assert.rejects(takeIn(store, "run-1"), /notes is not a firedrill lock file: use another file/);
       assert.equal(await readFile(path, "utf8"), text);
-      await rm(folder, { recursive: true });
     });
   }
 

@@ -1,27 +1,18 @@
 import assert from "node:assert/strict";
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { fileStore, lockName, locksOfMachine, machineStore } from "../../../../runner/recovery/lock/file-store.ts";
 import type { LockStore } from "../../../../runner/recovery/lock/record.ts";
 import { handOver, notBelieved } from "./another-user.ts";
 import { describeLocks, takeIn, until } from "./any-store.ts";
+import { scratchFolder } from "../../scratch.ts";
 
 const name = lockName("0123456789abcdef");
 
 /** A fake machine: a shared temporary folder, and the login's runtime folder. */
-function machine(): { shared: string; login: string; store: LockStore; end(): void } {
-  const folder = mkdtempSync(join(tmpdir(), "firedrill-machine-"));
+function machine(): { shared: string; login: string; store: LockStore } {
+  const folder = scratchFolder();
   const [shared, login] = [join(folder, "tmp"), join(folder, "login")];
   mkdirSync(shared);
   mkdirSync(login, { mode: 0o700 });
@@ -29,21 +20,15 @@ function machine(): { shared: string; login: string; store: LockStore; end(): vo
     shared,
     login,
     store: machineStore(name, { TMPDIR: shared, XDG_RUNTIME_DIR: login }, realClock),
-    end() {
-      rmSync(folder, { recursive: true });
-    },
   };
 }
 
-describeLocks("on a machine", async () => {
-  const { store, end } = machine();
-  return { store, end: async () => end() };
-});
+describeLocks("on a machine", async () => machine());
 
 describe("the lock of an environment, on a shared machine", () => {
   let here: ReturnType<typeof machine>;
   beforeEach(() => void (here = machine()));
-  afterEach(() => here.end());
+
   /** As in version 0.1. */
   const released = (): LockStore => fileStore(join(here.shared, name), realClock);
 

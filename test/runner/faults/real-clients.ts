@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { realClock, seeded, type FaultPlan } from "../../../runner/core/index.ts";
+import type { InjectContext } from "../../../runner/kinds/fault.ts";
+import { takeInventory, type World } from "../../../runner/platform/index.ts";
+import type { AnyFault } from "./fault-under-test.ts";
+
+/** Plans a fault with the real AWS clients. */
+export async function planOn(
+  world: World,
+  fault: AnyFault,
+  { select, ...own }: Record<string, unknown>,
+): Promise<FaultPlan> {
+  return fault.plan(
+    { id: "f", kind: "k", select, ...fault.schema.parse(own) },
+    { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world },
+  );
+}
+
+/** Plans and injects it, sparing no target. @returns its undo */
+export async function injectOn(
+  world: World,
+  fault: AnyFault,
+  spec: Record<string, unknown>,
+): Promise<() => Promise<string>> {
+  const plan = await planOn(world, fault, spec);
+  assert.deepEqual(plan.objections, []);
+  let record = plan.undo!;
+  const context: InjectContext = {
+    kind: "k",
+    world,
+    clock: realClock,
+    run: { id: "run-1", drill: "d" },
+    signal: new AbortController().signal,
+    note: () => {},
+    spare: (ids, why) => assert.fail(`${ids.join()}: ${why}`),
+    strike: (_ids, call) => call(),
+    amend: async (amended) => void (record = amended),
+  };
+  await fault.inject(plan, context);
+  return () => fault.undo!(record, context);
+}
