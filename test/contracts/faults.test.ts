@@ -8,14 +8,11 @@ import { loadScenario } from "../../scenarios/load.ts";
 import { faultBase } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 import { FakeAws } from "../runner/faults/fake-aws.ts";
-import { underTest } from "../runner/faults/fault-under-test.ts";
+import { injected, underTest } from "../runner/faults/fault-under-test.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { neededKeys, someTargets } from "./some-targets.ts";
 
 const { faults, probes } = await loadKinds();
-
-/** Kinds that have an undo and that a sweep can't find, with the reason. */
-const withoutJournal: Readonly<Record<string, string>> = {};
 
 describe("every kind of fault", () => {
   it("is a file in runner/faults/ named after its kind", async () => {
@@ -90,9 +87,7 @@ function honours(kind: string, fault: Fault): void {
   });
 
   it("makes no change that its permissions don't list", async () => {
-    const one = underTest(fault);
-    const plan = await one.plan(aZone);
-    await one.inject(plan);
+    const [one, plan] = await injected(fault, aZone);
     if (plan.undo) await one.undo(plan);
     const allowed = new Set(fault.permissions.iam.map((action) => action.split(":")[1]));
     // Auto Scaling and EC2 both have a DeleteTags; each is listed where it is used.
@@ -123,12 +118,9 @@ function honours(kind: string, fault: Fault): void {
   });
 
   it("rebuilds its undo record from the ownership tags alone", async () => {
-    if (withoutJournal[kind] !== undefined) return;
     assert.equal(fault.fromTags !== undefined, fault.undo !== undefined);
     if (!fault.fromTags) return;
-    const one = underTest(fault);
-    const plan = await one.plan(aZone);
-    await one.inject(plan);
+    const [one, plan] = await injected(fault, aZone);
     const { undone, forHuman } = await one.sweep();
     assert.deepEqual(forHuman, []);
     assert.deepEqual(

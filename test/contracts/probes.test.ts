@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import type { z } from "zod";
-import { createMask, ExpectedError, realClock } from "../../runner/core/index.ts";
-import { connect } from "../../runner/platform/clients.ts";
-import { environmentSchema } from "../../runner/environment/environment.ts";
+import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import { drillWithProbe, loadKinds, type Probe } from "../../runner/kinds/index.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import { probeBase } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
+import { worldOf } from "../runner/platform/worlds.ts";
 
 const { faults, probes } = await loadKinds();
 /** A required key gets the first of these that it accepts. */
@@ -95,12 +94,7 @@ function honours(kind: string, probe: Probe): void {
   });
 
   it("refuses to open on an empty platform, and says what is missing", async () => {
-    const world = connect(environmentSchema.parse({ name: "bare" }), {
-      run: "r",
-      version: "0",
-      clock: realClock,
-      mask: createMask(),
-    });
+    const world = worldOf({});
     const context = {
       world,
       clock: realClock,

@@ -22,11 +22,12 @@ import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
 import { fakeEtcd } from "./fake-etcd.ts";
+import { runStarted } from "../runner/journal-builder.ts";
+import type { AnyFault } from "../runner/faults/fault-under-test.ts";
+import { memorySink } from "../runner/journals.ts";
 
 export interface LifeInput {
-  // Each kind has a spec of its own, which its schema reads here.
-  // oxlint-disable-next-line typescript/no-explicit-any
-  readonly fault: Fault<any>;
+  readonly fault: AnyFault;
   /** The fault's keys in the drill, besides its kind. */
   readonly spec: Record<string, unknown>;
   /** How long a fault with an undo lasts; five minutes by default. */
@@ -84,8 +85,8 @@ export async function liveThrough({
   const world = { ...aws.world(), etcd: async () => fleet, mask: createMask(), onChange: () => {} } as World;
   const run = { id: "run-1", drill: "drill" };
   let toUndo: UndoRecord | undefined;
-  // oxlint-disable-next-line typescript/no-explicit-any
-  const fault: Fault<any> = {
+
+  const fault: AnyFault = {
     ...kind,
     async inject(plan, context) {
       atLast?.(aws, clock);
@@ -124,24 +125,12 @@ export async function liveThrough({
   const plan = await makePlan({ scenario, world, kinds, inventory, seed: 1 });
 
   const written: string[] = [];
-  const openSink = async () => ({
-    write: async (text: string) => void written.push(text),
-    sync: async () => {},
-    close: async () => {},
-  });
+  const openSink = memorySink(written);
   const journal = await openJournal({ folder: tmpdir(), clock, mask: world.mask, openSink });
-  journal.append("run.started", {
-    version: journalVersion,
-    rules: judgingRules,
-    run: run.id,
-    firedrill: "0",
-    node: "0",
-    command: "firedrill run drill",
-    seed: 1,
-    scenario,
-    source: "drill",
-    environment: world.environment,
-  });
+  journal.append(
+    "run.started",
+    runStarted({ version: journalVersion, rules: judgingRules, scenario, environment: world.environment }),
+  );
   journal.append("plan", { plan });
   recordChanges(world, journal);
   const stopping = new AbortController();

@@ -4,14 +4,13 @@ import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 import { someTargets } from "./some-targets.ts";
 import { liveThrough, type Life } from "./whole-life.ts";
+import { awsError } from "../runner/faults/fake-errors.ts";
 
 const { faults } = await loadKinds();
 
 /** In EC2's words. */
 function notAllowed(what: string): Error {
-  return Object.assign(new Error(`You are not authorized to perform this operation: ${what}`), {
-    name: "UnauthorizedOperation",
-  });
+  return awsError("UnauthorizedOperation", `You are not authorized to perform this operation: ${what}`);
 }
 
 /** Someone replaces all machines, disks, groups, pods and workloads, keeping their names. */
@@ -116,14 +115,12 @@ const noEdits: Readonly<Record<string, string>> = {
 
 /** Someone rewrites the annotations without ours; the fault's changes stay. */
 function takeMarks({ kubernetes }: FakeAws, resource: string): void {
-  for (const [key, object] of kubernetes.objects) if (key.startsWith(`${resource} `)) object.metadata.annotations = {};
+  for (const object of kubernetes.all(resource)) object.metadata.annotations = {};
 }
 
 /** The platform's settings, without ownership tags. */
 function settings({ groups, interfaces, volumes, kubernetes, acls, etcd }: FakeAws): unknown {
-  const pods = [...kubernetes.objects]
-    .filter(([key]) => key.startsWith("pods "))
-    .map(([, pod]) => [pod.spec, pod.metadata.annotations?.[delayKeys.delay]]);
+  const pods = kubernetes.all("pods").map((pod) => [pod.spec, pod.metadata.annotations?.[delayKeys.delay]]);
   return structuredClone([
     [...groups.values()].map(({ launchTemplate }) => launchTemplate),
     [...interfaces.values()].map((one) => one.groups),
@@ -139,15 +136,14 @@ function eachPod(
   kubernetes: FakeAws["kubernetes"],
   change: (pod: ReturnType<FakeAws["kubernetes"]["get"]>) => void,
 ): void {
-  for (const [key, object] of kubernetes.objects) {
-    if (!key.startsWith("pods ")) continue;
+  for (const object of kubernetes.all("pods")) {
     change(object);
     kubernetes.put("pods", object);
   }
 }
 
-function isHeld({ run }: Life): boolean {
-  return run.verdict.value === "held";
+function assertNotHeld({ run: { verdict } }: Life): void {
+  assert.notEqual(verdict.value, "held", verdict.headline);
 }
 
 describe("a drill whose service is never affected", () => {
@@ -169,12 +165,12 @@ describe("a drill whose service is never affected", () => {
 
       it("is not held when the platform accepts the calls and does nothing", async () => {
         const life = await liveThrough({ fault, spec, before: (aws) => (aws.meddle = () => "ignored") });
-        assert.ok(!isHeld(life), life.run.verdict.headline);
+        assertNotHeld(life);
       });
 
       it("is not held when others have replaced all its targets", async () => {
         const life = await liveThrough({ fault, spec, atLast: replaceAll });
-        assert.ok(!isHeld(life), life.run.verdict.headline);
+        assertNotHeld(life);
       });
 
       if (!fault.undo) return;
@@ -212,7 +208,7 @@ describe("a drill whose service is never affected", () => {
         async () => {
           const life = await liveThrough({ fault, spec, meanwhile: replaceAll });
           if (outlives[kind]) assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
-          else assert.ok(!isHeld(life), life.run.verdict.headline);
+          else assertNotHeld(life);
         },
       );
 
@@ -244,7 +240,7 @@ describe("a drill whose service is never affected", () => {
           meanwhile: edit,
           beforeUndo: (aws) => (theirs ??= settings(aws)),
         });
-        assert.ok(!isHeld(life), life.run.verdict.headline);
+        assertNotHeld(life);
         assert.match(
           life.run.verdict.headline,
           /^Inconclusive: (Not everything could be restored to how it was: |Fault f was ended by somebody else .*; )|^Not undone, a human is needed: .* somebody has removed its ownership tags; restore it by hand/,

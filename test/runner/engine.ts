@@ -13,6 +13,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { nothingWritten, sampleEnvironment, sampleTarget } from "./sample-platform.ts";
 import { sampleScenario } from "./sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "./simulated-clock.ts";
+import { memorySink } from "./journals.ts";
 
 /** A service that tests break and fix: the whole platform of the engine's tests. */
 export class Service {
@@ -156,20 +157,15 @@ export async function runDrill(
     ...options.world?.(clock),
   } as World;
   const prepared = await prepare({ scenario, world, kinds, seed: 1, clock, allowProtected: options.allowProtected });
-  // A real disk takes real time, and the simulated clock would run ahead of it.
+
   const written: string[] = [];
-  const inMemory = async (): Promise<JournalSink> => ({
-    write: async (text) => void written.push(text),
-    sync: async () => {},
-    close: async () => {},
-  });
   const beyond = options.beyond?.(scenario, clock);
   const journal = await openJournal({
     onEntry: beyond?.onEntry,
     folder: tmpdir(),
     clock,
     mask: createMask(),
-    openSink: options.openSink ?? inMemory,
+    openSink: options.openSink ?? memorySink(written),
   });
   options.during?.(clock, interrupt);
   const outcome = await clock.until(

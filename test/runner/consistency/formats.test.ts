@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readHistory, type HistoryFormat, type ReadHistory } from "../../../runner/consistency/read-history.ts";
 import {
@@ -13,15 +12,15 @@ import {
 import { judgePlain } from "../../../runner/consistency/search/judge.ts";
 import { jepsenLog, registerHistory } from "./register-log.ts";
 import { storeLog } from "./store-log.ts";
+import { scratchFolder } from "../scratch.ts";
 
 const head: HistoryHead = { firedrill: "etcd-history", version: historyVersion, members: ["m0", "m1"] };
 
 describe("history formats", () => {
   let folder: string;
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-history-"));
+    folder = scratchFolder();
   });
-  after(() => rmSync(folder, { recursive: true }));
 
   const read = (text: string, format: HistoryFormat | "auto" = "auto"): Promise<ReadHistory> => {
     const path = join(folder, "history");

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { uptime } from "node:os";
-import { countSleep, realClock } from "../../../runner/core/clock.ts";
+import { countSleep, realClock, scheduleOnceRead } from "../../../runner/core/clock.ts";
+import { simulatedClock } from "../simulated-clock.ts";
 
 /** A machine whose time sources the test controls. */
 function machine() {
@@ -62,5 +63,34 @@ describe("the clock", () => {
     // Some systems count whole seconds.
     assert.ok(tookMs <= uptime() * 1_000 - upMs + 1_000, `${tookMs} ms`);
     await assert.rejects(realClock.sleep(60_000, AbortSignal.timeout(10)), { name: "TimeoutError" });
+  });
+});
+
+describe("a deadline", () => {
+  it("fires on time", async () => {
+    const clock = simulatedClock();
+    const startMs = clock.now();
+    let calledMs: number | undefined;
+    scheduleOnceRead(clock, startMs + 100, () => (calledMs = clock.now()));
+    await clock.advance(1000);
+    assert.equal(calledMs, startMs + 100);
+  });
+
+  it("lets pending input be read first after a stall", async () => {
+    const clock = simulatedClock();
+    const order: string[] = [];
+    scheduleOnceRead(clock, clock.now() + 100, () => order.push("deadline"));
+    clock.schedule(clock.now() + 200, () => order.push("answer"));
+    clock.standStill(5000);
+    await clock.advance(100);
+    assert.deepEqual(order, ["answer", "deadline"]);
+  });
+
+  it("can be cancelled, even between the two steps", async () => {
+    const clock = simulatedClock();
+    const takeBack = scheduleOnceRead(clock, clock.now() + 100, () => assert.fail("called"));
+    clock.schedule(clock.now() + 200, takeBack);
+    clock.standStill(5000);
+    await clock.advance(100);
   });
 });

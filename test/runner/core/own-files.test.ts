@@ -3,28 +3,25 @@ import {
   closeSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   openSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { appendHere, replaceFile, writeNamedFile } from "../../../runner/core/own-files.ts";
+import { scratchFolder } from "../scratch.ts";
 
 describe("writing a file where a symlink is", () => {
   let folder: string;
   let link: string;
   const mine = (): string => readFileSync(join(folder, "mine"), "utf8");
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-files-"));
+    folder = scratchFolder();
     writeFileSync(join(folder, "mine"), "mine");
     symlinkSync("mine", (link = join(folder, "report.html")));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   it("replaces the link with a private file", () => {
     replaceFile(link, ["a ", "report"]);

@@ -1,22 +1,19 @@
 import assert from "node:assert/strict";
-import { chmodSync, existsSync, lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, existsSync, lstatSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { ownFolder } from "../../../runner/core/own-folder.js";
+import { scratchFolder } from "../scratch.ts";
 
 describe("a user's own folder", () => {
   const { getuid } = process;
   let folder: string;
   let inTemporary: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-own-"));
+    folder = scratchFolder();
     for (const name of ["tmp", "login", "home"]) mkdirSync(join(folder, name), { mode: 0o700 });
     inTemporary = join(folder, "tmp", `firedrill-${getuid!()}`);
   });
-  afterEach(() => {
-    process.getuid = getuid!;
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => void (process.getuid = getuid!));
   const variables = (): NodeJS.ProcessEnv => ({
     TMPDIR: join(folder, "tmp"),
     XDG_RUNTIME_DIR: join(folder, "login"),

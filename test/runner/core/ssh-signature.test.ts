@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkSshSignature, signWithSsh } from "../../../runner/core/ssh-signature.ts";
+import { scratchFolder } from "../scratch.ts";
 
 describe("an SSH signature", () => {
-  let folder: string;
+  const folder = scratchFolder();
+  const signed = "what is signed\n";
   before(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-signature-"));
     for (const [name, passphrase] of [
       ["ours", ""],
       ["other", ""],
@@ -26,11 +26,10 @@ describe("an SSH signature", () => {
       `ops@example.com valid-before="20200101" ${readFileSync(join(folder, "ours.pub"), "utf8")}`,
     );
   });
-  after(() => rmSync(folder, { recursive: true }));
 
   const signedBy = async (key: string): Promise<string> => {
     const path = join(folder, `${key}.sig`);
-    writeFileSync(path, await signWithSsh("what is signed\n", join(folder, key)));
+    writeFileSync(path, await signWithSsh(signed, join(folder, key)));
     return path;
   };
   const fingerprint = (key: string): string =>
@@ -38,21 +37,21 @@ describe("an SSH signature", () => {
 
   it("names the key, and its owner from the allowed signers file", async () => {
     const signature = await signedBy("ours");
-    assert.deepEqual(await checkSshSignature("what is signed\n", signature), {
+    assert.deepEqual(await checkSshSignature(signed, signature), {
       key: fingerprint("ours"),
       signer: null,
     });
-    assert.deepEqual(await checkSshSignature("what is signed\n", signature, { signers: join(folder, "signers") }), {
+    assert.deepEqual(await checkSshSignature(signed, signature, { signers: join(folder, "signers") }), {
       key: fingerprint("ours"),
       signer: "ops@example.com",
     });
   });
 
   it("by an untrusted key verifies, but has no signer", async () => {
-    assert.deepEqual(
-      await checkSshSignature("what is signed\n", await signedBy("other"), { signers: join(folder, "signers") }),
-      { key: fingerprint("other"), signer: null },
-    );
+    assert.deepEqual(await checkSshSignature(signed, await signedBy("other"), { signers: join(folder, "signers") }), {
+      key: fingerprint("other"),
+      signer: null,
+    });
   });
 
   it("verifies only what was signed", async () => {
@@ -68,13 +67,10 @@ describe("an SSH signature", () => {
     const signature = await signedBy("ours");
     const signers = join(folder, "expired");
     assert.equal(
-      (await checkSshSignature("what is signed\n", signature, { signers, atMs: Date.UTC(2019, 5, 1) })).signer,
+      (await checkSshSignature(signed, signature, { signers, atMs: Date.UTC(2019, 5, 1) })).signer,
       "ops@example.com",
     );
-    assert.equal(
-      (await checkSshSignature("what is signed\n", signature, { signers, atMs: Date.UTC(2021, 5, 1) })).signer,
-      null,
-    );
+    assert.equal((await checkSshSignature(signed, signature, { signers, atMs: Date.UTC(2021, 5, 1) })).signer, null);
   });
 
   it("fails with a missing or locked key, without asking for a passphrase", async () => {

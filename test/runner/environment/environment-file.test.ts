@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
-import { homedir, tmpdir } from "node:os";
+import { mkdir, symlink, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { parseEnvironment, readEnvironment } from "../../../runner/environment/environment-file.ts";
 import { isCluster } from "../../../runner/platform/etcd/failure.ts";
 import { maskSecrets } from "../../../runner/environment/environment-values.ts";
 import { createMask } from "../../../runner/core/mask.ts";
+import { scratchFolder } from "../scratch.ts";
 
 const good = `name: staging
 aws: { region: eu-west-1, accountId: '123456789012' }
@@ -23,6 +24,7 @@ const parse = (text: string, variables: Record<string, string> = {}, file = "sta
 /** With these lines appended to its etcd section. */
 const withEtcd = (...lines: string[]): string =>
   good.replace("clusterId: cafe01", () => ["clusterId: cafe01", ...lines].join("\n  "));
+const password = (value: string): string => withEtcd(`password: ${value}`);
 const refused = (says: RegExp) => (error: Error & { exitCode?: number }) => {
   assert.match(error.message, says);
   assert.equal(error.exitCode, 2);
@@ -38,11 +40,9 @@ describe("an environment file", () => {
   });
 
   it("may have CR line endings, without a comment hiding the next line", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "firedrill-environment-"));
-    const file = join(folder, "staging.yaml");
+    const file = join(scratchFolder(), "staging.yaml");
     await writeFile(file, good.replace("roles:", "# by hand\rprotected: true\rroles:"));
     assert.equal((await readEnvironment(file, sources())).protected, true);
-    await rm(folder, { recursive: true });
   });
 
   it("lists a thousand machines with full names and tags", async () => {
@@ -223,9 +223,8 @@ describe("an environment file", () => {
 });
 
 describe("a reference in an environment file", () => {
-  let folder: string;
+  const folder = scratchFolder();
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-environment-"));
     await mkdir(join(folder, "secrets", "..data"), { recursive: true });
     await writeFile(join(folder, "secrets", "..data", "password"), "from-a-file\n");
     // As Kubernetes mounts a secret.
@@ -235,7 +234,7 @@ describe("a reference in an environment file", () => {
     await writeFile(join(folder, "binary"), Buffer.from([0xff, 0xfe, 0x00]));
     execFileSync("mkfifo", [join(folder, "pipe")]);
   });
-  after(() => rm(folder, { recursive: true }));
+
   const inFolder = (text: string, variables: Record<string, string> = {}) =>
     parse(text, variables, join(folder, "staging.yaml"));
 
@@ -271,38 +270,30 @@ describe("a reference in an environment file", () => {
   });
 
   it("is literal if it begins with two dollar signs", async () => {
-    assert.equal((await parse(withEtcd("password: $${env:X}"))).etcd?.password, "${env:X}");
-    assert.equal((await parse(withEtcd("password: $ecret"))).etcd?.password, "$ecret");
+    assert.equal((await parse(password("$${env:X}"))).etcd?.password, "${env:X}");
+    assert.equal((await parse(password("$ecret"))).etcd?.password, "$ecret");
   });
 
   const wrong: [name: string, text: string, says: RegExp][] = [
     [
       "a variable that is not set",
-      withEtcd("password: ${env:NOT_SET}"),
+      password("${env:NOT_SET}"),
       /staging\.yaml:6:13 etcd\.password is \$\{env:NOT_SET\}, but the variable NOT_SET is not set; set it, or use another$/,
     ],
-    [
-      "a variable that every object has",
-      withEtcd("password: ${env:constructor}"),
-      /the variable constructor is not set/,
-    ],
-    ["an empty variable", withEtcd("password: ${env:EMPTY}"), /the variable EMPTY is empty$/],
+    ["a variable that every object has", password("${env:constructor}"), /the variable constructor is not set/],
+    ["an empty variable", password("${env:EMPTY}"), /the variable EMPTY is empty$/],
     [
       "a short secret",
-      withEtcd("password: ${env:SHORT}"),
+      password("${env:SHORT}"),
       /staging\.yaml:6:13 etcd\.password has fewer than 4 characters: such a short secret can't be kept out/,
     ],
-    ["a short secret that is written out", withEtcd("password: abc"), /etcd\.password has fewer than 4 characters/],
+    ["a short secret that is written out", password("abc"), /etcd\.password has fewer than 4 characters/],
     [
       "a secret that is one of our own words",
-      withEtcd("password: ${env:WORD}"),
+      password("${env:WORD}"),
       /etcd\.password is one of firedrill's own words/,
     ],
-    [
-      "a secret that is a part of a name",
-      withEtcd("password: stag"),
-      /^[^:]*:1:7 name contains one of this file's secrets/,
-    ],
+    ["a secret that is a part of a name", password("stag"), /^[^:]*:1:7 name contains one of this file's secrets/],
     [
       "a name that hangs on the shell",
       good.replace("name: staging", "name: '${env:CANARY}'"),
@@ -345,43 +336,35 @@ describe("a reference in an environment file", () => {
     ],
     [
       "half a reference",
-      withEtcd("password: ${env:A}b"),
+      password("${env:A}b"),
       /etcd\.password begins with \$\{; give \$\{env:NAME\} or \$\{file:path\} as the whole value/,
     ],
-    ["a reference to something else", withEtcd("password: ${sh:id}"), /etcd\.password begins with \$\{; give/],
+    ["a reference to something else", password("${sh:id}"), /etcd\.password begins with \$\{; give/],
     [
       "a file that is not there",
-      withEtcd("password: ${file:nothing}"),
+      password("${file:nothing}"),
       /etcd\.password is \$\{file:nothing\}, but that file can't be read: ENOENT: no such file$/,
     ],
-    ["an empty file", withEtcd("password: ${file:empty}"), /that file is empty$/],
-    ["a large file", withEtcd("password: ${file:large}"), /that file has more than 65536 bytes/],
-    [
-      "a file that is not a text",
-      withEtcd("password: ${file:binary}"),
-      /that file is not UTF-8 text; save it as UTF-8$/,
-    ],
-    ["a folder", withEtcd("password: ${file:secrets}"), /that file is a folder; give a file$/],
-    ["a pipe", withEtcd("password: ${file:pipe}"), /that file is a pipe or a device; give a file$/],
-    [
-      "a device that never ends",
-      withEtcd("password: ${file:/dev/zero}"),
-      /that file is a pipe or a device; give a file$/,
-    ],
+    ["an empty file", password("${file:empty}"), /that file is empty$/],
+    ["a large file", password("${file:large}"), /that file has more than 65536 bytes/],
+    ["a file that is not a text", password("${file:binary}"), /that file is not UTF-8 text; save it as UTF-8$/],
+    ["a folder", password("${file:secrets}"), /that file is a folder; give a file$/],
+    ["a pipe", password("${file:pipe}"), /that file is a pipe or a device; give a file$/],
+    ["a device that never ends", password("${file:/dev/zero}"), /that file is a pipe or a device; give a file$/],
     [
       "a number for a secret",
-      withEtcd("password: 31415926"),
+      password("31415926"),
       /staging\.yaml:6:13 etcd\.password is a number that is not shown; give a string: put it in quotes$/,
     ],
-    ["a secret with keys", withEtcd("password: { canary: 1 }"), /etcd\.password is a mapping; give a string$/],
+    ["a secret with keys", password("{ canary: 1 }"), /etcd\.password is a mapping; give a string$/],
     [
       "a secret that looks like an alias",
-      withEtcd("password: *canary"),
+      password("*canary"),
       /staging\.yaml:6:13 etcd\.password is an alias; write the value out, in quotes where it begins with \*/,
     ],
     [
       "a secret that looks like a tag",
-      withEtcd("password: !canary"),
+      password("!canary"),
       /staging\.yaml:6:13 the environment is not valid YAML: tags are not allowed; a string that begins with ! must be quoted/,
     ],
     [
@@ -391,7 +374,7 @@ describe("a reference in an environment file", () => {
     ],
     [
       "a secret behind a quote too many",
-      withEtcd("password: 'a' canary"),
+      password("'a' canary"),
       /staging\.yaml:6:\d+ the environment is not valid YAML: this has no meaning here/,
     ],
   ];

@@ -1,14 +1,11 @@
 import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/endings.ts";
-import { ExpectedError } from "../../../runner/core/errors.ts";
-import type { Instance, Volume } from "../../../runner/core/inventory.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
+import { ExpectedError, type Instance, type Target, type Volume } from "../../../runner/core/index.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PlatformHistory, scalingActivities, watchPlatform } from "../../../runner/execution/platform-watch.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { PlatformView } from "../../../runner/platform/discovery.ts";
-import type { World } from "../../../runner/platform/world.ts";
+import type { PlatformView, World } from "../../../runner/platform/index.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 async function setUp() {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { absenceInWords, journalWords } from "../../../reports/words/endings.ts";
-import type { Cluster, Pod, Target } from "../../../runner/core/index.ts";
-import type { Group, Inventory } from "../../../runner/core/inventory.ts";
+import type { Cluster, Group, Inventory, Pod, Target } from "../../../runner/core/index.ts";
 import { failedJobs, failedRefreshes, stillMissing } from "../../../runner/execution/return-watch.ts";
 import type { KubernetesClient } from "../../../runner/platform/index.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import type { Target } from "../../../runner/core/shapes.ts";
-import type { Fault } from "../../../runner/kinds/fault.ts";
-import type { Probe } from "../../../runner/kinds/probe.ts";
-import { targetOf } from "../../../runner/kinds/select.ts";
-import { refusalsFor } from "../../../runner/planning/guard.ts";
-import { planFault } from "../../../runner/planning/plan.ts";
+import { targetOf, type Fault, type Probe } from "../../../runner/kinds/index.ts";
+import { planFault, refusalsFor } from "../../../runner/planning/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { runDrill, Service, serviceKinds } from "../engine.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";

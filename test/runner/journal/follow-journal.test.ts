@@ -1,28 +1,25 @@
 import assert from "node:assert/strict";
-import { appendFile, mkdtemp, rename, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile, rename, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { realClock } from "../../../runner/core/clock.ts";
 import { followJournal, type Followed } from "../../../runner/journal/read-journal.ts";
+import { scratchFolder } from "../scratch.ts";
 
 const line = (seq: number, text = ""): string =>
   `${JSON.stringify({ seq, at: "2026-01-02T00:00:00.000Z", t: seq, type: "note", text })}\n`;
 
 describe("following a journal", () => {
-  let folder: string;
   let path: string;
   let stop: AbortController;
   let following: AsyncGenerator<Followed>;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-follow-"));
-    path = join(folder, "journal.ndjson");
+  beforeEach(() => {
+    path = join(scratchFolder(), "journal.ndjson");
     stop = new AbortController();
     following = followJournal(path, { clock: realClock, signal: stop.signal, everyMs: 5 });
   });
   afterEach(async () => {
     stop.abort();
     await following.return(undefined);
-    await rm(folder, { recursive: true });
   });
 
   /** The numbers of the next `count` entries; `again` marks the start of another file. */

@@ -1,22 +1,18 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
-import { createMask, realClock } from "../../../runner/core/index.ts";
-import { openJournal, parseJournal, readJournal } from "../../../runner/journal/index.ts";
+import { createMask } from "../../../runner/core/index.ts";
+import { parseJournal, readJournal } from "../../../runner/journal/index.ts";
+import { scratchFolder } from "../scratch.ts";
+import { journalIn } from "../journals.ts";
 
 describe("the journal on disk", () => {
   let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-journal-"));
-  });
-  afterEach(async () => {
-    await rm(folder, { recursive: true });
-  });
+  beforeEach(() => void (folder = scratchFolder()));
 
   it("has one line for each entry, numbered and timed", async () => {
-    const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
+    const journal = await journalIn(folder);
     for (let n = 0; n < 100; n += 1) journal.append("note", { text: `note ${n}` });
     await journal.close();
     const text = await readFile(join(folder, "journal.ndjson"), "utf8");
@@ -34,19 +30,13 @@ describe("the journal on disk", () => {
   });
 
   it("is never overwritten", async () => {
-    await (await openJournal({ folder, clock: realClock, mask: createMask() })).close();
-    await assert.rejects(
-      openJournal({ folder, clock: realClock, mask: createMask() }),
-      /journal\.ndjson can't be made: EEXIST/,
-    );
+    await (await journalIn(folder)).close();
+    await assert.rejects(journalIn(folder), /journal\.ndjson can't be made: EEXIST/);
   });
 
   it("keeps what it could not write, in order, and says why", async () => {
     let full = false;
-    const journal = await openJournal({
-      folder,
-      clock: realClock,
-      mask: createMask(),
+    const journal = await journalIn(folder, {
       openSink: async () => ({
         write: async () => {
           if (full) throw new Error("ENOSPC: no space left on device");
@@ -70,7 +60,7 @@ describe("the journal on disk", () => {
   });
 
   it("is read up to wherever it was truncated", async () => {
-    const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
+    const journal = await journalIn(folder);
     for (let n = 0; n < 5; n += 1) journal.append("note", { text: `note ${n} – with “quotes” and\nlines` });
     await journal.close();
     const text = await readFile(join(folder, "journal.ndjson"), "utf8");
@@ -98,52 +88,42 @@ describe("the journal on disk", () => {
     await writeFile(join(folder, "journal.ndjson"), "");
     assert.throws(() => [...readJournal(folder).entries], /has no entry: this run never started/);
   });
-});
 
-describe("a journal on a platform with secrets", () => {
-  let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "firedrill-journal-"));
-  });
-  afterEach(() => rm(folder, { recursive: true }));
-  const mask = createMask();
-  mask.add("hunter2", { of: "etcd.password" });
+  describe("on a platform with secrets", () => {
+    const mask = createMask();
+    mask.add("hunter2", { of: "etcd.password" });
 
-  it("contains none of them, and shows none to listeners", async () => {
-    const heard: string[] = [];
-    const journal = await openJournal({
-      folder,
-      clock: realClock,
-      mask,
-      onEntry: (entry) => heard.push(JSON.stringify(entry)),
+    it("contains none of them, and shows none to listeners", async () => {
+      const heard: string[] = [];
+      const journal = await journalIn(folder, { mask, onEntry: (entry) => heard.push(JSON.stringify(entry)) });
+      journal.append("note", { text: "etcd says: hunter2 is wrong" });
+      journal.append("observations", {
+        probe: "p",
+        stream: "s",
+        raw: [
+          [0, 1, "b", "no hunter2"],
+          [1, 2, "g", undefined, { hunter2: "x" }],
+        ],
+      });
+      await journal.close();
+      const written = await readFile(join(folder, "journal.ndjson"), "utf8");
+      assert.doesNotMatch(written + heard.join(""), /hunter2/);
+      assert.match(written, /etcd says: \*\*\* is wrong/);
     });
-    journal.append("note", { text: "etcd says: hunter2 is wrong" });
-    journal.append("observations", {
-      probe: "p",
-      stream: "s",
-      raw: [
-        [0, 1, "b", "no hunter2"],
-        [1, 2, "g", undefined, { hunter2: "x" }],
-      ],
-    });
-    await journal.close();
-    const written = await readFile(join(folder, "journal.ndjson"), "utf8");
-    assert.doesNotMatch(written + heard.join(""), /hunter2/);
-    assert.match(written, /etcd says: \*\*\* is wrong/);
-  });
 
-  it("fails if an undo record contains one, so nothing is broken that couldn't be restored", async () => {
-    const journal = await openJournal({ folder, clock: realClock, mask });
-    journal.append("fault.intent", {
-      fault: "f",
-      kind: "k",
-      says: "s",
-      sum: "",
-      targets: [],
-      undo: { original: { annotation: "hunter2" } },
+    it("fails if an undo record contains one, so nothing is broken that couldn't be restored", async () => {
+      const journal = await journalIn(folder, { mask });
+      journal.append("fault.intent", {
+        fault: "f",
+        kind: "k",
+        says: "s",
+        sum: "",
+        targets: [],
+        undo: { original: { annotation: "hunter2" } },
+      });
+      await assert.rejects(journal.commit(), /the undo record of fault f holds a secret of this environment/);
+      await journal.close();
+      assert.doesNotMatch(await readFile(join(folder, "journal.ndjson"), "utf8"), /hunter2/);
     });
-    await assert.rejects(journal.commit(), /the undo record of fault f holds a secret of this environment/);
-    await journal.close();
-    assert.doesNotMatch(await readFile(join(folder, "journal.ndjson"), "utf8"), /hunter2/);
   });
 });

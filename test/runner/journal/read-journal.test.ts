@@ -1,26 +1,24 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { reportOf } from "../../../cli/report/judged-run.ts";
 import { loadFormats } from "../../../reports/format.ts";
 import { journalVersion, type Entry } from "../../../runner/journal/entries.ts";
 import { answers, JournalBuilder } from "../journal-builder.ts";
+import { scratchFolder } from "../scratch.ts";
 
 const formats = Object.values(await loadFormats());
 
 describe("a damaged or unusual journal", () => {
   let folder: string;
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-journal-"));
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  beforeEach(() => void (folder = scratchFolder()));
 
   const written = (text: string): string => {
     writeFileSync(join(folder, "journal.ndjson"), text);
     return folder;
   };
   const linesOf = (entries: readonly unknown[]): string[] => entries.map((entry) => JSON.stringify(entry));
+  const textOf = (lines: readonly string[]): string => `${lines.join("\n")}\n`;
   const whole = (): Entry[] =>
     new JournalBuilder().fault(0, "zone").observe("writes", answers(-5_000, 10_000)).end(1_000, 10_000).entries;
   const renders = async (text: string): ReturnType<typeof reportOf> => {
@@ -30,15 +28,15 @@ describe("a damaged or unusual journal", () => {
   };
 
   it("is judged normally when intact", async () => {
-    const { run, problems } = await renders(`${linesOf(whole()).join("\n")}\n`);
+    const { run, problems } = await renders(textOf(linesOf(whole())));
     assert.equal(run.verdict.value, "held");
     assert.deepEqual(problems, []);
   });
 
   it("counts duplicates once, as after a retried write", async () => {
     const lines = linesOf(whole());
-    const { run, problems } = await renders(`${lines.flatMap((line) => [line, line]).join("\n")}\n`);
-    const once = (await renders(`${lines.join("\n")}\n`)).run;
+    const { run, problems } = await renders(textOf(lines.flatMap((line) => [line, line])));
+    const once = (await renders(textOf(lines))).run;
     assert.equal(JSON.stringify({ ...run, notes: [] }), JSON.stringify({ ...once, notes: [] }));
     assert.deepEqual(
       run.notes.map(({ text }) => text),
@@ -51,7 +49,7 @@ describe("a damaged or unusual journal", () => {
     const lines = linesOf(whole());
     for (const cut of [
       lines.slice(0, 4).join("\n"),
-      `${lines.slice(0, 5).join("\n")}\n`,
+      textOf(lines.slice(0, 5)),
       `${lines.slice(0, 5).join("\n")}\n${lines[5]!.slice(0, 30)}`,
     ]) {
       const { run, problems } = await renders(cut);
@@ -63,7 +61,7 @@ describe("a damaged or unusual journal", () => {
 
   it("reports a gap and the rest, and is not held", async () => {
     const entries = whole();
-    const { run, problems } = await renders(`${linesOf(entries.filter(({ seq }) => seq !== 2)).join("\n")}\n`);
+    const { run, problems } = await renders(textOf(linesOf(entries.filter(({ seq }) => seq !== 2))));
     assert.match(problems.join("\n"), /journal\.ndjson:3 is entry 3, and the one before was 1: the journal has a gap/);
     assert.deepEqual(
       [run.verdict.value, run.verdict.headline],
@@ -75,7 +73,7 @@ describe("a damaged or unusual journal", () => {
   it("skips lines that are not entries, and names them", async () => {
     const lines = linesOf(whole());
     lines.splice(3, 1, "garbage", '{"half":');
-    const { run, problems } = await renders(`${lines.join("\n")}\n`);
+    const { run, problems } = await renders(textOf(lines));
     assert.match(problems[0]!, /journal\.ndjson:4 is not a journal entry, and was left out: garbage/);
     assert.equal(run.verdict.value, "inconclusive");
   });
@@ -84,19 +82,21 @@ describe("a damaged or unusual journal", () => {
     const entries = whole();
     const at = entries.findIndex(({ type }) => type === "observations");
     const { run, problems } = await renders(
-      `${linesOf(
-        entries.map((entry, index) =>
-          index === at
-            ? {
-                ...entry,
-                raw: [
-                  [0, 1, "g"],
-                  [0, "soon", "g"],
-                ],
-              }
-            : entry,
+      textOf(
+        linesOf(
+          entries.map((entry, index) =>
+            index === at
+              ? {
+                  ...entry,
+                  raw: [
+                    [0, 1, "g"],
+                    [0, "soon", "g"],
+                  ],
+                }
+              : entry,
+          ),
         ),
-      ).join("\n")}\n`,
+      ),
     );
     assert.match(
       problems[0]!,
@@ -109,7 +109,7 @@ describe("a damaged or unusual journal", () => {
 
   it("is not blamed for firedrill's own errors", async () => {
     const unwritten = [{ seq: 999, at: "", t: 0, type: "observations" } as Entry];
-    await assert.rejects(reportOf(written(`${linesOf(whole()).join("\n")}\n`), { unwritten }), TypeError);
+    await assert.rejects(reportOf(written(textOf(linesOf(whole()))), { unwritten }), TypeError);
   });
 
   it("summarises heavy damage as a count", async () => {
@@ -124,7 +124,7 @@ describe("a damaged or unusual journal", () => {
       entry.type === "run.started" ? { ...entry, version: journalVersion + 1 } : entry,
     );
     const { run, problems } = await renders(
-      `${linesOf([...newer, { seq: newer.length, at: newer.at(-1)!.at, t: newer.at(-1)!.t, type: "weather" }]).join("\n")}\n`,
+      textOf(linesOf([...newer, { seq: newer.length, at: newer.at(-1)!.at, t: newer.at(-1)!.t, type: "weather" }])),
     );
     assert.match(
       problems[0]!,

@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createMask, realClock } from "../../../runner/core/index.ts";
 import { openJournal, parseJournal, verifyRun } from "../../../runner/journal/index.ts";
 import { signEnd, signJournal } from "../../../runner/journal/receipts.ts";
 import { journalText } from "../../../runner/recovery/watchdog/secret.ts";
 import { JournalBuilder } from "../journal-builder.ts";
+import { scratchFolder } from "../scratch.ts";
+import { journalIn } from "../journals.ts";
 
 describe("verifying a run", () => {
   let folder: string;
@@ -16,10 +17,10 @@ describe("verifying a run", () => {
   const history = "a history\n";
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "firedrill-verify-"));
+    folder = scratchFolder();
     path = join(folder, "journal.ndjson");
     writeFileSync(join(folder, "history.ndjson"), history);
-    const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
+    const journal = await journalIn(folder);
     const [started] = new JournalBuilder().entries;
     assert.equal(started?.type, "run.started");
     const { seq: _seq, at: _at, t: _t, type, ...body } = started;
@@ -35,7 +36,6 @@ describe("verifying a run", () => {
     journal.append("notification", { to: "webhook", about: "verdict", outcome: "delivered" });
     await journal.close();
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const lines = (): string[] => readFileSync(path, "utf8").trimEnd().split("\n");
   const write = (changed: readonly string[]): void => writeFileSync(path, `${changed.join("\n")}\n`);
@@ -43,7 +43,7 @@ describe("verifying a run", () => {
   /** As `firedrill recover` and the watchdog do. */
   const goOn = async (): Promise<void> => {
     const last = parseJournal(readFileSync(path, "utf8"), path).at(-1)!;
-    const journal = await openJournal({ folder, clock: realClock, mask: createMask(), after: last });
+    const journal = await journalIn(folder, { after: last });
     journal.append("phase", { phase: "undo" });
     journal.append("note", { text: "undone" });
     await journal.close();
@@ -129,12 +129,12 @@ describe("verifying a run", () => {
   describe("with a key", () => {
     let keys: string;
     before(() => {
-      keys = mkdtempSync(join(tmpdir(), "firedrill-keys-"));
+      keys = scratchFolder();
       for (const name of ["ours", "other"])
         execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", join(keys, name)]);
       writeFileSync(join(keys, "signers"), `drills@example.com ${readFileSync(join(keys, "ours.pub"), "utf8")}`);
     });
-    after(() => rmSync(keys, { recursive: true }));
+
     const signers = (): string => join(keys, "signers");
 
     it("says which key signed it, and that its owner wasn't checked", async () => {
@@ -172,7 +172,7 @@ describe("verifying a run", () => {
       write(lines().slice(0, -2));
       assert.match((await changes()).join(), /^journal\.7\.sig does not fit the first 7 lines/);
       renameSync(path, `${path}.old`);
-      const forger = await openJournal({ folder, clock: realClock, mask: createMask() });
+      const forger = await journalIn(folder);
       for (const { seq: _seq, at: _at, t: _t, type, hash: _hash, ...body } of parseJournal(
         before.toString("utf8").replace("three", "seven"),
         path,

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { ExpectedError } from "../../../runner/core/errors.ts";
+import { ExpectedError, type Target } from "../../../runner/core/index.ts";
 import type { Entry, Outcome } from "../../../runner/journal/entries.ts";
-import type { Target } from "../../../runner/core/shapes.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, instance, JournalBuilder } from "../journal-builder.ts";
 

@@ -8,6 +8,7 @@ import { judge } from "../../judged.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { runStarted } from "../journal-builder.ts";
+import { memorySink } from "../journals.ts";
 
 const change = (about: Partial<Change>): Change => ({
   service: "ec2",
@@ -44,11 +45,7 @@ describe("calls that change something", () => {
     const written: string[] = [];
     tell(change({ requestId: "early", sentMs: clock.now(), act: { fault: "kill", during: "plan" } }));
     await clock.advance(1_000);
-    const openSink = async () => ({
-      write: async (text: string) => void written.push(text),
-      sync: async () => {},
-      close: async () => {},
-    });
+    const openSink = memorySink(written);
     const journal = await openJournal({ folder: tmpdir(), clock, mask: createMask(), openSink });
     journal.append("run.started", runStarted());
     recordChanges(world, journal);

@@ -1,8 +1,8 @@
 import { basename } from "node:path";
-import { createMask, realClock } from "../../../runner/core/index.ts";
-import { openJournal, type Journal } from "../../../runner/journal/index.ts";
+import type { Journal } from "../../../runner/journal/index.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { runStarted } from "../journal-builder.ts";
+import { journalIn } from "../journals.ts";
 
 /** Writes the journal of a run that injected these faults, undid some, and died. */
 export async function writeDeadRun(
@@ -16,7 +16,7 @@ export async function writeDeadRun(
     last = (_journal: Journal): unknown => undefined,
   } = {},
 ): Promise<string> {
-  const journal = await openJournal({ folder, clock: realClock, mask: createMask() });
+  const journal = await journalIn(folder);
   journal.append("run.started", runStarted({ run: basename(folder), environment }));
   for (const fault of faults) {
     journal.append("fault.intent", { fault, kind, says: "stop it", sum: "", targets: [], undo: { service: fault } });

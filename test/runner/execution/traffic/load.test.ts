@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { journalWords as words } from "../../../../reports/words/endings.ts";
-import { realClock } from "../../../../runner/core/clock.ts";
-import { createMask } from "../../../../runner/core/mask.ts";
+import { createMask, realClock } from "../../../../runner/core/index.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import { Comparison, startLoads } from "../../../../runner/execution/traffic/load.ts";
-import type { Entry, EntryBodies } from "../../../../runner/journal/entries.ts";
-import type { Journal } from "../../../../runner/journal/journal-file.ts";
+import type { Entry, EntryBodies, Journal } from "../../../../runner/journal/index.ts";
 import type { JudgedLoad } from "../../../../runner/judging/judged-run.ts";
 import { connect } from "../../../../runner/platform/clients.ts";
 import { mostHeard, type Compared, type HeardAnswer } from "../../../../runner/platform/http/request.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ascending } from "../../../../runner/core/answer.ts";
-import { realClock } from "../../../../runner/core/clock.ts";
+import { ascending, realClock } from "../../../../runner/core/index.ts";
 import { startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
 import { latenciesIn } from "../../../../runner/judging/traffic/latencies.ts";
 import { connectDns, lookupBy } from "../../../../runner/platform/network.ts";
