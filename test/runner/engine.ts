@@ -190,3 +190,11 @@ export async function runDrill(
   const entries = [...parseJournal(written.join(""), "journal"), ...journal.unwritten];
   return { outcome, entries, of: (type) => entries.filter((entry) => entry.type === type) as never };
 }
+
+/** Options for {@link runDrill} that send SIGINT after this time. */
+export function interruptAfter(ms: number): NonNullable<Parameters<typeof runDrill>[2]> {
+  return {
+    during: (clock, interrupt) =>
+      void clock.schedule(clock.now() + ms, () => interrupt.abort(new Error("interrupted by SIGINT"))),
+  };
+}

@@ -65,6 +65,23 @@ export class JournalBuilder {
     return this;
   }
 
+  /** Only a fault's intent; by default it has no targets and no undo. */
+  intent(atMs: number, fault: string, more: Partial<EntryBodies["fault.intent"]>): this {
+    return this.add(atMs, "fault.intent", {
+      fault,
+      kind: "k",
+      says: "break it",
+      sum: "",
+      targets: [],
+      undo: null,
+      ...more,
+    });
+  }
+
+  undone(atMs: number, fault: string, said: string, verified = true): this {
+    return this.add(atMs, "fault.undone", { fault, verified, said });
+  }
+
   /** A fault whose intent is written at `atMs` and which is injected 8 ms later. */
   fault(
     atMs: number,
@@ -73,7 +90,7 @@ export class JournalBuilder {
     undo: Record<string, unknown> | null = null,
     kind = "instance-terminate",
   ): this {
-    this.add(atMs, "fault.intent", { fault: id, kind, says: `terminate ${id}`, sum: "", targets, undo });
+    this.intent(atMs, id, { kind, says: `terminate ${id}`, targets, undo });
     return this.add(atMs + 8, "fault.injected", { fault: id });
   }
 
@@ -135,6 +152,13 @@ export function answers(
     rows.push(why ? [start, start + latencyMs, letter, why] : [start, start + latencyMs, letter]);
   }
   return rows;
+}
+
+/** Checks every 20 ms, with each answer between its two times: `timeline(0, "g", 100, "b", 600)`. */
+export function timeline(...parts: readonly (number | "g" | "b" | "u")[]): RawObservation[] {
+  return parts.flatMap((part, index) =>
+    typeof part === "string" ? answers(Number(parts[index - 1]), Number(parts[index + 1]), part) : [],
+  );
 }
 
 export function instance(index: number, zone = "eu-west-1b"): Target {

@@ -10,5 +10,5 @@ export async function listen(server: Server): Promise<number> {
 /** Stops a server; an HTTP server also drops its connections. */
 export async function stop(server: Server & { closeAllConnections?(): void }): Promise<void> {
   server.closeAllConnections?.();
-  await once(server.close(), "close");
+  await new Promise((closed) => server.close(closed));
 }

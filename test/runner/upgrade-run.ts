@@ -1,6 +1,6 @@
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { judge } from "../judged.ts";
-import { answers, drill, JournalBuilder } from "./journal-builder.ts";
+import { drill, JournalBuilder, timeline } from "./journal-builder.ts";
 
 export const upgradeDrill = drill({
   name: "during-upgrade",
@@ -14,21 +14,13 @@ export const upgradeDrill = drill({
 export function upgrade(downMs: number, { exitCode = 0, day = 1 } = {}): JudgedRun {
   const endMs = downMs + 19_000;
   const journal = new JournalBuilder(upgradeDrill)
-    .add(0, "fault.intent", {
-      fault: "command",
+    .intent(0, "command", {
       kind: "during",
       says: "./upgrade.sh",
-      sum: "",
-      targets: [],
-      undo: null,
       observed: true,
     })
     .add(1_500, "note", { text: "command: replacing peer-1" })
-    .observe("writes", [
-      ...answers(-5_000, 2_000),
-      ...answers(2_000, 2_000 + downMs, "b"),
-      ...answers(2_000 + downMs, endMs),
-    ])
+    .observe("writes", timeline(-5_000, "g", 2_000, "b", 2_000 + downMs, "g", endMs))
     .add(9_000, "fault.injected", { fault: "command" })
     .add(9_010, "fault.effect", {
       fault: "command",

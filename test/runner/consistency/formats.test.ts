@@ -131,7 +131,7 @@ describe("history formats", () => {
     ],
   ];
   for (const [what, text, message] of bad)
-    it(`${what}: the file and the line are told`, async () => assert.rejects(read(text), message));
+    it(`${what}: is reported with file and line`, async () => assert.rejects(read(text), message));
 
   it("Jepsen's log lines are recognised by their logger, among other lines", async () => {
     const found = await read(
@@ -254,7 +254,7 @@ describe("history formats", () => {
   });
 
   for (const clients of [10, 50]) {
-    it(`one lost append is found among 2,000 operations of ${clients} clients, and named; nobody is accused without one`, async () => {
+    it(`one lost append is found among 2,000 operations of ${clients} clients, and a correct history passes`, async () => {
       for (let seed = 0; seed < 4; seed += 1) {
         for (const loses of [false, true]) {
           const { text, lost } = storeLog({ seed, operations: 2_000, clients, loses });

@@ -132,7 +132,7 @@ describe("an environment file", () => {
     ["no YAML", "name: [", /^staging\.yaml:1:\d+ /],
   ];
   for (const [name, text, says] of wrong) {
-    it(`with ${name} is refused with its place`, () => assert.rejects(parse(text), refused(says)));
+    it(`with ${name} is rejected with its position`, () => assert.rejects(parse(text), refused(says)));
   }
 
   const spellings: [endpoints: string, tls: string, taken: string[]][] = [
@@ -379,7 +379,7 @@ describe("a reference in an environment file", () => {
     ],
   ];
   for (const [name, text, says] of wrong) {
-    it(`is refused with its place, and never shown: ${name}`, async () => {
+    it(`is rejected with its position, and never printed: ${name}`, async () => {
       const variables = {
         EMPTY: " ",
         SHORT: "abc",

@@ -22,7 +22,7 @@ describe("a platform's key", () => {
     ["a cluster of Kubernetes", { kubernetes }, /^only one of them names Kubernetes$/],
   ];
   for (const [what, other, says] of table) {
-    it(`is told: ${what}`, () => {
+    it(`compares ${what}`, () => {
       const [one, two] = [sampleEnvironment(), sampleEnvironment(other)];
       const difference = differenceOf(one, two);
       if (says) assert.match(difference ?? "", says);

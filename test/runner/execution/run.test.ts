@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Probe } from "../../../runner/kinds/probe.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
-import { runDrill, Service, serviceKinds } from "../engine.ts";
+import { interruptAfter, runDrill, Service, serviceKinds } from "../engine.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
 describe("a run", () => {
@@ -195,14 +195,7 @@ describe("a run", () => {
 
   it("tells a slow injection to stop, then undoes it", async () => {
     Object.assign(service, { injectTakesMs: 25_000, heedsStop: true });
-    const { outcome, of } = await runDrill(
-      service,
-      {},
-      {
-        during: (clock, interrupt) =>
-          void clock.schedule(clock.now() + 2_500, () => interrupt.abort(new Error("interrupted by SIGINT"))),
-      },
-    );
+    const { outcome, of } = await runDrill(service, {}, interruptAfter(2_500));
     assert.equal(outcome, "interrupted");
     assert.ok(of("fault.undone")[0]!.t < 3_000);
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
@@ -217,10 +210,7 @@ describe("a run", () => {
           { id: "late", kind: "stop", at: 30_000 },
         ],
       },
-      {
-        during: (clock, interrupt) =>
-          void clock.schedule(clock.now() + 5_000, () => interrupt.abort(new Error("interrupted by SIGINT"))),
-      },
+      interruptAfter(5_000),
     );
     assert.equal(outcome, "interrupted");
     assert.equal(of("run.ended")[0]!.reason, "interrupted by SIGINT");
@@ -232,10 +222,7 @@ describe("a run", () => {
     const { outcome } = await runDrill(
       service,
       { faults: [{ id: "f", kind: "stop", for: 60_000 }] },
-      {
-        during: (clock, interrupt) =>
-          void clock.schedule(clock.now() + 2_500, () => interrupt.abort(new Error("interrupted by SIGINT"))),
-      },
+      interruptAfter(2_500),
     );
     assert.equal(outcome, "interrupted");
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);

@@ -180,11 +180,11 @@ export function undoesEverything(fault: AnyFault, spec: Record<string, unknown>)
     ["the undo", undo],
     ["a sweep without the record", swept],
   ] as const) {
-    it(`puts everything back by ${who}, and a second time changes nothing`, async () => {
+    it(`restores everything by ${who}, and a repeat changes nothing`, async () => {
       await broken(undefined, restoreAll);
     });
 
-    it(`puts everything back by ${who}, wherever the injection broke off`, async () => {
+    it(`restores everything by ${who}, wherever the injection failed`, async () => {
       const { calls } = await broken(undefined, restoreAll);
       for (let at = 0; at < calls; at += 1) {
         await broken({ at, when: "before" }, restoreAll);
@@ -199,7 +199,7 @@ export function undoesEverything(fault: AnyFault, spec: Record<string, unknown>)
     "every other answer is four minutes old": { ms: 240_000, flickers: true },
   };
   for (const [how, late] of Object.entries(lags)) {
-    it(`puts everything back where ${how}, whether the injection ended or broke off`, async () => {
+    it(`restores everything when ${how}, whether or not the injection finished`, async () => {
       const before = untouched();
       const { calls } = await broken(undefined, undo);
       for (const at of [undefined, ...Array(calls).keys()]) {
@@ -224,7 +224,7 @@ export function undoesEverything(fault: AnyFault, spec: Record<string, unknown>)
   // Kubernetes answers are never stale.
   if (!fault.needs) {
     for (const told of ["as it was before", "as the run before had broken it"]) {
-      it(`can be broken again right after it was put back, though AWS tells of it ${told}`, async () => {
+      it(`can be injected again right after its undo, though AWS still shows it ${told}`, async () => {
         const one = underTest(fault);
         const before = untouched();
         one.tellsLate({ ms: 10_000 });

@@ -281,7 +281,7 @@ describe("pods that are deleted or evicted", () => {
 describe("a pod that was gone before it was hit", () => {
   const agents = { select: { owner: "daemonset/agent", zone: "eu-west-1a" } };
   for (const name of ["container-signal", "cpu-throttle", "mesh-latency", "network-deny"]) {
-    it(`${name}: is spared, and not missed when the others are put back; one that goes later is`, async () => {
+    it(`${name}: is spared, and the undo misses only a pod that goes later`, async () => {
       const [one, plan] = await planned(faults[name]!, agents);
       one.kubernetes.objects.delete("pods shop/agent-1");
       await one.inject(plan);

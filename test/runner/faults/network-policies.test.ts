@@ -77,7 +77,7 @@ describe("a connection that a node makes for a pod", () => {
     "-x",
     "127.0.0.1/1; touch evil",
   ]) {
-    it(`takes nothing from the pod that is not an address: ${host}`, async () => {
+    it(`accepts only an address from the pod: ${host}`, async () => {
       assert.deepEqual(await run({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) }), {
         code: 1,
         output: "the pod has no processes",

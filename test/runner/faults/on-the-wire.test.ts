@@ -182,7 +182,7 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
     [instanceIsolate, () => ({ names: [instance] })],
     [zonePartition, () => ({ zone: zones[0] })],
   ] as const) {
-    it(`puts back what it is told was never changed: ${fault.summary}`, async () => {
+    it(`restores what AWS reports as never changed: ${fault.summary}`, async () => {
       await start(3_000);
       const before = await network();
       const undo = await breakBy(fault, { select: spec() });

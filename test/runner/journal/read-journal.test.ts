@@ -164,7 +164,7 @@ describe("a damaged or unusual journal", () => {
     ],
   ];
   for (const [what, text, says] of refused) {
-    it(`is refused in words when it ${what}`, () =>
+    it(`is rejected with a message when it ${what}`, () =>
       assert.rejects(
         reportOf(written(text)),
         (error: Error) => error.name === "ExpectedError" && says.test(error.message),
@@ -195,7 +195,7 @@ describe("journals of every version so far", () => {
   });
 
   for (const file of files) {
-    it(`come out in every format: ${file}`, async () => {
+    it(`render in every format: ${file}`, async () => {
       const { run, problems } = await reportOf(new URL(file, journals).pathname, { observations: true });
       assert.deepEqual(problems, []);
       for (const { render } of formats) assert.match(render(run), /[^\n]\n$/);

@@ -3,7 +3,8 @@ import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
+import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
+import { sampleTarget } from "../sample-platform.ts";
 
 type Told = [facet: Milestone["facet"], state: string, seen: number, detail?: Milestone["detail"]];
 
@@ -73,7 +74,7 @@ function run({
       });
     }
   }
-  if (undone) journal.add(4_000, "fault.undone", { fault: "it", verified: true, said: "the network is back" });
+  if (undone) journal.undone(4_000, "it", "the network is back");
   return judge(journal.end(10, 20_000).entries);
 }
 
@@ -85,18 +86,9 @@ function expectCause(expected: string | RegExp | undefined, one: Case): void {
   if (cause !== undefined) assert.ok(verdict.headline.toLowerCase().includes(cause.toLowerCase()), verdict.headline);
 }
 
+const noSpace = "etcdserver: mvcc: database space exceeded";
 const cutOff = [7, 8].map((index): Target => ({ ...instance(index, "eu-west-1c"), survives: true }));
-const pod: Target = {
-  kind: "pod",
-  name: "web-1",
-  id: "u-1",
-  zone: "",
-  roles: [],
-  group: undefined,
-  etcdMember: undefined,
-  namespace: "shop",
-  workload: "deployment/web",
-};
+const pod = sampleTarget("pod", "web-1", { id: "u-1", namespace: "shop", workload: "deployment/web" });
 
 describe("the cause of a broken SLO", () => {
   it("is a group's failed launch, in EC2's words, for the group and what would run on it", () => {
@@ -126,7 +118,7 @@ describe("the cause of a broken SLO", () => {
     journal.add(-20, "plan", {
       plan: { faults: [], blastRadius: { instances: 1, zonesLost: [], etcdMembersDown: 1 }, quorum, zones: {} },
     });
-    journal.fault(0, "it", [instance(1)]).observe("writes", [...answers(-5_800, 0), ...answers(0, 20_000, "b")]);
+    journal.fault(0, "it", [instance(1)]).observe("writes", timeline(-5_800, "g", 0, "b", 20_000));
     for (const [facet, state, seen, detail] of [...gone, refused])
       journal.milestone({ facet, subject: "peer-1", state, detail: { ...detail }, notYet: 0, seen, source: "test" });
     assert.equal(judge(journal.end(10, 20_000).entries).slos[0]!.cause, undefined);
@@ -178,11 +170,10 @@ describe("the cause of a broken SLO", () => {
   });
 
   it("is etcd's alarm, even if writes were back in time", () => {
-    const why = "etcdserver: mvcc: database space exceeded";
     const said =
       "etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”";
-    expectCause(said, { told: [], probe: "writes", why });
-    const { verdict, slos } = run({ told: [], probe: "writes", why, badMs: 2_000 });
+    expectCause(said, { told: [], probe: "writes", why: noSpace });
+    const { verdict, slos } = run({ told: [], probe: "writes", why: noSpace, badMs: 2_000 });
     assert.deepEqual([verdict.value, slos[0]!.cause], ["held", said]);
     assert.ok(verdict.headline.includes(said), verdict.headline);
   });
@@ -198,7 +189,7 @@ describe("the cause of a broken SLO", () => {
       ).fault(0, "it", [instance(1)]);
       journal.observe("writes", [
         ...answers(-5_800, 0),
-        ...answers(0, 2_000, "b", { why: "etcdserver: mvcc: database space exceeded" }),
+        ...answers(0, 2_000, "b", { why: noSpace }),
         ...answers(2_000, 20_000),
       ]);
       const { verdict } = judge(journal.end(10, 20_000).entries);
@@ -207,13 +198,16 @@ describe("the cause of a broken SLO", () => {
   });
 
   it("is the fault itself if that makes etcd refuse writes, and no surprise if they were back in time", () => {
-    const why = "etcdserver: mvcc: database space exceeded";
     const causes = (badMs: number, limit: string): (string | undefined)[] => {
       const journal = new JournalBuilder(
         drill({ probes, slos: [{ name: "writes go on", probe: "writes", longestOutage: limit }] }),
       ).fault(0, "space", [{ ...instance(1), kind: "member", survives: true }], { some: "record" }, "etcd-space");
-      journal.observe("writes", [...answers(-5_800, 0), ...answers(0, badMs, "b", { why }), ...answers(badMs, 20_000)]);
-      journal.add(10_000, "fault.undone", { fault: "space", verified: true, said: "ended the alarm" });
+      journal.observe("writes", [
+        ...answers(-5_800, 0),
+        ...answers(0, badMs, "b", { why: noSpace }),
+        ...answers(badMs, 20_000),
+      ]);
+      journal.undone(10_000, "space", "ended the alarm");
       return judge(journal.end(10, 20_000).entries).slos.map(({ cause }) => cause);
     };
     assert.deepEqual(causes(9_900, "15s"), [undefined]);
@@ -229,10 +223,7 @@ describe("the cause of a broken SLO", () => {
     const journal = new JournalBuilder(
       drill({ probes, slos: [{ name: "writes go on", probe: "writes", longestOutage: "5s" }] }),
     ).fault(0, "it", [instance(1)]);
-    journal.observe("writes", [
-      ...answers(-5_800, 0),
-      ...answers(0, 20_000, "b", { why: "etcdserver: mvcc: database space exceeded" }),
-    ]);
+    journal.observe("writes", [...answers(-5_800, 0), ...answers(0, 20_000, "b", { why: noSpace })]);
     const { headline } = judge(journal.end(10, 20_000, "aborted", "writes was bad for 20 s").entries).verdict;
     assert.match(
       headline,

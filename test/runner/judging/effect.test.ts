@@ -4,7 +4,7 @@ import type { Target } from "../../../runner/core/shapes.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
-import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
+import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
 
 const budget = "Cannot evict pod as it would violate the pod's disruption budget.";
 
@@ -18,13 +18,8 @@ function judged(
 ): JudgedRun {
   const targets = [instance(1), instance(2)];
   const journal = new JournalBuilder(drill(), { rules });
-  journal.add(0, "fault.intent", {
-    fault: "one",
-    kind: "k",
-    says: "break it",
-    sum: "",
+  journal.intent(0, "one", {
     targets,
-    undo: null,
     ...(observed === undefined ? {} : { observed }),
   });
   journal.add(8, "fault.injected", { fault: "one", ...injected });
@@ -122,13 +117,10 @@ describe("a verdict of held", () => {
       const journal = new JournalBuilder(
         drill({ probes: { writes: { kind: "pods-ready", every: "20ms", timeout: "1s", ...probed } } }),
       );
-      journal.add(0, "fault.intent", {
-        fault: "drain",
+      journal.intent(0, "drain", {
         kind: "node-drain",
         says: "drain node-2",
-        sum: "",
         targets: [node, ...moved, ...stayed],
-        undo: null,
         observed: true,
       });
       const why = Object.fromEntries(
@@ -202,13 +194,13 @@ describe("a verdict of held", () => {
       readonly mayMiss?: true;
     }
     const cases: readonly Case[] = [
-      { is: "all went on answering", value: "inconclusive" },
-      { is: "what was asked fell silent", value: "held", bad: [500, 1_000] },
-      { is: "what was asked fell silent before it", value: "inconclusive", bad: [-500, 300] },
-      { is: "what was asked fell silent once it was undone", value: "inconclusive", bad: [4_000, 4_500] },
+      { is: "everything kept answering", value: "inconclusive" },
+      { is: "a probed service fell silent", value: "held", bad: [500, 1_000] },
+      { is: "the silence began before it", value: "inconclusive", bad: [-500, 300] },
+      { is: "the silence began after its undo", value: "inconclusive", bad: [4_000, 4_500] },
       { is: "another fault came between", value: "inconclusive", bad: [500, 1_000], otherMs: 300 },
       { is: "only an API reports something", value: "inconclusive", bad: [500, 1_000], indirect: true },
-      { is: "a pod that was asked answered no more", value: "held", silentMs: 700 },
+      { is: "a checked pod stopped answering", value: "held", silentMs: 700 },
       {
         is: "its consumers fell behind",
         value: "held",
@@ -217,25 +209,21 @@ describe("a verdict of held", () => {
         probe: { kind: "consumer-lag", topic: "t", groups: ["g"] },
       },
       {
-        is: "it may miss what its target is asked for, and all went on answering",
+        is: "it may miss the probed traffic, and everything kept answering",
         value: "inconclusive",
         mayMiss: true,
       },
       {
-        is: "it may miss what its target is asked for, and that fell silent",
+        is: "it may miss the probed traffic, but that fell silent",
         value: "held",
         mayMiss: true,
         bad: [500, 1_000],
       },
     ];
     for (const { is, value, bad, probe = { kind: "etcd-write" }, indirect, silentMs, otherMs, mayMiss } of cases) {
-      it(`is ${value === "held" ? "one" : "none"} where ${is}`, () => {
+      it(`${value === "held" ? "stands" : "is withheld"} if ${is}`, () => {
         const journal = new JournalBuilder(drill({ probes: { writes: { every: "20ms", timeout: "1s", ...probe } } }));
-        journal.add(0, "fault.intent", {
-          fault: "one",
-          kind: "k",
-          says: "break it",
-          sum: "",
+        journal.intent(0, "one", {
           targets: [instance(1)],
           undo: {},
           observed: mayMiss ?? "the pods have no shell",
@@ -244,14 +232,9 @@ describe("a verdict of held", () => {
         if (mayMiss) journal.add(50, "fault.effect", { fault: "one", ...seen(1), mayMiss });
         if (otherMs !== undefined) journal.fault(otherMs, "other", [instance(2)]);
         if (silentMs !== undefined) journal.add(silentMs, "silent", { id: instance(1).id, notYet: 6_100, seen: 6_700 });
-        journal.add(3_000, "fault.undone", { fault: "one", verified: true, said: "undone" });
+        journal.undone(3_000, "one", "undone");
         const [from, to] = bad ?? [0, 0];
-        journal.observe(
-          "writes",
-          [...answers(-5_800, from), ...answers(from, to, "b"), ...answers(to, 10_000)],
-          "writes",
-          indirect,
-        );
+        journal.observe("writes", timeline(-5_800, "g", from, "b", to, "g", 10_000), "writes", indirect);
         const { verdict, faults } = judge(journal.end(3_000, 10_000).entries);
         assert.equal(verdict.value, value, verdict.headline);
         if (value === "held" && !mayMiss)
@@ -270,11 +253,9 @@ describe("a verdict of held", () => {
       const journal = new JournalBuilder(
         drill({ faults: [{ id: "pause", kind: "process-pause", at: "0s", for: "15s" }] }),
       );
-      journal.add(0, "fault.intent", {
-        fault: "pause",
+      journal.intent(0, "pause", {
         kind: "process-pause",
         says: "pause it",
-        sum: "",
         targets: [instance(1)],
         undo: {},
         observed: true,

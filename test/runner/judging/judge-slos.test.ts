@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, JournalBuilder } from "../journal-builder.ts";
+import { answers, drill, JournalBuilder, timeline } from "../journal-builder.ts";
 
 const endMs = 20_000;
 
@@ -17,11 +17,7 @@ function judged(slo: Record<string, unknown>, rows: readonly RawObservation[], c
 }
 
 /** Good, except for refusals from 100 ms on. */
-const outOf = (lengthMs: number): RawObservation[] => [
-  ...answers(0, 100),
-  ...answers(100, 100 + lengthMs, "b"),
-  ...answers(100 + lengthMs, endMs),
-];
+const outOf = (lengthMs: number): RawObservation[] => timeline(0, "g", 100, "b", 100 + lengthMs, "g", endMs);
 const allGood = answers(0, endMs);
 
 function says(slo: JudgedSlo, expected: Partial<JudgedSlo>): void {
@@ -57,13 +53,7 @@ describe("an SLO on the longest outage", () => {
   });
 
   it("is inconclusive with a gap between two refusals, as the service may have been back", () => {
-    const refused = [
-      ...answers(0, 100),
-      ...answers(100, 600, "b"),
-      ...answers(600, 3_600, "u"),
-      ...answers(3_600, 4_100, "b"),
-      ...answers(4_100, endMs),
-    ];
+    const refused = timeline(0, "g", 100, "b", 600, "u", 3_600, "b", 4_100, "g", endMs);
     const { verdict, reason } = judged({ longestOutage: "2s" }, refused);
     assert.equal(verdict, "inconclusive");
     assert.match(reason, /^too close to call: 4 s \(480 ms to 4.03 s\) against 2 s/);
@@ -87,15 +77,7 @@ describe("an SLO on the longest outage", () => {
   });
 
   it("ranges from the longest certain outage to the longest possible, which may join two", () => {
-    const refused = [
-      ...answers(0, 100),
-      ...answers(100, 600, "b"),
-      ...answers(600, 3_600, "u"),
-      ...answers(3_600, 4_100, "b"),
-      ...answers(4_100, 5_000),
-      ...answers(5_000, 7_000, "b"),
-      ...answers(7_000, endMs),
-    ];
+    const refused = timeline(0, "g", 100, "b", 600, "u", 3_600, "b", 4_100, "g", 5_000, "b", 7_000, "g", endMs);
     const { verdict, times } = judged({ longestOutage: "1s" }, refused);
     assert.equal(verdict, "broken");
     const { min, max } = times![0]!.length;
@@ -142,7 +124,7 @@ describe("an SLO on the longest outage", () => {
   });
 
   it("is broken by an outage that outlasted the run", () => {
-    says(judged({ longestOutage: "5s" }, [...answers(0, 100), ...answers(100, endMs, "b")]), {
+    says(judged({ longestOutage: "5s" }, timeline(0, "g", 100, "b", endMs)), {
       verdict: "broken",
       measured: "at least 19.87 s",
       margin: "over by at least 14.88 s",
@@ -150,7 +132,7 @@ describe("an SLO on the longest outage", () => {
   });
 
   it("is inconclusive if the run ended during an outage that was still within the limit", () => {
-    const slo = judged({ longestOutage: "1m" }, [...answers(0, 100), ...answers(100, endMs, "b")]);
+    const slo = judged({ longestOutage: "1m" }, timeline(0, "g", 100, "b", endMs));
     says(slo, {
       verdict: "inconclusive",
       reason: "an outage had lasted 19.88 s and wasn't over when the run ended: connection refused",
@@ -167,16 +149,9 @@ describe("an SLO on the longest outage", () => {
       },
     );
     says(judged({ longestOutage: "10s" }, blind), { verdict: "held" });
-    says(
-      judged({ longestOutage: "5s" }, [
-        ...answers(0, 4_000),
-        ...answers(4_000, 12_000, "u"),
-        ...answers(12_000, endMs),
-      ]),
-      {
-        verdict: "inconclusive",
-      },
-    );
+    says(judged({ longestOutage: "5s" }, timeline(0, "g", 4_000, "u", 12_000, "g", endMs)), {
+      verdict: "inconclusive",
+    });
   });
 
   it("is not held when the answers stop before the run ends", () => {
@@ -243,7 +218,7 @@ describe("an SLO that says always", () => {
       verdict: "inconclusive",
       reason: "no data from probe writes for 1.52 s, starting at 1.98 s",
     });
-    says(judged({ always: true }, [...answers(0, 2_000), ...answers(2_000, 3_500, "u"), ...answers(3_500, endMs)]), {
+    says(judged({ always: true }, timeline(0, "g", 2_000, "u", 3_500, "g", endMs)), {
       verdict: "inconclusive",
     });
     says(judged({ always: true }, answers(0, 12_000)), { verdict: "inconclusive" });
@@ -273,11 +248,11 @@ describe("an SLO that says always", () => {
 describe("one outage", () => {
   const cases: [what: string, rows: RawObservation[], length: string][] = [
     [
-      "that ended when a question was answered which had waited",
+      "that ended with the answer to a waiting check",
       [[100, 102, "b"], [300, 302, "b"], [320, 1_200, "g"], ...answers(1_220, endMs)],
       "1.11 s (198 ms to 1.12 s)",
     ],
-    ["that may have been none", [[600, 602, "b"], ...answers(620, endMs)], "at most 542 ms"],
+    ["that may not have happened", [[600, 602, "b"], ...answers(620, endMs)], "at most 542 ms"],
     ["that had not ended", answers(100, endMs, "b"), "at least 19.87 s"],
   ];
   for (const [what, rows, length] of cases) {
@@ -324,7 +299,7 @@ describe("an SLO on availability", () => {
   });
 
   it("counts unknown answers as both good and bad", () => {
-    const rows = [...answers(0, 1_000), ...answers(1_000, 2_000, "u"), ...answers(2_000, endMs)];
+    const rows = timeline(0, "g", 1_000, "u", 2_000, "g", endMs);
     says(judged({ availability: "99%" }, rows), {
       verdict: "inconclusive",
       measured: "between 95% and 100%",
@@ -398,12 +373,12 @@ describe("an SLO on recovery", () => {
   });
 
   it("is not held by a probe that noticed the fault only later", () => {
-    const late = [...answers(0, 6_000), ...answers(6_000, endMs, "b")];
+    const late = timeline(0, "g", 6_000, "b", endMs);
     says(judged({ recoversWithin: "5s" }, late), { verdict: "broken", measured: "not recovered after 20 s" });
   });
 
   it("is broken when the limit passed without a recovery", () => {
-    says(judged({ recoversWithin: "5s" }, [...answers(0, 100), ...answers(100, endMs, "b")]), {
+    says(judged({ recoversWithin: "5s" }, timeline(0, "g", 100, "b", endMs)), {
       verdict: "broken",
       measured: "not recovered after 20 s",
       reason: "still bad (connection refused) when the run ended",
@@ -411,10 +386,10 @@ describe("an SLO on recovery", () => {
   });
 
   it("is inconclusive when the run ended before the limit", () => {
-    says(judged({ recoversWithin: "1m" }, [...answers(0, 100), ...answers(100, endMs, "b")]), {
+    says(judged({ recoversWithin: "1m" }, timeline(0, "g", 100, "b", endMs)), {
       verdict: "inconclusive",
     });
-    const justBack = [...answers(0, 100), ...answers(100, 19_000, "b"), ...answers(19_000, endMs)];
+    const justBack = timeline(0, "g", 100, "b", 19_000, "g", endMs);
     says(judged({ recoversWithin: "1m" }, justBack), {
       verdict: "inconclusive",
       reason: "not yet good for 2 s in a row when the run ended",
@@ -422,12 +397,7 @@ describe("an SLO on recovery", () => {
   });
 
   it("counts unknown answers as both good and bad", () => {
-    const rows = [
-      ...answers(0, 100),
-      ...answers(100, 1_000, "b"),
-      ...answers(1_000, 4_000, "u"),
-      ...answers(4_000, endMs),
-    ];
+    const rows = timeline(0, "g", 100, "b", 1_000, "u", 4_000, "g", endMs);
     const slo = judged({ recoversWithin: "3s" }, rows);
     assert.equal(slo.verdict, "inconclusive");
     assert.equal(judged({ recoversWithin: "5s" }, rows).verdict, "held");
@@ -455,13 +425,7 @@ describe("an SLO on recovery", () => {
         }),
       );
       journal.fault(0, "each/peer-1").fault(5_000, "each/peer-2").fault(12_000, "each/peer-3");
-      journal.observe("writes", [
-        ...answers(-5_800, 5),
-        ...answers(5, 1_005, "b"),
-        ...answers(1_005, 5_005),
-        ...answers(5_005, 8_005, "b"),
-        ...answers(8_005, endMs),
-      ]);
+      journal.observe("writes", timeline(-5_800, "g", 5, "b", 1_005, "g", 5_005, "b", 8_005, "g", endMs));
       return judge(journal.end(13_000, endMs).entries).slos[0]!;
     };
     says(rolling("4s"), {
@@ -530,16 +494,9 @@ describe("an SLO on latency", () => {
   });
 
   it("may be anything for unknown answers, and lower where the harness stalled", () => {
-    says(
-      judged({ latency: { max: "100ms" } }, [
-        ...answers(0, 1_000),
-        ...answers(1_000, 1_100, "u"),
-        ...answers(1_100, endMs),
-      ]),
-      {
-        verdict: "inconclusive",
-      },
-    );
+    says(judged({ latency: { max: "100ms" } }, timeline(0, "g", 1_000, "u", 1_100, "g", endMs)), {
+      verdict: "inconclusive",
+    });
     const unread: RawObservation[] = [...answers(0, 1_000), [1_000, 1_400, "g"], ...answers(1_400, endMs)];
     says(
       judged({ latency: { max: "100ms" } }, unread, (journal) => journal.blind(1_001, 1_399)),

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { ExpectedError, type Target } from "../../../runner/core/index.ts";
 import type { Entry, Outcome } from "../../../runner/journal/entries.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, faultAtMs, instance, JournalBuilder } from "../journal-builder.ts";
+import { answers, drill, faultAtMs, instance, JournalBuilder, timeline } from "../journal-builder.ts";
 
 const endMs = 10_000;
-const outage = [...answers(-5_800, 100), ...answers(100, 1_340, "b"), ...answers(1_340, endMs)];
+const outage = timeline(-5_800, "g", 100, "b", 1_340, "g", endMs);
 
 function started(changes: Record<string, unknown> = {}, undo: Record<string, unknown> | null = null): JournalBuilder {
   return new JournalBuilder(drill(changes)).fault(0, "zone", [instance(1)], undo).observe("writes", outage);
@@ -130,12 +130,9 @@ describe("the verdict on a run", () => {
   it("is aborted when a fault failed halfway, and needs a human if that couldn't be undone", () => {
     const brokenOff = (verified: boolean) => {
       const journal = new JournalBuilder();
-      journal.add(0, "fault.intent", {
-        fault: "cut",
+      journal.intent(0, "cut", {
         kind: "zone-partition",
         says: "cut",
-        sum: "",
-        targets: [],
         undo: { acl: "acl-1" },
       });
       journal
@@ -194,23 +191,13 @@ describe("the verdict on a run", () => {
     assert.equal(told.faults[0]?.open, true);
     assert.match(told.verdict.headline, /^Not undone, a human is needed: fault zone: subnet-1 still has acl-2\.$/);
 
-    const later = judge(
-      failed.add(endMs + 60_000, "fault.undone", {
-        fault: "zone",
-        verified: true,
-        said: "acl-1 is back (by firedrill recover)",
-      }).entries,
-    );
+    const later = judge(failed.undone(endMs + 60_000, "zone", "acl-1 is back (by firedrill recover)").entries);
     assert.match(
       later.verdict.headline,
       /^Inconclusive: Everything has been restored since, but not by the run itself \(.*fault zone: subnet-1 still has acl-2\)\.$/,
     );
 
-    const undone = started({}, { acl: "acl-1" }).add(5_000, "fault.undone", {
-      fault: "zone",
-      verified: true,
-      said: "acl-1 is back",
-    });
+    const undone = started({}, { acl: "acl-1" }).undone(5_000, "zone", "acl-1 is back");
     const good = judge(undone.end(1_000, endMs).entries);
     assert.deepEqual(good.faults[0]?.undone, { atMs: 5_000, verified: true, said: "acl-1 is back" });
     assert.deepEqual([good.faults[0].open, good.verdict.exitCode], [false, 0]);
@@ -239,7 +226,7 @@ describe("a truncated journal", () => {
       .add(3_000, "note", { text: "throttled" })
       .blind(4_000, 4_200)
       .milestone({ facet: "leader", subject: "cluster", state: "peer-1", notYet: null, seen: -5_000, source: "etcd" })
-      .add(5_000, "fault.undone", { fault: "zone", verified: true, said: "acl-1 is back" })
+      .undone(5_000, "zone", "acl-1 is back")
       .end(1_000, endMs);
     for (let length = 1; length < entries.length; length++) {
       assert.notEqual(judge(entries.slice(0, length)).verdict.value, "held", `the first ${length} entries`);

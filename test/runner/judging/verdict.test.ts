@@ -3,7 +3,7 @@ import type { Counterpart } from "../../../runner/core/shapes.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
+import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
 
 const endMs = 10_000;
 
@@ -158,23 +158,20 @@ describe("a drill with a response", () => {
       .add(-5_950, "plan", { plan: { faults: [], zones: {}, blastRadius: {} } as never, counterparts })
       .observe("writes", [...answers(-5_800, 0), ...rows])
       .fault(0, "zone", [instance(3)])
-      .add(1_000, "fault.intent", {
-        fault: "shift",
+      .intent(1_000, "shift", {
         kind: "zonal-shift",
         says: "move traffic away",
-        sum: "",
-        targets: [],
         undo: {},
         respondsTo: "zone",
       })
       .add(1_100, "fault.injected", { fault: "shift" })
-      .add(5_000, "fault.undone", { fault: "shift", verified: true, said: "it is back" });
+      .undone(5_000, "shift", "it is back");
     return judge(journal.end(6_000, 8_000).entries).verdict;
   };
   const good = answers(0, 8_000);
 
   it("is held when the response fixed what was bad", () => {
-    assert.equal(verdict([...answers(0, 1_500, "b"), ...answers(1_500, 8_000)]).value, "held");
+    assert.equal(verdict(timeline(0, "b", 1_500, "g", 8_000)).value, "held");
   });
 
   it("is not held when nothing was bad, as the response is then untested", () => {

@@ -7,7 +7,8 @@ import type { FaultHistory } from "../../../runner/judging/run-history.ts";
 import { servedSteps } from "../../../runner/judging/waterfall/kubernetes.ts";
 import type { WaterfallInput } from "../../../runner/judging/waterfall/steps.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
+import { drill, faultAtMs, JournalBuilder, timeline } from "../journal-builder.ts";
+import { sampleTarget } from "../sample-platform.ts";
 
 type Seen = [
   facet: Milestone["facet"],
@@ -21,17 +22,7 @@ type Seen = [
 const web = { namespace: "shop", workload: "deployment/web" };
 
 function pod(name: string, more: Partial<Target> = {}): Target {
-  return {
-    kind: "pod",
-    name,
-    id: `uid-${name}`,
-    zone: "a",
-    roles: [],
-    group: undefined,
-    etcdMember: undefined,
-    ...web,
-    ...more,
-  };
+  return sampleTarget("pod", name, { id: `uid-${name}`, zone: "a", ...web, ...more });
 }
 
 /** A pod that starts at `fromMs`, and is ready `readyMs` later. */
@@ -53,23 +44,22 @@ const goes = (name: string, goneMs: number): Seen[] => [
   ["pod", name, "gone", goneMs - 20, goneMs, { uid: `uid-${name}`, ...web, node: "node-1" }],
 ];
 
+function record(journal: JournalBuilder, milestones: readonly Seen[]): void {
+  for (const [facet, subject, state, notYet, seen, detail] of milestones) {
+    const source = facet === "instance" ? "ec2" : "kubernetes";
+    journal.milestone({ facet, subject, state, ...(detail && { detail }), notYet, seen, source });
+  }
+}
+
+const killed = (...targets: Target[]) => [{ atMs: 0, targets }];
+
 function recoveries(
   milestones: readonly Seen[],
   faults: readonly { atMs: number; targets: readonly Target[] }[],
 ): readonly Recovery[] {
   const journal = new JournalBuilder();
   faults.forEach(({ atMs, targets }, index) => journal.fault(atMs, `kill-${index}`, targets));
-  for (const [facet, subject, state, notYet, seen, detail] of milestones) {
-    journal.milestone({
-      facet,
-      subject,
-      state,
-      ...(detail ? { detail } : {}),
-      notYet,
-      seen,
-      source: facet === "instance" ? "ec2" : "kubernetes",
-    });
-  }
+  record(journal, milestones);
   return judge(journal.end(5_000, 20_000).entries).waterfall;
 }
 
@@ -85,24 +75,16 @@ describe("the waterfall of a pod", () => {
       [pod("web-2"), 2_000],
     ] as const;
     const journal = new JournalBuilder();
-    journal.add(0, "fault.intent", {
-      fault: "kill",
+    journal.intent(0, "kill", {
       kind: "pod-kill",
       says: "delete both",
-      sum: "",
       targets: struck.map(([target]) => target),
-      undo: null,
     });
     journal.add(2_010, "fault.injected", {
       fault: "kill",
       hits: Object.fromEntries(struck.map(([{ id }, atMs]) => [id, [atMs + faultAtMs, atMs + faultAtMs + 8]])),
     });
-    for (const [facet, subject, state, notYet, seen, detail] of [
-      ...comesUp("web-8", 28, 400),
-      ...comesUp("web-9", 2_028, 400),
-    ]) {
-      journal.milestone({ facet, subject, state, ...(detail ? { detail } : {}), notYet, seen, source: "kubernetes" });
-    }
+    record(journal, [...comesUp("web-8", 28, 400), ...comesUp("web-9", 2_028, 400)]);
     const { waterfall } = judge(journal.end(5_000, 20_000).entries);
     assert.deepEqual(
       waterfall.map(({ target, steps, whole }) => [target, steps[0]!.at, whole]),
@@ -114,10 +96,7 @@ describe("the waterfall of a pod", () => {
   });
 
   it("goes step by step from the kill to an address in its Service", () => {
-    const [found] = recoveries(
-      [...goes("web-1", 1_183), ...comesUp("web-9", 28, 400)],
-      [{ atMs: 0, targets: [pod("web-1")] }],
-    );
+    const [found] = recoveries([...goes("web-1", 1_183), ...comesUp("web-9", 28, 400)], killed(pod("web-1")));
     assert.deepEqual(named(found!), [
       ["fault", 0, 8],
       ["replacement created", 18, 28],
@@ -142,11 +121,8 @@ describe("the waterfall of a pod", () => {
         recovery: { timeout: "1m", stableFor: "2s" },
       }),
     );
-    journal
-      .fault(0, "kill", [pod("web-1")])
-      .observe("web", [...answers(-5_800, 0), ...answers(0, 2_400, "b"), ...answers(2_400, 20_000)]);
-    for (const [facet, subject, state, notYet, seen, detail] of [...goes("web-1", 20), ...comesUp("web-9", 28, 2_550)])
-      journal.milestone({ facet, subject, state, ...(detail ? { detail } : {}), notYet, seen, source: "kubernetes" });
+    journal.fault(0, "kill", [pod("web-1")]).observe("web", timeline(-5_800, "g", 0, "b", 2_400, "g", 20_000));
+    record(journal, [...goes("web-1", 20), ...comesUp("web-9", 28, 2_550)]);
     const [found] = judge(journal.end(5_000, 20_000).entries).waterfall;
     const names = found!.steps.map(({ step }) => step);
     assert.equal(names.indexOf("started") - names.indexOf("SLO met"), 1, names.join(", "));
@@ -156,16 +132,13 @@ describe("the waterfall of a pod", () => {
 
   it("ends at ready if no Service routed to it", () => {
     const quiet = [...goes("web-1", 100), ...comesUp("web-9", 28, 400)].filter(([facet]) => facet === "pod");
-    const [found] = recoveries(quiet, [{ atMs: 0, targets: [pod("web-1")] }]);
+    const [found] = recoveries(quiet, killed(pod("web-1")));
     assert.ok(!found!.steps.some(({ step }) => step === "address of its Service"));
     assert.deepEqual(found!.whole, { min: 410, max: 428 });
   });
 
   it("doesn't mistake an existing pod for the replacement", () => {
-    const [found] = recoveries(
-      [...goes("web-1", 100), ...comesUp("web-2", -900, 300)],
-      [{ atMs: 0, targets: [pod("web-1")] }],
-    );
+    const [found] = recoveries([...goes("web-1", 100), ...comesUp("web-2", -900, 300)], killed(pod("web-1")));
     assert.equal(replacement(found!), "not seen before the run ended");
     assert.equal(found!.whole, null);
   });
@@ -175,7 +148,7 @@ describe("the waterfall of a pod", () => {
       ...comesUp("db-9", 30, 300, { workload: "deployment/db" }),
       ...comesUp("web-8", 40, 300, { namespace: "other" }),
     ];
-    const [found] = recoveries([...goes("web-1", 100), ...others], [{ atMs: 0, targets: [pod("web-1")] }]);
+    const [found] = recoveries([...goes("web-1", 100), ...others], killed(pod("web-1")));
     assert.equal(found!.whole, null);
   });
 
@@ -227,10 +200,7 @@ describe("the waterfall of a pod", () => {
       ["pod", "web-8", "created", 20, 30, { uid: "uid-web-8", ...web }],
       ["pod", "web-8", "gone", 50, 60, { uid: "uid-web-8", ...web }],
     ];
-    const [found] = recoveries(
-      [...goes("web-1", 100), ...failed, ...comesUp("web-9", 70, 300)],
-      [{ atMs: 0, targets: [pod("web-1")] }],
-    );
+    const [found] = recoveries([...goes("web-1", 100), ...failed, ...comesUp("web-9", 70, 300)], killed(pod("web-1")));
     assert.equal(replacement(found!), "web-9");
   });
 
@@ -240,26 +210,26 @@ describe("the waterfall of a pod", () => {
       ...comesUp("agent-8", 30, 300, { ...daemon, node: "node-2" }),
       ...comesUp("agent-9", 40, 300, { ...daemon, node: "node-1" }),
     ];
-    const [first] = recoveries(daemons, [{ atMs: 0, targets: [pod("agent-1", { ...daemon, node: "node-1" })] }]);
+    const [first] = recoveries(daemons, killed(pod("agent-1", { ...daemon, node: "node-1" })));
     assert.equal(replacement(first!), "agent-9");
     const stateful = { workload: "statefulset/db" };
     const sets = [
       ...comesUp("db-1", 30, 300, { ...stateful, uid: "new-1" }),
       ...comesUp("db-0", 40, 300, { ...stateful, uid: "new-0" }),
     ];
-    const [second] = recoveries(sets, [{ atMs: 0, targets: [pod("db-0", stateful)] }]);
+    const [second] = recoveries(sets, killed(pod("db-0", stateful)));
     assert.equal(replacement(second!), "db-0");
   });
 
   it("expects nothing for a pod without a controller", () => {
     const { workload: _none, ...alone } = pod("alone");
-    const [found] = recoveries(goes("alone", 100), [{ atMs: 0, targets: [alone] }]);
+    const [found] = recoveries(goes("alone", 100), killed(alone));
     assert.deepEqual(
       named(found!).map(([step]) => step),
       ["fault", "gone"],
     );
     assert.equal(recoveryTime(found!), "gone for good after 86 ms ± 14 ms: no workload replaces it");
-    const [stays] = recoveries([], [{ atMs: 0, targets: [alone] }]);
+    const [stays] = recoveries([], killed(alone));
     assert.equal(recoveryTime(stays!), null);
     assert.equal(unseenWay(stays!), "not seen to disappear, and it has no replacement: no workload replaces it");
   });
@@ -270,18 +240,18 @@ describe("the waterfall of a pod", () => {
       ["pod", "web-1", "not ready", 2_990, 3_000, { uid: "uid-web-1", ...web }],
       ["pod", "web-1", "ready", 9_990, 10_000, { uid: "uid-web-1", ...web }],
     ];
-    const [found] = recoveries(stopped, [{ atMs: 0, targets: [pod("web-1", { survives: true })] }]);
+    const [found] = recoveries(stopped, killed(pod("web-1", { survives: true })));
     assert.deepEqual(named(found!), [
       ["fault", 0, 8],
       ["not ready", 2_990, 3_000],
       ["ready", 9_990, 10_000],
     ]);
-    const [untouched] = recoveries(stopped.slice(0, 1), [{ atMs: 0, targets: [pod("web-1", { survives: true })] }]);
+    const [untouched] = recoveries(stopped.slice(0, 1), killed(pod("web-1", { survives: true })));
     assert.deepEqual(untouched!.whole, { min: 0, max: 0 });
   });
 
   it("has none for a workload, which isn't lost", () => {
-    assert.deepEqual(recoveries([], [{ atMs: 0, targets: [pod("web", { kind: "workload" })] }]), []);
+    assert.deepEqual(recoveries([], killed(pod("web", { kind: "workload" }))), []);
   });
 });
 
@@ -297,16 +267,7 @@ describe("the lanes of pods and nodes", () => {
       ["node", "node-1", "ready", null, 1, { uid: "u-1", zone: "eu-west-1a" }],
       ["node", "node-1", "not ready", 3_990, 4_000, { uid: "u-1", zone: "eu-west-1a" }],
     ];
-    for (const [facet, subject, state, notYet, at, detail] of seen)
-      journal.milestone({
-        facet,
-        subject,
-        state,
-        ...(detail ? { detail } : {}),
-        notYet,
-        seen: at,
-        source: "kubernetes",
-      });
+    record(journal, seen);
     const { lives } = judge(journal.end(1_000, 10_000).entries);
     assert.deepEqual(
       lives.map(({ kind, name, zone, segments }) => [
@@ -326,16 +287,14 @@ describe("the lanes of pods and nodes", () => {
 });
 
 describe("the waterfall of a node", () => {
-  const worker = (index: number): Target => ({
-    kind: "instance",
-    name: "worker",
-    id: `i-${index}`,
-    zone: "a",
-    roles: ["worker"],
-    group: "worker.k8s",
-    etcdMember: undefined,
-    node: `node-${index}`,
-  });
+  const worker = (index: number): Target =>
+    sampleTarget("instance", "worker", {
+      id: `i-${index}`,
+      zone: "a",
+      roles: ["worker"],
+      group: "worker.k8s",
+      node: `node-${index}`,
+    });
   const before: Seen[] = [1, 2, 3].map((index) => [
     "instance",
     "worker",
@@ -356,7 +315,7 @@ describe("the waterfall of a node", () => {
   ];
 
   it("goes from the loss of its machine to another node that is ready", () => {
-    const [found] = recoveries([...before, ...lost(1, 600), ...comes(7, 5_000)], [{ atMs: 0, targets: [worker(1)] }]);
+    const [found] = recoveries([...before, ...lost(1, 600), ...comes(7, 5_000)], killed(worker(1)));
     assert.deepEqual(named(found!), [
       ["fault", 0, 8],
       ["instance gone", 100, 600],
@@ -370,7 +329,7 @@ describe("the waterfall of a node", () => {
 
   it("gives each of several machines of one name its own replacement", () => {
     const milestones = [...before, ...lost(1, 600), ...lost(2, 600), ...comes(7, 5_000), ...comes(8, 7_000)];
-    const found = recoveries(milestones, [{ atMs: 0, targets: [worker(1), worker(2)] }]);
+    const found = recoveries(milestones, killed(worker(1), worker(2)));
     assert.deepEqual(
       found.map(({ whole }) => whole?.max),
       [6_000, 8_000],
@@ -393,9 +352,10 @@ describe("the waterfall of a node", () => {
       ...daemonComes("agent-8", 7_100, "node-8"),
       ...daemonComes("agent-9", 7_200, "node-7"),
     ];
-    const found = recoveries(milestones, [
-      { atMs: 0, targets: [worker(1), worker(2), daemon("agent-1", "node-1"), daemon("agent-2", "node-2")] },
-    ]);
+    const found = recoveries(
+      milestones,
+      killed(worker(1), worker(2), daemon("agent-1", "node-1"), daemon("agent-2", "node-2")),
+    );
     assert.deepEqual(
       found.slice(2).map((one) => [one.target, replacement(one)]),
       [
@@ -408,7 +368,7 @@ describe("the waterfall of a node", () => {
 
   it("leaves its daemon pod as not seen to come back if nothing replaced it", () => {
     const milestones = [...before, ...lost(1, 600), ...daemonComes("agent-7", 2_000, "node-3")];
-    const [, found] = recoveries(milestones, [{ atMs: 0, targets: [worker(1), daemon("agent-1", "node-1")] }]);
+    const [, found] = recoveries(milestones, killed(worker(1), daemon("agent-1", "node-1")));
     assert.deepEqual([recoveryTime(found!), unseenWay(found!)], [null, "not seen to come back"]);
   });
 
@@ -421,9 +381,7 @@ describe("the waterfall of a node", () => {
       ...goes("web-1", 4_000),
       ...comesUp("web-9", 4_050, 300),
     ];
-    const found = recoveries(milestones, [
-      { atMs: 0, targets: [alone, daemon("agent-1", "node-1"), pod("web-1", { node: "node-1" })] },
-    ]);
+    const found = recoveries(milestones, killed(alone, daemon("agent-1", "node-1"), pod("web-1", { node: "node-1" })));
     assert.deepEqual(found.map(recoveryTime), [
       "gone for good after 3.6 s ± 0.01 s: its machine is in no Auto Scaling Group",
       "gone for good after 3.99 s ± 0.02 s: its node went with a machine that is in no Auto Scaling Group",
@@ -442,16 +400,7 @@ describe("the waterfall of a node", () => {
 });
 
 describe("the first request through a daemon that was killed", () => {
-  const daemon = {
-    kind: "pod",
-    name: "linkerd-1",
-    id: "u",
-    zone: "a",
-    roles: [],
-    workload: "daemonset/linkerd",
-    namespace: "mesh",
-    node: "ip-1.example.com",
-  } as unknown as Target;
+  const daemon = pod("linkerd-1", { workload: "daemonset/linkerd", namespace: "mesh", node: "ip-1.example.com" });
   const fault = {
     id: "kill",
     intentMs: 0,

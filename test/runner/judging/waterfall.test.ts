@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { recoveryTime } from "../../../reports/words/recoveries.ts";
 import { targetOf } from "../../../runner/kinds/select.ts";
-import { samplePlatform } from "../sample-platform.ts";
+import { samplePlatform, sampleTarget } from "../sample-platform.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
 import type { Recovery } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, faultAtMs, instance, JournalBuilder } from "../journal-builder.ts";
+import { answers, drill, faultAtMs, instance, JournalBuilder, timeline } from "../journal-builder.ts";
 
 type Seen = [
   facet: Milestone["facet"],
@@ -63,7 +63,7 @@ function recovery(
   { groupsBadMs = 0, scenario = drill() } = {},
 ): Recovery {
   const journal = new JournalBuilder(scenario).fault(0, "zone", [target]);
-  journal.observe("writes", [...answers(-5_800, 5), ...answers(5, 1_245, "b"), ...answers(1_245, 10_000)]);
+  journal.observe("writes", timeline(-5_800, "g", 5, "b", 1_245, "g", 10_000));
   const slow = { everyMs: 500, latencyMs: 20 };
   journal.observe("groups", [
     ...answers(-5_800, 0, "g", slow),
@@ -112,13 +112,10 @@ describe("the recovery waterfall", () => {
       [instance(1), 0],
       [instance(2), 2_000],
     ] as const;
-    journal.add(0, "fault.intent", {
-      fault: "zone",
+    journal.intent(0, "zone", {
       kind: "instance-terminate",
       says: "terminate both",
-      sum: "",
       targets: struck.map(([target]) => target),
-      undo: null,
     });
     journal.add(2_010, "fault.injected", {
       fault: "zone",
@@ -278,15 +275,9 @@ describe("the recovery waterfall", () => {
 
   it("gives each machine of a group its own replacement, and none from a similarly named group", () => {
     const group = "master.k8s";
-    const masters = [1, 2].map((index): Target => ({
-      kind: "instance",
-      name: "master",
-      id: `i-${index}`,
-      zone: "a",
-      roles: ["master"],
-      group,
-      etcdMember: undefined,
-    }));
+    const masters = [1, 2].map((index) =>
+      sampleTarget("instance", "master", { id: `i-${index}`, zone: "a", roles: ["master"], group }),
+    );
     const journal = new JournalBuilder(drill()).fault(0, "zone", masters);
     const comes = (id: string, fromMs: number, of: string): void => {
       for (const [state, seen] of [
@@ -332,15 +323,8 @@ describe("the recovery waterfall", () => {
   });
 
   it("follows machines by group if they are named after their ids, and by name if replacements keep it", () => {
-    const lostOf = (name: string, id: string): Target => ({
-      kind: "instance",
-      name,
-      id,
-      zone: "a",
-      roles: [],
-      group: "workers",
-      etcdMember: undefined,
-    });
+    const lostOf = (name: string, id: string): Target =>
+      sampleTarget("instance", name, { id, zone: "a", group: "workers" });
     const cameFor = (lost: readonly [string, string][], came: readonly [string, string][]) => {
       const journal = new JournalBuilder(drill()).fault(
         0,
@@ -499,7 +483,7 @@ describe("the recovery waterfall", () => {
         fault: "it",
         during: "undo",
       });
-      journal.add(4_100, "fault.undone", { fault: "it", verified: true, said: "it has its groups back" });
+      journal.undone(4_100, "it", "it has its groups back");
       return judge(journal.end(10, 20_000).entries).waterfall[0]!;
     };
     const own = (found: Recovery) =>
@@ -612,13 +596,7 @@ describe("the recovery waterfall", () => {
     const journal = new JournalBuilder(scenario)
       .fault(0, "each/peer-1", [instance(1)])
       .fault(4_000, "each/peer-2", [instance(2)]);
-    journal.observe("writes", [
-      ...answers(-5_800, 5),
-      ...answers(5, 1_005, "b"),
-      ...answers(1_005, 4_005),
-      ...answers(4_005, 6_005, "b"),
-      ...answers(6_005, 10_000),
-    ]);
+    journal.observe("writes", timeline(-5_800, "g", 5, "b", 1_005, "g", 4_005, "b", 6_005, "g", 10_000));
     const [first, second] = judge(journal.end(8_000, 10_000).entries).waterfall;
     assert.deepEqual(
       [first, second].map((one) => Math.round(step(one!, "SLO met")!.at!.max)),

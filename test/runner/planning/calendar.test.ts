@@ -171,7 +171,7 @@ describe("the hours in which drills may run", () => {
     ["{ timeZone: UTC, blackouts: [{ from: 2026-12-24, to: 2026-12-24 }] }", /blackouts\[0\]\.why is missing/],
   ];
   for (const [lines, says] of wrong) {
-    it(`cannot be told as ${lines}`, async () => {
+    it(`rejects ${lines}`, async () => {
       const text = lines.startsWith("{") ? lines.replace("{", "{ name: x,") : `name: x\n${lines}`;
       await assert.rejects(parseEnvironment(text, "x.yaml", { variables: {}, mask: createMask() }), { message: says });
     });

@@ -73,7 +73,7 @@ describe("the guard, when firedrill runs in a pod", () => {
     ],
   ];
   for (const [what, fault, says, more] of rows) {
-    it(`${says ? "refuses" : "lets through"} ${what}`, () => {
+    it(`${says ? "refuses" : "allows"} ${what}`, () => {
       const environment = sampleEnvironment({ kubernetes: inCluster });
       const refusals = refusalsFor(guardInput(platform, [fault], { environment, ownPlace: here, ...more })).join("\n");
       if (says) assert.match(refusals, says);

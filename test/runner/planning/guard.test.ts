@@ -50,7 +50,7 @@ describe("guard", () => {
     ["what somebody else has approved", kill([1], { ...needsApproval, approval, span: anHourLater })],
     ["what is protected when its name was typed", kill([1], { rules: { protected: true }, allowProtected: "staging" })],
   ];
-  for (const [what, input] of accepted) it(`lets through ${what}`, () => assert.deepEqual(refusalsFor(input), []));
+  for (const [what, input] of accepted) it(`allows ${what}`, () => assert.deepEqual(refusalsFor(input), []));
 
   it("exempts a drill without faults only if its probes just read, and names the probe that does more", () => {
     const looking = kill([], { scenario: sampleScenario({ faults: [] }), faults: [], span: anHourLater });

@@ -33,7 +33,7 @@ describe("rights that amount to root, or to a role", () => {
     ["fis-experiment", {}, /all permissions of the role that the template names$/],
   ];
   for (const [kind, change, says] of told) {
-    it(`are told for ${kind} with ${JSON.stringify(change)}`, () => {
+    it(`are flagged for ${kind} with ${JSON.stringify(change)}`, () => {
       const environment = sampleEnvironment({ kubernetes, ...change });
       const rights = rightsOf([drillOf({ kind })], kinds, { environment });
       assert.match(powersOf(rights, environment).join("\n"), says);

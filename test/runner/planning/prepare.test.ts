@@ -413,7 +413,7 @@ describe("a probe that can't work as configured", () => {
     [{ kind: "prometheus", query: "up", is: "== 1" }, { query: "up(" }, /parse error in up\(/],
   ];
   for (const [probe, mistyped, why] of misfits) {
-    it(`is refused for what the drill says wrongly of ${String(probe["kind"])}`, async () => {
+    it(`is refused for a typo in ${String(probe["kind"])}`, async () => {
       const prometheus = { prometheus: { url: "http://prometheus.test" } };
       assert.deepEqual(await preparing(probe, prometheus), []);
       await assert.rejects(preparing({ ...probe, ...mistyped }, prometheus), { exitCode: 2, message: why });

@@ -154,7 +154,7 @@ describe("the printed IAM policy", () => {
 
   // The lab has no AWS FIS.
   for (const [kind, fault] of ofAws.filter(([, { permissions }]) => !permissions.iam.includes("fis:StartExperiment"))) {
-    it(`is enough to break and to put back: ${kind}`, async () => {
+    it(`is enough to inject and undo: ${kind}`, async () => {
       const undo = await injectOn(world, fault, { select: spec(kind).select });
       if (fault.undo) await undo();
       const calls = lab.aws.calls().filter(({ principal }) => principal?.endsWith("/drills"));

@@ -204,7 +204,7 @@ describe("an environment's target policy", () => {
     ],
   ];
   for (const [what, fault, rules, says] of refused) {
-    it(`holds back ${what}`, () => {
+    it(`refuses ${what}`, () => {
       aws.groups.get("peer-3")!.tags = { team: "payments" };
       aws.kubernetes.objects.get("namespaces /shop").metadata.labels = { kept: "yes" };
       const told = refusals(fault, rules);
@@ -237,7 +237,7 @@ describe("an environment's target policy", () => {
     ],
   ];
   for (const [what, fault, rules, commands] of missing) {
-    it(`tells the command that lets drills hit ${what}`, () => {
+    it(`gives the command that opts in ${what}`, () => {
       const alone = refusals(fault, rules, (seen) => ({
         ...seen,
         instances: seen.instances.map((one) => ({ ...one, roles: [] })),
@@ -340,7 +340,7 @@ describe("an environment's target policy", () => {
     ],
   ];
   for (const [what, fault, see, says] of blind) {
-    it(`holds back ${what}`, () => assert.match(refusals(fault, everything, see).join("\n"), says));
+    it(`refuses ${what}`, () => assert.match(refusals(fault, everything, see).join("\n"), says));
   }
 
   it("reads Kubernetes only if pods matter", () => {
@@ -365,7 +365,7 @@ describe("an environment's target policy", () => {
     ["optIn: { labels: { a: b } }", /kubernetes is missing/],
   ];
   for (const [text, says] of wrong) {
-    it(`cannot be told as ${text}`, async () => {
+    it(`rejects ${text}`, async () => {
       await assert.rejects(parseEnvironment(`name: x\n${text}\n`, "x.yaml", { variables: {}, mask: createMask() }), {
         message: says,
       });

@@ -17,11 +17,11 @@ function demand(host: string, perSecond = 10): TrafficDemand {
 
 describe("the requests that an environment allows", () => {
   for (const host of ["payments:80", "payments:8080", "api.example.com:443", "10.200.1.20:4140"]) {
-    it(`lets ${host} be asked`, () => assert.deepEqual(trafficRefusals([demand(host)], environment, 60_000), []));
+    it(`allow ${host}`, () => assert.deepEqual(trafficRefusals([demand(host)], environment, 60_000), []));
   }
 
   for (const host of ["cards:80", "payments.example.org:80", "example.com:80", "10.200.1.20:22", "payments.evil:80"]) {
-    it(`refuses ${host}, and says what to do`, () => {
+    it(`exclude ${host}, with a remedy`, () => {
       const [refusal] = trafficRefusals([demand(host)], environment, 60_000);
       assert.equal(
         refusal,
@@ -145,7 +145,7 @@ describe("a drill that sends requests", () => {
       /load\.shop\.shadow\.normalise\[0\] is "\("; give a JavaScript regular expression/,
     ],
   ] as const) {
-    it(`is told what is wrong with shadow: ${shadow}`, () => {
+    it(`explains what is wrong with shadow: ${shadow}`, () => {
       assert.throws(() => load(pay, shadowed(shadow)), { message: says });
     });
   }
@@ -159,7 +159,7 @@ describe("a drill that sends requests", () => {
     ['{ kind: http, url: http://x/, expect: { bodyMatches: "(" } }', /give a JavaScript regular expression/],
     ["{ kind: http, url: http://x/, proxy: nowhere }", /give a host and a port/],
   ] as const) {
-    it(`is told what is wrong with ${probe}`, () => {
+    it(`explains what is wrong with ${probe}`, () => {
       assert.throws(() => load(probe), { message: says });
     });
   }

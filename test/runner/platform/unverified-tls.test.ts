@@ -88,7 +88,7 @@ describe("unverified TLS", () => {
     ],
   ];
   for (const [what, environment, says, variables] of found) {
-    it(`is told, and refused where the environment is protected: ${what}`, async () => {
+    it(`is reported, and refused in a protected environment: ${what}`, async () => {
       const told = await look(environment, variables);
       assert.equal(told.length, 1, told.join("\n"));
       assert.match(told[0]!, says);

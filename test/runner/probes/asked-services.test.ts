@@ -64,7 +64,7 @@ it("a checked pod that stops answering is recorded once", async () => {
 });
 
 for (const [name, [probe, spec]] of Object.entries(ofPods)) {
-  describe(`${name}, where pods are asked`, () => {
+  describe(`${name}, with pods checked directly`, () => {
     it("is bad once a pod stops answering, whatever Kubernetes reports, and says since when", async () => {
       const listening: Listening = { silent: new Set() };
       const on = await openOnCluster(probe, spec, { listening });

@@ -49,7 +49,7 @@ describe("the script that tries connections", () => {
   after(() => servers.forEach((server) => server.close()));
 
   for (const tools of [["bash", "timeout"], ["nc"], ["curl"]]) {
-    it(`tells what is open from what is refused by ${tools[0]}, over IPv4 and IPv6, where the machine has it, and never guesses`, async () => {
+    it(`distinguishes open from refused with ${tools[0]}, if installed, over IPv4 and IPv6`, async () => {
       const folder = folderWith(tools);
 
       const stdout = await knockWith(folder);

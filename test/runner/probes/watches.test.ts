@@ -18,7 +18,7 @@ describe("a probe that watches Kubernetes", () => {
     "nodes-ready": [nodesReady, {}],
   };
   for (const [name, [probe, spec]] of Object.entries(probes)) {
-    it(`takes the silence of the API for unknown, and not for an outage: ${name}`, async () => {
+    it(`counts a silent API as unknown, not as an outage: ${name}`, async () => {
       const { open, close } = await openOnCluster(probe, spec);
       assert.deepEqual(
         open.streams.map(({ indirect }) => indirect),

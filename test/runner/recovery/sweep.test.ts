@@ -194,7 +194,7 @@ describe("a sweep", () => {
     "a version that leaves something else": (tags) =>
       (tags["firedrill:undo"] = tags["firedrill:undo"]!.replace('"device"', '"slot"')),
   })) {
-    it(`puts back the rest when the marks of one thing are those of ${what}`, async () => {
+    it(`restores the rest when one resource's tags come from ${what}`, async () => {
       await left("run-1", "volume-detach", selecting("peer-2", "peer-5"));
       edit(aws.volumes.get("vol-2")!.tags as Record<string, string>);
       const { undone, forHuman } = await swept();

@@ -149,7 +149,7 @@ describe("an answer", () => {
     ["going", undefined],
   ];
   for (const [text, go, why = ""] of sayings) {
-    it(`${JSON.stringify(text)} is ${go === undefined ? "none" : go ? "a go" : "a no-go"}`, () => {
+    it(`${JSON.stringify(text)} is ${go === undefined ? "not an answer" : go ? "a go" : "a no-go"}`, () => {
       assert.deepEqual(readSaying(text), go === undefined ? undefined : { go, why });
     });
   }

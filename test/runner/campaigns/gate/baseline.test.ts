@@ -97,7 +97,7 @@ describe("a baseline", () => {
     ["another version", '{"schemaVersion":2,"drills":{}}', /schemaVersion/],
     ["a drill without runs", '{"schemaVersion":1,"drills":{"a":{}}}', /drills\.a/],
   ] as const) {
-    it(`is refused in words when it is ${what}`, () => assert.throws(() => parseBaseline(text, "b.json"), says));
+    it(`is rejected with a message when it is ${what}`, () => assert.throws(() => parseBaseline(text, "b.json"), says));
   }
 
   it("takes the time of every timed SLO from a real journal", () => {
@@ -220,7 +220,7 @@ describe("comparing a gate with its baseline", () => {
     ["a drill that was refused", baselineOf(4_000), [endedRun(zone, 3)], /no run that measured anything/],
   ];
   for (const [what, before, runs, why] of missing) {
-    it(`tells that ${what} is not compared, and a gate that compares nothing does not pass`, () => {
+    it(`says that ${what} isn't compared, and fails a gate that compares nothing`, () => {
       const comparison = compareWith(before, "b.json", [zone], runs);
       assert.deepEqual(comparison.times, []);
       assert.match(notComparedInWords(comparison.missing[0]!.because), why);

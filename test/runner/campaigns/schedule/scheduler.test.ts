@@ -196,7 +196,7 @@ describe("a schedule", () => {
   describe("whose process is killed", () => {
     // It dies before each line that a slot writes (started, claimed, ended, …), and is restarted.
     for (const diesBefore of [1, 2, 3]) {
-      it(`before line ${diesBefore + 1} of its state, runs no slot twice, and reports what it can't know the end of`, async () => {
+      it(`before line ${diesBefore + 1} of its state, runs no slot twice, and reports an interrupted one`, async () => {
         const one = world("2026-07-01T08:59:00Z");
         one.disk.diesBefore = diesBefore;
         const dead = begin(one);

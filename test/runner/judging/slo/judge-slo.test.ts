@@ -3,7 +3,7 @@ import type { Expectation, Target } from "../../../../runner/core/shapes.ts";
 import type { Entry } from "../../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../../runner/judging/judged-run.ts";
 import { judge } from "../../../judged.ts";
-import { answers, drill, instance, JournalBuilder } from "../../journal-builder.ts";
+import { answers, drill, instance, JournalBuilder, timeline } from "../../journal-builder.ts";
 
 const endMs = 20_000;
 const killed = instance(4);
@@ -20,7 +20,7 @@ function parts(change: Change, recoverMs = 1_000): { fault: JudgedSlo; recovery:
     during,
   }));
   const journal = change(new JournalBuilder(drill({ slos })));
-  journal.observe("writes", [...answers(-5_800, 0), ...answers(0, 10_000, "b"), ...answers(10_000, endMs)]);
+  journal.observe("writes", timeline(-5_800, "g", 0, "b", 10_000, "g", endMs));
   const [fault, recovery] = judge(journal.end(recoverMs, endMs).entries).slos;
   return { fault: fault!, recovery: recovery! };
 }
@@ -36,11 +36,7 @@ const noTimeLeft = "the run ended before the fault was seen to be over";
 
 describe("the fault phase of a run", () => {
   it("ends with the undo, not with the injection", () => {
-    const { fault, recovery } = parts(
-      (journal) =>
-        journal.fault(0, "cut", [], cut).add(10_000, "fault.undone", { fault: "cut", verified: true, said: "" }),
-      10_000,
-    );
+    const { fault, recovery } = parts((journal) => journal.fault(0, "cut", [], cut).undone(10_000, "cut", ""), 10_000);
     assert.deepEqual(fault.part, { fromMs: 0, toMs: 10_000 });
     assert.deepEqual(recovery.part, { fromMs: 10_000, toMs: endMs });
     assert.deepEqual([fault.verdict, recovery.verdict], ["broken", "held"]);
@@ -92,9 +88,7 @@ describe("the fault phase of a run", () => {
   });
 
   it("doesn't extend past the recovery phase if leftovers are undone later", () => {
-    const { fault, recovery } = parts((journal) =>
-      journal.fault(0, "cut", [], cut).add(endMs + 2, "fault.undone", { fault: "cut", verified: true, said: "" }),
-    );
+    const { fault, recovery } = parts((journal) => journal.fault(0, "cut", [], cut).undone(endMs + 2, "cut", ""));
     assert.deepEqual(fault.part, { fromMs: 0, toMs: endMs });
     assert.equal(recovery.verdict, "inconclusive");
   });
@@ -169,7 +163,7 @@ describe("an SLO on a subject of the recovery table", () => {
 
 describe("a run's expected result", () => {
   const endMs = 10_000;
-  const outage = [...answers(-5_800, 100), ...answers(100, 1_340, "b"), ...answers(1_340, endMs)];
+  const outage = timeline(-5_800, "g", 100, "b", 1_340, "g", endMs);
   const slo = "writes are back within 5 s";
 
   /** The SLO of a run in which writes were down for 1.24 s. */

@@ -295,13 +295,10 @@ describe("a recovery from a fault that hits its targets one by one", () => {
         recovery: { timeout: "10m", stableFor: "1s" },
       }),
     );
-    journal.add(0, "fault.intent", {
-      fault: "drain",
+    journal.intent(0, "drain", {
       kind: "node-drain",
       says: "",
-      sum: "",
       targets: pods,
-      undo: null,
     });
     const onRunClock = Object.fromEntries(
       Object.entries(hits).map(([id, [from, to]]) => [id, [from + faultAtMs, to + faultAtMs] as const]),

@@ -6,7 +6,7 @@ import type { Stall } from "../../../../runner/judging/observations.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { sloForms, type SloForm } from "../../../../scenarios/schema.ts";
 import { judge } from "../../../judged.ts";
-import { answers, drill, JournalBuilder } from "../../journal-builder.ts";
+import { answers, drill, JournalBuilder, timeline } from "../../journal-builder.ts";
 import { probeSimulated, type TrueOutage } from "../../simulated-service.ts";
 
 /** The most lenient SLO of each form. */
@@ -75,11 +75,7 @@ for (const [when, hiccupMs] of [
 ] as const) {
   describe(`a harness that stood still for 4 s as the fault struck, and saw a hiccup of two answers ${when}`, () => {
     // Writes were really down for 1.2 s of those 4.
-    const rows = [
-      ...answers(4_000, hiccupMs),
-      ...answers(hiccupMs, hiccupMs + 40, "b"),
-      ...answers(hiccupMs + 40, endMs),
-    ];
+    const rows = timeline(4_000, "g", hiccupMs, "b", hiccupMs + 40, "g", endMs);
 
     it("says so in the figure, interval, reason and headline", () => {
       const {
@@ -106,7 +102,7 @@ for (const [when, hiccupMs] of [
 }
 
 it("an outage over the limit may not be the longest, if the harness stalled for longer", () => {
-  const rows = [...answers(4_000, 9_000), ...answers(9_000, 10_000, "b"), ...answers(10_000, endMs)];
+  const rows = timeline(4_000, "g", 9_000, "b", 10_000, "g", endMs);
   const {
     slos: [slo],
   } = judged("longestOutage", [rows], "500ms");
@@ -138,7 +134,7 @@ function budgetOf(ms: number): unknown {
 describe("an error budget", () => {
   it("may be spent if the last answer was a lone bad one", () => {
     assert.equal(
-      judged("errorBudget", [[...answers(0, 8_000), ...answers(8_000, 8_020, "b")]], budgetOf(2_000)).verdict.value,
+      judged("errorBudget", [timeline(0, "g", 8_000, "b", 8_020)], budgetOf(2_000)).verdict.value,
       "inconclusive",
     );
   });

@@ -35,7 +35,7 @@ describe("the AWS clients", () => {
     "another action's answer": "<DescribeVolumesResponse><volumeSet/></DescribeVolumesResponse>",
   };
   for (const [name, raw] of Object.entries(notAnswers)) {
-    it(`do not take ${name} for "there are none"`, async () => {
+    it(`don't mistake ${name} for an empty list`, async () => {
       say = () => ({ raw });
       await assert.rejects(ec2.instances(), /DescribeInstances: the response is not from AWS/);
     });

@@ -179,7 +179,7 @@ describe("why an etcd member did not answer", () => {
     ],
   ];
   for (const [message, kind, says] of cases) {
-    it(`is told in few words that come again: ${says}`, () => {
+    it(`is given a short, stable reason: ${says}`, () => {
       const failure = failureOf(new Error(message));
       assert.deepEqual([failure.kind, failure.message], [kind, says]);
     });

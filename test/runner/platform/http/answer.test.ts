@@ -175,7 +175,7 @@ describe("the HTTP response parser", () => {
     ["HTTP/1.0 200 OK\r\ncontent-length: 0\r\nconnection: Keep-Alive\r\n\r\n", Infinity],
     ["HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 204 for nobody", 0],
   ] as const) {
-    it(`takes a connection for usable for ${reusableMs} ms more after ${JSON.stringify(answer)}`, () =>
+    it(`reuses a connection for ${reusableMs} ms after ${JSON.stringify(answer)}`, () =>
       assert.equal(read([answer]).reusableMs, reusableMs));
   }
 

@@ -257,7 +257,7 @@ describe("the Kubernetes client", () => {
     ["null", "null"],
   ];
   for (const [name, body] of notAnswers) {
-    it(`does not take ${name} for "there are none"`, async () => {
+    it(`doesn't mistake ${name} for an empty list`, async () => {
       answer = () => ({ status: 200, body });
       await assert.rejects(client.nodes(), {
         exitCode: 4,
@@ -378,7 +378,7 @@ describe("the Kubernetes client", () => {
     ],
   ];
   for (const [name, said, says, reason, passing] of refusals) {
-    it(`tells ${name} in plain words`, async () => {
+    it(`explains ${name}`, async () => {
       answer = () => said;
       await assert.rejects(client.evictPod(pod), (error: unknown) => {
         assert.ok(error instanceof KubernetesFailure);
@@ -395,7 +395,7 @@ describe("the Kubernetes client", () => {
     [3_600_500, /log in again\. Note that its clock is (1h|3599s) ahead of this machine's$/],
     [0, /log in again$/],
   ] as const) {
-    it(`tells with refused credentials how the clocks differ: by ${byMs} ms`, async () => {
+    it(`mentions clock skew when credentials are rejected: ${byMs} ms`, async () => {
       answer = () => (response) =>
         response.writeHead(401, { date: new Date(Date.now() + byMs).toUTCString() }).end("{}");
       await assert.rejects(client.clusterUid(), says);
