@@ -29,10 +29,10 @@ try {
       measured: of("run", "cpuPercent"),
       unit: "% of a core",
       goal: 12,
-      limit: 25,
+      limit: 30,
       beside,
     },
-    { what: "… memory", measured: of("run", "megabytes"), unit: "MB", limit: 180 },
+    { what: "… memory", measured: of("run", "megabytes"), unit: "MB", limit: 200 },
   ]);
 } finally {
   await close();

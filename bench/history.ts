@@ -1,10 +1,14 @@
-/** Commands that look at earlier runs, in a folder of 2,000 that has just got a new one, beside an empty folder. */
+/**
+ * The package's commands that look at earlier runs, in a folder of 2,000 that has just got a new one, beside an empty
+ * folder.
+ */
 import { cpSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { runStamp } from "../runner/journal/journal-file.ts";
 import { printFigures } from "./figures.ts";
-import { byTurns, drillIn, main, node, root, scratch } from "./measure.ts";
+import { buildPackage, byTurns, drillIn, node, root, scratch } from "./measure.ts";
 
+const { built } = buildPackage();
 const name = "etcd-zone-plus-one";
 const [full, empty] = [mkdtempSync(join(scratch, "full-")), mkdtempSync(join(scratch, "empty-"))];
 let runs = 0;
@@ -27,12 +31,12 @@ const drill = drillIn(
     slos: [{ name: "up", probe: "web", always: true }],
   },
 );
-const uncached = await node([main, "history", "--out", full]);
+const uncached = await node([built, "history", "--out", full]);
 const of = await byTurns(7, {
-  history: () => node([main, "history", "--out", addRun()]),
-  "history alone": () => node([main, "history", "--out", empty]),
-  plan: () => node([main, "plan", ...drill, "--out", addRun()]),
-  "plan alone": () => node([main, "plan", ...drill, "--out", empty]),
+  history: () => node([built, "history", "--out", addRun()]),
+  "history alone": () => node([built, "history", "--out", empty]),
+  plan: () => node([built, "plan", ...drill, "--out", addRun()]),
+  "plan alone": () => node([built, "plan", ...drill, "--out", empty]),
 });
 const figure = (command: "history" | "plan") => ({
   what: `${command} with 2,000 runs, one of them new`,

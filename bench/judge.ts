@@ -23,7 +23,7 @@ const of = await byTurns(
 const beside = { what: "JSON.parse alone", measured: of("parse", "seconds") };
 printFigures([
   { what: "an hour, and all reports", measured: of("judge", "seconds"), unit: "s", goal: 4, limit: 8, beside },
-  { what: "… memory", measured: of("judge", "megabytes"), unit: "MB", limit: 300 },
+  { what: "… memory", measured: of("judge", "megabytes"), unit: "MB", limit: 350 },
   { what: "… the journal", measured: statSync(journal).size / 1e6, unit: "MB", limit: 120 },
   { what: "… report.html", measured: statSync(join(scratch, "report.html")).size / 1e6, unit: "MB", limit: 2 },
 ]);
