@@ -1,0 +1,63 @@
+/** In the lab: what 12 observers cost at rest, and how evenly a load arrives from four, beside the same from one. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parse } from "yaml";
+import { printFigures } from "./figures.ts";
+import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
+
+const rate = Number(process.env["RATE"] ?? 20_000);
+const name = `bench-${process.pid}`;
+const lab = async (verb: string, ...args: readonly string[]): Promise<string> =>
+  (await start(process.execPath, [main, "lab", verb, "--lab", name, ...args], { cwd: scratch }).ended).stdout;
+
+/** Counts requests by tenths of a second, and tells whoever asks for /counts. */
+const server = `const counts = new Map();
+require("net").createServer({ noDelay: true }, (socket) => socket.on("error", () => {}).on("data", (data) => {
+  if (data.includes("/counts")) return socket.end("HTTP/1.0 200 OK\\r\\n\\r\\n" + JSON.stringify([...counts]));
+  const tenth = Math.floor(performance.now() / 100);
+  counts.set(tenth, (counts.get(tenth) ?? 0) + 1);
+  socket.write("HTTP/1.1 200 OK\\r\\ncontent-length: 0\\r\\n\\r\\n");
+})).listen({ port: 8080, backlog: 65535 })`;
+
+await lab("up", "--kubernetes");
+try {
+  await lab("exec", "--", "kubectl", "run", "count", "--image=node", "--command", "--", "node", "-e", server);
+  await lab("exec", "--", "kubectl", "wait", "--for=condition=Ready", "pod/count");
+  const host = await lab("exec", "--", "kubectl", "get", "pod/count", "-o", "jsonpath={.status.podIP}");
+  const environment = parse(readFileSync(join(scratch, `environments/lab-${name}.yaml`), "utf8")) as object;
+  const traffic = { hosts: [host], maxRate: `${rate}/s`, maxRequests: 1e8 };
+
+  const measure = async (pods: number, perSecond: number) => {
+    const web = { kind: "http", url: `http://${host}:8080/`, rate: `${perSecond}/s`, every: "1s", observers: { pods } };
+    const slos = [{ name: "it answers", probe: "web", availability: "90%" }];
+    const drill = drillIn({ ...environment, traffic }, { probes: { web }, observe: "18s", slos });
+    const { child, ended } = start(process.execPath, [main, "run", ...drill, "--yes"], { cwd: scratch, codes: [0, 4] });
+    let said = "";
+    child.stdout.on("data", (part: Buffer) => (said += part.toString()));
+    while (!said.includes("phase: inject") && child.exitCode === null) await sleep(200);
+    await sleep(4_000);
+    const pids = execFileSync("pgrep", ["-f", "^node /program/observer.cjs"], { encoding: "utf8" }).trim().split("\n");
+    const costs = await Promise.all(pids.map((pid) => costOf(Number(pid), 10)));
+    const counts = new Map(JSON.parse(await lab("exec", "--", "curl", "-s", `${host}:8080/counts`)) as [number, number][]);
+    await ended;
+    const last = [...counts.keys()].at(-1)!;
+    const tenths = Array.from({ length: 100 }, (_, index) => counts.get(last - 10 - index) ?? 0);
+    return {
+      cpuPercent: costs.reduce((sum, { cpuPercent }) => sum + cpuPercent, 0),
+      arrived: tenths.reduce((sum, count) => sum + count, 0) / 10,
+      offPercent: (10 * tenths.reduce((sum, count) => sum + Math.abs(count - perSecond / 10), 0)) / perSecond,
+    };
+  };
+  const { cpuPercent } = await measure(12, 12);
+  const of = await byTurns(2, { one: () => measure(1, rate), four: () => measure(4, rate) }, { warmUp: false });
+  const beside = (key: "arrived" | "offPercent") => ({ measured: of("four", key), beside: { what: "from one", measured: of("one", key) } });
+  printFigures([
+    { what: "12 observers at rest, CPU", measured: cpuPercent, unit: "% of a core", limit: 50 },
+    { what: `${rate} requests a second from four`, ...beside("arrived"), unit: "/s", limit: 0.99 * rate, atLeast: true },
+    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", limit: 5 },
+  ]);
+} finally {
+  await lab("down");
+}
