@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { median } from "../runner/campaigns/statistics.ts";
+import { median } from "../runner/history/statistics.ts";
 
 export const root = join(import.meta.dirname, "..");
 export const main = join(root, "cli/main.js");

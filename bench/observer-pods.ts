@@ -40,7 +40,9 @@ try {
     await sleep(4_000);
     const pids = execFileSync("pgrep", ["-f", "^node /program/observer.cjs"], { encoding: "utf8" }).trim().split("\n");
     const costs = await Promise.all(pids.map((pid) => costOf(Number(pid), 10)));
-    const counts = new Map(JSON.parse(await lab("exec", "--", "curl", "-s", `${host}:8080/counts`)) as [number, number][]);
+    const counts = new Map(
+      JSON.parse(await lab("exec", "--", "curl", "-s", `${host}:8080/counts`)) as [number, number][],
+    );
     await ended;
     const last = [...counts.keys()].at(-1)!;
     const tenths = Array.from({ length: 100 }, (_, index) => counts.get(last - 10 - index) ?? 0);
@@ -52,10 +54,19 @@ try {
   };
   const { cpuPercent } = await measure(12, 12);
   const of = await byTurns(2, { one: () => measure(1, rate), four: () => measure(4, rate) }, { warmUp: false });
-  const beside = (key: "arrived" | "offPercent") => ({ measured: of("four", key), beside: { what: "from one", measured: of("one", key) } });
+  const beside = (key: "arrived" | "offPercent") => ({
+    measured: of("four", key),
+    beside: { what: "from one", measured: of("one", key) },
+  });
   printFigures([
     { what: "12 observers at rest, CPU", measured: cpuPercent, unit: "% of a core", limit: 50 },
-    { what: `${rate} requests a second from four`, ...beside("arrived"), unit: "/s", limit: 0.99 * rate, atLeast: true },
+    {
+      what: `${rate} requests a second from four`,
+      ...beside("arrived"),
+      unit: "/s",
+      limit: 0.99 * rate,
+      atLeast: true,
+    },
     { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", limit: 5 },
   ]);
 } finally {

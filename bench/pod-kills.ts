@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Etcd3 } from "etcd3";
-import { median } from "../runner/campaigns/statistics.ts";
+import { median } from "../runner/history/statistics.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { environmentOf, fillCluster, podKills, size, touchPod } from "./cluster.ts";
 import { printFigures } from "./figures.ts";

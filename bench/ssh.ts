@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { labEnvironmentFile } from "../lab/index.ts";
-import { median } from "../runner/campaigns/statistics.ts";
+import { median } from "../runner/history/statistics.ts";
 import { printFigures } from "./figures.ts";
 import { main, scratch, start } from "./measure.ts";
 import type { Reached } from "./ssh/inside.ts";

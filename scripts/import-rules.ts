@@ -55,6 +55,7 @@ export const ROOMS = [
   "faults",
   "probes",
   "execution",
+  "history",
   "campaigns",
 ];
 
@@ -82,15 +83,15 @@ const UNITS = {
  * about a run.
  */
 const WORDLESS = [
-  ...["journal", "consistency", "judging", "notifying", "execution"].map((room) => `runner/${room}/`),
-  ...["gate", "gameday", "past", "evidence", "statistics"].map((part) => `runner/campaigns/${part}/`),
+  ...["journal", "consistency", "judging", "notifying", "execution", "history"].map((room) => `runner/${room}/`),
+  ...["gate", "gameday", "evidence"].map((part) => `runner/campaigns/${part}/`),
   "cli/live/",
   "cli/gameday/",
 ];
 
 /** Where runs are judged or presented. Holds and forecasts are about a platform, and `command.ts` is help. */
 const PRESENTS_RUNS =
-  /^(?!.*\/(?:command|hold)\.ts$)(?:reports\/(?!words\/|forecast\/)|runner\/(?:judging|notifying|campaigns)\/|cli\/(?:during|evidence|gameday|gate|history|live|recover|report|run|schedule|status|stop|watch)\/)/;
+  /^(?!.*\/(?:command|hold)\.ts$)(?:reports\/(?!words\/|forecast\/)|runner\/(?:judging|notifying|history|campaigns)\/|cli\/(?:during|evidence|gameday|gate|history|live|recover|report|run|schedule|status|stop|watch)\/)/;
 
 /** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
 const BEFORE_ALL = "runner/core/own-folder.js";

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { parseBaseline, printBaseline, type Baseline } from "../../runner/campaigns/index.ts";
+import { parseBaseline, printBaseline, type Baseline } from "../../runner/history/index.ts";
 import { ExpectedError, messageOf, privateFolder, replaceFile, writeNamedFile } from "../../runner/core/index.ts";
 import { textOf } from "../../scenarios/read-file.ts";
 import { fileOn } from "../git.ts";

@@ -12,11 +12,11 @@ import {
   requireEnoughRuns,
   shardOf,
   taggedWith,
-  type Baseline,
   type Driven,
   type GateDrill,
   type GateResult,
 } from "../../runner/campaigns/index.ts";
+import type { Baseline } from "../../runner/history/index.ts";
 import { ExpectedError, privateFolder, randomSeed, realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { requireApprovals } from "../approval/approval-state.ts";

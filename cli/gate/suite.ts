@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { measureOf, type GateDrill, type Place } from "../../runner/campaigns/index.ts";
+import type { GateDrill, Place } from "../../runner/campaigns/index.ts";
+import { measureOf } from "../../runner/history/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { findDrill } from "../../scenarios/find.ts";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { comparisonMarkdown, comparisonText } from "../../reports/past/comparison.ts";
 import { onOneSide, comparisonNote } from "../../reports/words/differences.ts";
-import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "../../runner/campaigns/index.ts";
+import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "../../runner/history/index.ts";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { readBaseline } from "../gate/baseline-file.ts";
 import { readRecord } from "../gate/record.ts";

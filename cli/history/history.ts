@@ -5,7 +5,7 @@ import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import { recordWords } from "../../reports/words/evidence.ts";
-import { listingOf, trendOf, type Filter, type Listing } from "../../runner/campaigns/index.ts";
+import { listingOf, trendOf, type Filter, type Listing } from "../../runner/history/index.ts";
 import { ExpectedError, replaceFile } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";

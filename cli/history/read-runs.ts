@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Filter, ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/index.ts";
+import type { Filter, ListedCampaign, ListedRun, Listing } from "../../runner/history/index.ts";
 import { ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { journalFileName, partsOfRunName, runStamp } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";

@@ -1,4 +1,4 @@
-import { summaryOf, type RunSummary } from "../../runner/campaigns/index.ts";
+import { summaryOf, type RunSummary } from "../../runner/history/index.ts";
 import { readOnce, type ReadOnce } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { reportOf } from "../report/judged-run.ts";

@@ -1,10 +1,4 @@
-import type {
-  Change,
-  ComparedFigure,
-  ComparedRow,
-  ComparedSide,
-  RunsComparison,
-} from "../../runner/campaigns/index.ts";
+import type { Change, ComparedFigure, ComparedRow, ComparedSide, RunsComparison } from "../../runner/history/index.ts";
 import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { sentenceLines, tableLines } from "../words/columns.ts";

@@ -1,4 +1,4 @@
-import type { ListedRun, Listing, RunSummary } from "../../runner/campaigns/index.ts";
+import type { ListedRun, Listing, RunSummary } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";

@@ -1,4 +1,4 @@
-import type { ListedCampaign, ListedRun, Listing } from "../../runner/campaigns/index.ts";
+import type { ListedCampaign, ListedRun, Listing } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";

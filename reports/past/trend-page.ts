@@ -1,6 +1,6 @@
 import { scaleLinear, scalePoint } from "d3-scale";
 import { line } from "d3-shape";
-import type { Trend, TrendPoint, TrendSeries } from "../../runner/campaigns/index.ts";
+import type { Trend, TrendPoint, TrendSeries } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";

@@ -1,4 +1,4 @@
-import type { Trend, TrendPoint, TrendSeries } from "../../runner/campaigns/index.ts";
+import type { Trend, TrendPoint, TrendSeries } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";

@@ -1,3 +1,4 @@
+import type { WeaknessFound } from "../../runner/campaigns/index.ts";
 import type {
   ComparisonNote,
   Difference,
@@ -5,8 +6,7 @@ import type {
   RunSummary,
   SummedTime,
   TrendSeries,
-  WeaknessFound,
-} from "../../runner/campaigns/index.ts";
+} from "../../runner/history/index.ts";
 import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { aside } from "./sentences.ts";

@@ -7,9 +7,9 @@ import type {
   GateResult,
   GateStop,
   Lack,
-  NotCompared,
   Unhealthy,
 } from "../../runner/campaigns/index.ts";
+import type { NotCompared } from "../../runner/history/index.ts";
 import type { Objections } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";

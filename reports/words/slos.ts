@@ -1,4 +1,4 @@
-import type { Learned } from "../../runner/campaigns/index.ts";
+import type { Learned } from "../../runner/history/index.ts";
 import { count, listed, listedInProse, measuredTime, percent } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Bar, Expectation } from "../../runner/core/index.ts";

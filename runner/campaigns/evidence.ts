@@ -3,7 +3,7 @@ import { platformKey, type Environment } from "../environment/index.ts";
 import type { Approval, DrillOrigin, RunBy, VerifiedRun } from "../journal/index.ts";
 import type { JudgedRun, VerdictValue } from "../judging/index.ts";
 import type { DayFacts } from "./gameday/judge-day.ts";
-import { environmentNameOf, fingerprintOf } from "./gate/baseline.ts";
+import { environmentNameOf, fingerprintOf } from "../history/index.ts";
 
 /** A weakness that a drill found, from the first run that showed it until a retest held. */
 export interface WeaknessFound {

@@ -1,4 +1,4 @@
-/** Many runs together: gates and their baselines, game days, schedules, margins, and how runs compare. */
+/** Many runs together: gates, game days, schedules, margins, and evidence for auditors. */
 export {
   evidenceOf,
   heldDay,
@@ -36,7 +36,6 @@ export {
   type MomentFacts,
 } from "./gameday/judge-day.ts";
 export { afterDrill, isAnythingLeft, pauseLeftMs, progressOf } from "./gameday/progress.ts";
-export { drillBaseline, measureOf, parseBaseline, printBaseline, type Baseline } from "./gate/baseline.ts";
 export { compareWith, objectionsTo, requireEnoughRuns, type Objections } from "./gate/compare.ts";
 export {
   conclude,
@@ -55,51 +54,23 @@ export type {
   EndedRun,
   GateDrill,
   GateResult,
-  NotCompared,
   NotRun,
   Place,
   PlannedRun,
 } from "./gate/result.ts";
 export { calledForBy, checkPaths, parseShard, shardOf, taggedWith } from "./gate/select.ts";
 export { lacksOf, type Lack } from "./health.ts";
-export {
-  compareRuns,
-  type BaselineSide,
-  type Change,
-  type ComparedFigure,
-  type ComparedRow,
-  type ComparedSide,
-  type ComparisonNote,
-  type RunsComparison,
-  type Side,
-} from "./past/compare.ts";
-export { counterpartsOf, expectedOf, type Learned } from "./past/expected.ts";
-export {
-  listingOf,
-  summaryOf,
-  trendOf,
-  type Filter,
-  type ListedCampaign,
-  type ListedRun,
-  type Listing,
-  type RunSummary,
-  type SummedTime,
-  type Trend,
-  type TrendPoint,
-  type TrendSeries,
-} from "./past/summary.ts";
 export { findRunOf, recentHits, tooSoon } from "./schedule/hits.ts";
 export { runSchedule, type ScheduleWords, type SlotEnd } from "./schedule/scheduler.ts";
 export { drillsOf, type Recurring, type Slot, type SlotDrill } from "./schedule/slots.ts";
 export { openStateFile, readRecords, type StateFile } from "./schedule/state-file.ts";
 export { stateOf, type OpenSlot } from "./schedule/state.ts";
 export { lastRun, nextSlots, type Breaking, type Broken, type LastRun, type Status } from "./schedule/status.ts";
-export { median, type Difference, type GrownStep } from "./statistics.ts";
 export type { MarginEvent, MarginFacts, MarginRunner, MarginStop, Question } from "./margin/drive.ts";
 export type { PlanAt, Planned, Proposal } from "./margin/propose.ts";
 export type { Range, Unit } from "./margin/range.ts";
 export type { MarginState } from "./margin/state.ts";
 export type { Trial } from "./margin/trial.ts";
 
-/** The search for a drill's edge. Runs use this room too, and never load it. */
+/** The search for a drill's edge. */
 export const loadMargin = (): Promise<typeof import("./margin/margin.ts")> => import("./margin/margin.ts");

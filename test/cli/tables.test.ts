@@ -15,15 +15,15 @@ import { historyText } from "../../reports/past/history-text.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import text from "../../reports/text.ts";
 import { notComparedInWords } from "../../reports/words/gate.ts";
+import { compareWith } from "../../runner/campaigns/index.ts";
 import {
   compareRuns,
-  compareWith,
   drillBaseline,
   listingOf,
   summaryOf,
   trendOf,
   type Baseline,
-} from "../../runner/campaigns/index.ts";
+} from "../../runner/history/index.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { forecast } from "../../runner/forecast/report.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";

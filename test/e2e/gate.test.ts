@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import type { Baseline } from "../../runner/campaigns/gate/baseline.ts";
+import type { Baseline } from "../../runner/history/baseline.ts";
 import { tempFolder, textAt, put, gitIn, listen } from "../scratch.ts";
 import { expectEnded, root, startFiredrill, type Ended } from "./firedrill.ts";
 import { expectAnswer } from "./in-process.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Baseline } from "../../runner/campaigns/gate/baseline.ts";
+import type { Baseline } from "../../runner/history/baseline.ts";
 import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";

@@ -4,8 +4,8 @@ import { historyText } from "../../reports/past/history-text.ts";
 import { indexPage } from "../../reports/past/index-page.ts";
 import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
-import { compareRuns, listingOf, trendOf, type Listing, type RunSummary } from "../../runner/campaigns/index.ts";
-import { repeats, summed } from "../runner/campaigns/past/many-runs.ts";
+import { compareRuns, listingOf, trendOf, type Listing, type RunSummary } from "../../runner/history/index.ts";
+import { repeats, summed } from "../runner/history/many-runs.ts";
 import { columnCounts, hostileTexts, invisible, shapeOf } from "./any-run.ts";
 
 function listing(runs: readonly RunSummary[], odd: Listing["odd"] = []): Listing {

@@ -11,7 +11,7 @@ import { cut, flattened, targetsByZone } from "../../reports/words/sentences.ts"
 import { recoveryName } from "../../reports/words/recoveries.ts";
 import { clock, moment, momentWithError, utc } from "../../reports/words/times.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import { compareRuns, listingOf, summaryOf, trendOf } from "../../runner/campaigns/index.ts";
+import { compareRuns, listingOf, summaryOf, trendOf } from "../../runner/history/index.ts";
 import { listed, measuredTime, time, type Target } from "../../runner/core/index.ts";
 import { heldRun, noBaselineRun } from "./sample-runs.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { counterpartsOf } from "../../runner/campaigns/past/expected.ts";
-import { summaryOf } from "../../runner/campaigns/past/summary.ts";
+import { counterpartsOf } from "../../runner/history/expected.ts";
+import { summaryOf } from "../../runner/history/summary.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";

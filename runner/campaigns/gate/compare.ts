@@ -1,8 +1,14 @@
 import { ExpectedError } from "../../core/index.ts";
 import { ownLengths, type JudgedRun } from "../../judging/index.ts";
-import { stepsOf } from "../past/compare.ts";
-import { differences, fewestRuns, grownStep, median, tolerance, type Difference, type Sample } from "../statistics.ts";
 import {
+  stepsOf,
+  differences,
+  fewestRuns,
+  grownStep,
+  median,
+  tolerance,
+  type Difference,
+  type Sample,
   environmentNameOf,
   otherPlatform,
   rounded,
@@ -10,8 +16,9 @@ import {
   stepOf,
   type Baseline,
   type DrillBaseline,
-} from "./baseline.ts";
-import type { ComparedTime, Comparison, EndedRun, GateDrill, NotCompared } from "./result.ts";
+  type NotCompared,
+} from "../../history/index.ts";
+import type { ComparedTime, Comparison, EndedRun, GateDrill } from "./result.ts";
 
 interface Pair {
   readonly drill: GateDrill;

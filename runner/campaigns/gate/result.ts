@@ -1,5 +1,5 @@
+import type { NotCompared, Difference, GrownStep } from "../../history/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
-import type { Difference, GrownStep } from "../statistics.ts";
 
 export interface GateDrill {
   /** Its key in the suite and the baseline. */
@@ -88,16 +88,6 @@ export interface GateResult {
     | (Omit<Comparison, "missing"> & { readonly missing: readonly { readonly drill: string; readonly why: string }[] })
     | null;
 }
-
-export type NotCompared =
-  | { readonly code: "not-measured" | "not-in-baseline" | "other-measure" }
-  /** `what`: the id that differs, such as `etcd cluster`; null if it is the environment's name. */
-  | {
-      readonly code: "other-platform";
-      readonly what: string | null;
-      readonly before: string | undefined;
-      readonly now: string | undefined;
-    };
 
 export interface Comparison {
   readonly baseline: string;

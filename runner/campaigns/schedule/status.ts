@@ -1,6 +1,6 @@
 import type { VerdictValue } from "../../judging/index.ts";
 import type { Hold } from "../../recovery/index.ts";
-import type { RunSummary } from "../past/summary.ts";
+import type { RunSummary } from "../../history/index.ts";
 import { decide, stateOf, type ScheduleRecord } from "./state.ts";
 
 /** Plain data; all times are UTC, in ISO 8601. */

@@ -162,6 +162,7 @@ async function secured(variable: (name: string) => string | undefined): Promise<
 
 async function fileOf(name: string, path: string | undefined): Promise<Buffer | null> {
   if (path === undefined) return null;
+  // Not about a run: the start of an error message.
   return readWhole(path, fileLimitBytes).catch(asBadFile(`the variable OTEL_EXPORTER_OTLP_${name} is ${path}, which`));
 }
 

@@ -10,7 +10,7 @@ import {
   samplesOf,
   stepOf,
   type Baseline,
-} from "../../../../runner/campaigns/gate/baseline.ts";
+} from "../../../../runner/history/index.ts";
 import {
   compareWith,
   conclude,

@@ -1,17 +1,11 @@
 import assert from "node:assert/strict";
-import { comparisonText } from "../../../../reports/past/comparison.ts";
-import junit from "../../../../reports/junit.ts";
-import {
-  compareRuns,
-  compareWith,
-  drillBaseline,
-  measureOf,
-  summaryOf,
-  trendOf,
-} from "../../../../runner/campaigns/index.ts";
-import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
-import { endedRun, gateDrill } from "../gate/sample-gate.ts";
-import { upgrade, upgradeDrill } from "../../upgrade-run.ts";
+import { comparisonText } from "../../../reports/past/comparison.ts";
+import junit from "../../../reports/junit.ts";
+import { compareWith } from "../../../runner/campaigns/index.ts";
+import { compareRuns, drillBaseline, measureOf, summaryOf, trendOf } from "../../../runner/history/index.ts";
+import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
+import { endedRun, gateDrill } from "../campaigns/gate/sample-gate.ts";
+import { upgrade, upgradeDrill } from "../upgrade-run.ts";
 
 /** One upgrade a day, each slightly different. */
 const upgrades = (count: number, downMs: number, firstDay = 1): JudgedRun[] =>

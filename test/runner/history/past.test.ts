@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { comparisonNote } from "../../../../reports/words/differences.ts";
+import { comparisonNote } from "../../../reports/words/differences.ts";
 import {
   compareRuns,
   listingOf,
@@ -10,9 +10,9 @@ import {
   type RunsComparison,
   type RunSummary,
   type Side,
-} from "../../../../runner/campaigns/index.ts";
-import { ownLengths, type RecoveryStep } from "../../../../runner/judging/index.ts";
-import { abortedRun, heldRun, noBaselineRun, unfinishedRun } from "../../../reports/sample-runs.ts";
+} from "../../../runner/history/index.ts";
+import { ownLengths, type RecoveryStep } from "../../../runner/judging/index.ts";
+import { abortedRun, heldRun, noBaselineRun, unfinishedRun } from "../../reports/sample-runs.ts";
 import { repeats, summed } from "./many-runs.ts";
 
 describe("the summary of a run", () => {

@@ -1,9 +1,8 @@
 import { z } from "zod";
-import { asTracked, type Scenario } from "../../../scenarios/schema.ts";
-import { ExpectedError, hashOf, inKeyOrder } from "../../core/index.ts";
-import { ownLengths, type JudgedRun } from "../../judging/index.ts";
-import { median, type Sample } from "../statistics.ts";
-import type { NotCompared } from "./result.ts";
+import { asTracked, type Scenario } from "../../scenarios/schema.ts";
+import { ExpectedError, hashOf, inKeyOrder } from "../core/index.ts";
+import { ownLengths, type JudgedRun } from "../judging/index.ts";
+import { median, type Sample } from "./statistics.ts";
 
 const time = z.strictObject({
   /** One per run, sorted, and rounded to what the error bars justify. */
@@ -185,3 +184,13 @@ export function fingerprintOf(parts: object): string {
   );
   return hashOf(JSON.parse(text)).slice(0, 12);
 }
+
+export type NotCompared =
+  | { readonly code: "not-measured" | "not-in-baseline" | "other-measure" }
+  /** `what`: the id that differs, such as `etcd cluster`; null if it is the environment's name. */
+  | {
+      readonly code: "other-platform";
+      readonly what: string | null;
+      readonly before: string | undefined;
+      readonly now: string | undefined;
+    };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { holm, leastP, rankTest } from "../../../../runner/campaigns/statistics.ts";
+import { holm, leastP, rankTest } from "../../../runner/history/statistics.ts";
 
 /** The p-value by brute force. */
 function byTryingAll(now: readonly number[], before: readonly number[]): number {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { fewestValues, mostValues, nextValue } from "../../../../runner/campaigns/past/expected.ts";
-import { seeded } from "../../../../runner/core/rng.ts";
+import { fewestValues, mostValues, nextValue } from "../../../runner/history/expected.ts";
+import { seeded } from "../../../runner/core/rng.ts";
 import { normal } from "./noisy-runs.ts";
 
 describe("the predicted range of the next duration", () => {

@@ -7,8 +7,8 @@ import {
   shiftOf,
   type Difference,
   type Sample,
-} from "../../../../runner/campaigns/statistics.ts";
-import { seeded } from "../../../../runner/core/rng.ts";
+} from "../../../runner/history/statistics.ts";
+import { seeded } from "../../../runner/core/rng.ts";
 import { noiseOf, simulate } from "./noisy-runs.ts";
 
 const sample = (values: readonly number[], plusMinus = 0): Sample => ({ values, plusMinus });

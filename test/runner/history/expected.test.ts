@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { expectationInWords } from "../../../../reports/words/slos.ts";
-import { expectedOf, measureOf, type RunSummary } from "../../../../runner/campaigns/index.ts";
-import type { Expectation } from "../../../../runner/core/index.ts";
-import { heldRun } from "../../../reports/sample-runs.ts";
+import { expectationInWords } from "../../../reports/words/slos.ts";
+import { expectedOf, measureOf, type RunSummary } from "../../../runner/history/index.ts";
+import type { Expectation } from "../../../runner/core/index.ts";
+import { heldRun } from "../../reports/sample-runs.ts";
 import { repeats, summed } from "./many-runs.ts";
 
 const scenario = {

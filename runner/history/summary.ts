@@ -1,4 +1,4 @@
-import type { Bar, WellAgain } from "../../core/index.ts";
+import type { Bar, WellAgain } from "../core/index.ts";
 import {
   areaScores,
   ownLengths,
@@ -9,9 +9,9 @@ import {
   type Recovery,
   type Score,
   type VerdictValue,
-} from "../../judging/index.ts";
-import { environmentNameOf, measureOf } from "../gate/baseline.ts";
-import { differences, median, tolerance, type Difference, type Sample } from "../statistics.ts";
+} from "../judging/index.ts";
+import { environmentNameOf, measureOf } from "./baseline.ts";
+import { differences, median, tolerance, type Difference, type Sample } from "./statistics.ts";
 
 /** Enough of a run to list and compare it. Plain data; durations in milliseconds. */
 export interface RunSummary {

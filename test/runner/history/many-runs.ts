@@ -1,5 +1,5 @@
-import { summaryOf, type RunSummary } from "../../../../runner/campaigns/past/summary.ts";
-import { heldRun } from "../../../reports/sample-runs.ts";
+import { summaryOf, type RunSummary } from "../../../runner/history/summary.ts";
+import { heldRun } from "../../reports/sample-runs.ts";
 
 /** A held run whose times are the sample's multiplied by a factor. */
 export function summed(

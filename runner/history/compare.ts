@@ -1,6 +1,6 @@
-import type { Bar } from "../../core/index.ts";
-import type { VerdictValue } from "../../judging/index.ts";
-import type { DrillBaseline } from "../gate/baseline.ts";
+import type { Bar } from "../core/index.ts";
+import type { VerdictValue } from "../judging/index.ts";
+import type { DrillBaseline } from "./baseline.ts";
 import {
   differences,
   grownStep,
@@ -10,7 +10,7 @@ import {
   type GrownStep,
   type Sample,
   type StepTimes,
-} from "../statistics.ts";
+} from "./statistics.ts";
 import type { RunSummary } from "./summary.ts";
 
 /** One side of a comparison: runs from one period, of one or several drills. */

@@ -1,5 +1,5 @@
-import { seeded, type Rng } from "../../../../runner/core/rng.ts";
-import { differences, type Sample } from "../../../../runner/campaigns/statistics.ts";
+import { seeded, type Rng } from "../../../runner/core/rng.ts";
+import { differences, type Sample } from "../../../runner/history/statistics.ts";
 
 /** A simulated gate: how many objectives are compared, and with how many runs now and before. */
 export interface SimulatedGate {

@@ -1,7 +1,7 @@
-import { asTracked, type Scenario, type Slo } from "../../../scenarios/schema.ts";
-import type { Counterpart, Expectation, ExpectedTime, Plan } from "../../core/index.ts";
-import type { Environment } from "../../environment/index.ts";
-import { environmentNameOf, measureOf, otherPlatform } from "../gate/baseline.ts";
+import { asTracked, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import type { Counterpart, Expectation, ExpectedTime, Plan } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { environmentNameOf, measureOf, otherPlatform } from "./baseline.ts";
 import type { RunSummary, SummedSlo } from "./summary.ts";
 
 /** An expectation without its text; `held` counts the earlier runs that held. */

@@ -1,0 +1,53 @@
+/** Earlier runs: their summaries, baselines and trends, and whether two differ by more than chance. */
+export {
+  drillBaseline,
+  environmentNameOf,
+  fingerprintOf,
+  measureOf,
+  otherPlatform,
+  parseBaseline,
+  printBaseline,
+  rounded,
+  samplesOf,
+  stepOf,
+  type Baseline,
+  type DrillBaseline,
+  type NotCompared,
+} from "./baseline.ts";
+export {
+  compareRuns,
+  stepsOf,
+  type BaselineSide,
+  type Change,
+  type ComparedFigure,
+  type ComparedRow,
+  type ComparedSide,
+  type ComparisonNote,
+  type RunsComparison,
+  type Side,
+} from "./compare.ts";
+export { counterpartsOf, expectedOf, type Learned } from "./expected.ts";
+export {
+  differences,
+  fewestRuns,
+  grownStep,
+  median,
+  tolerance,
+  type Difference,
+  type GrownStep,
+  type Sample,
+} from "./statistics.ts";
+export {
+  listingOf,
+  summaryOf,
+  trendOf,
+  type Filter,
+  type ListedCampaign,
+  type ListedRun,
+  type Listing,
+  type RunSummary,
+  type SummedTime,
+  type Trend,
+  type TrendPoint,
+  type TrendSeries,
+} from "./summary.ts";
