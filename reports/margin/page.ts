@@ -61,12 +61,12 @@ ${beyond !== null && html`<p class="headline">${figures(beyond)}</p>`}
 <dl class="figures">${keyFigures(margin).map(([called, value, detail]) => html`<div><dt>${called}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`)}</dl>
 ${trials.length > 0 && charts(margin)}
 ${capacity !== null && section("capacity", "For the capacity plan", html`<blockquote>${figures(capacity)}</blockquote>`)}
-<div class="columns">${gaveOut(margin)}
+${gaveOut(margin)}
 ${section("forecast", "Forecast and range", [
   html`<p>${figures(margin.forecast)}</p>`,
   refusedText(margin).map((text) => html`<p class="faint">${name(text)}</p>`),
   html`<pre class="command">${margin.command}</pre>`,
-])}</div>
+])}
 ${trials.length > 0 && section("runs", "The runs, in order", table(margin))}
 </main>
 <footer>${margin.margin} · exit code ${margin.exitCode} · the same as data: margin.json</footer>`;

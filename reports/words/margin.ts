@@ -159,7 +159,7 @@ function beyondOf(facts: MarginFacts): string | null {
         "broke, and were well again once the fault was over",
       ),
       ...runsAt(down, stays, stays),
-      ...down.slice(0, 1).map((one) => `After ${text(one.value)}, it ${comebackOf(one, facts)}.`),
+      ...down.slice(0, 1).map((one) => `${down.length > 1 ? "After the lowest, it" : "It"} ${comebackOf(one, facts)}.`),
       ...runsAt(
         broken.filter(({ isOverloaded }) => isOverloaded),
         alone,
@@ -190,7 +190,7 @@ function gaveOutOf(facts: MarginFacts): string | null {
   const slos = listedInProse(trial.brokenSlos.map((name) => `“${name}”`));
   return [
     seen
-      ? `${at}, the first to give out was probe ${seen.probe}, ${trial.isOverloaded ? "before any fault" : `${roughTime(seen.atMs)} into the fault`}: ${failureText(seen)}${aside(seen.why)}`
+      ? `${at}${seen === trial.gaveOut[0] ? "" : ", apart from what also fails in runs that hold"}, the first to give out was probe ${seen.probe}, ${trial.isOverloaded ? "before any fault" : `${roughTime(seen.atMs)} into the fault`}: ${failureText(seen)}${aside(seen.why)}`
       : `${at}, no probe failed`,
     ...(trial.brokenSlos.length > 0 ? [`that run broke ${slos}`] : []),
   ]
@@ -231,19 +231,21 @@ export function timesPeak(value: number, peak: number): number {
 }
 
 function capacityOf(facts: MarginFacts): string | null {
-  const { holdsUpTo, breaksFrom, peak, range, loads, title, environment, startedAt, confidence } = facts;
+  const { holdsUpTo, breaksFrom, peak, range, loads, drill, title, environment, startedAt, confidence } = facts;
   const text = textsFor(facts);
   const what = (value: number): string => `${text(value)}${loads.length > 0 ? "" : ` (${range.name})`}`;
   const ofPeak = (value: number): string =>
     peak === null ? "" : `, ${timesPeak(value, peak)} times today's peak of ${text(peak)}`;
+  // A title may name the very figure that is varied.
+  const trouble = loads.length > 0 ? `“${title}”` : `the drill ${drill}`;
   const [down] = stayedDown(facts);
   const known = [
-    ...(holdsUpTo === null ? [] : [`survives “${title}” at up to ${what(holdsUpTo)}${ofPeak(holdsUpTo)}`]),
+    ...(holdsUpTo === null ? [] : [`survives ${trouble} at up to ${what(holdsUpTo)}${ofPeak(holdsUpTo)}`]),
     ...(breaksFrom === null
       ? []
       : [
           holdsUpTo === null
-            ? `fails “${title}” from ${what(breaksFrom)}${ofPeak(breaksFrom)}`
+            ? `fails ${trouble} from ${what(breaksFrom)}${ofPeak(breaksFrom)}`
             : `fails from ${text(breaksFrom)}`,
         ]),
   ];
