@@ -5,7 +5,16 @@ import { segmentsOf } from "./lanes.ts";
 import { joined, type Stall } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
-import { outagesIn, rank, uncovered, undecided, unheardOf, windowOf, type Window } from "./slo/finding.ts";
+import {
+  absencesOf,
+  endsUnknown,
+  outagesIn,
+  rank,
+  undecided,
+  unheardOf,
+  windowOf,
+  type Window,
+} from "./slo/finding.ts";
 
 type Judge = (window: Window | null, probe: ProbeHistory, blind: readonly Stall[]) => SloFacts;
 
@@ -58,6 +67,20 @@ function allowingForClocks(probe: ProbeHistory, part: Window | null, history: Hi
   return { ...found, measure: { ...measure, share } };
 }
 
+/**
+ * An observer that is gone doesn't show that the service stayed down. It is left out if the probe's SLOs can do without
+ * it, or are inconclusive anyway.
+ */
+export function withoutGone(probe: ProbeHistory, slos: readonly SloFacts[], window: Window): ProbeHistory {
+  const gone = probe.streams.filter((stream) => stream.by && endsUnknown(stream, probe, window));
+  const { size } = new Set(gone.map(({ by }) => by!.observer));
+  const own = slos.filter((slo) => slo.probe === probe.name);
+  const isSpare =
+    own.some(({ verdict }) => verdict === "inconclusive") ||
+    (own.length > 0 && own.every(({ among }) => among && among.of - size >= among.needed));
+  return size > 0 && isSpare ? { ...probe, streams: probe.streams.filter((one) => !gone.includes(one)) } : probe;
+}
+
 /** Who saw what; undefined if no probe has observers. */
 export function judgedObservers(history: History): { all: JudgedObserver[]; outages: SharedOutage[] } | undefined {
   const asked = history.probes.flatMap((probe) =>
@@ -85,7 +108,7 @@ export function judgedObservers(history: History): { all: JudgedObserver[]; outa
         target: stream.by!.target,
         segments: segmentsOf(stream.observations, probe.everyMs),
         outages: stream.outages,
-        unknownMs: uncovered(stream, probe, window).reduce((sum, { from, to }) => sum + to - from, 0),
+        unknownMs: absencesOf(stream, probe, window).reduce((sum, { from, to }) => sum + to - from, 0),
       })),
     };
   });

@@ -3,6 +3,7 @@ import { effectOf, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import { faultBar } from "./history.ts";
 import type { FaultFacts, RecoveryFacts, ResponsesFacts, SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
+import { withoutGone } from "./observers.ts";
 import {
   isMeasured,
   measuredIn,
@@ -33,6 +34,7 @@ export function verdictOf(
   const noEffect = all.flatMap((fault): Doubt[] =>
     isInDoubt(effectOf(fault)) ? [{ code: "no-effect", fault: fault.id }] : [],
   );
+  const probes = history.probes.map((probe) => withoutGone(probe, slos, windowOf(history)));
   // Each explains those after it, so only the first kind is kept.
   const doubts =
     [
@@ -41,7 +43,7 @@ export function verdictOf(
       endedByOthers(history),
       unnoticed(history),
       idleResponses(history),
-      worst === "broken" ? [] : leftMissing(history, recoveries),
+      worst === "broken" ? [] : leftMissing({ ...history, probes }, recoveries),
     ].find(({ length }) => length > 0) ?? [];
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
   const found = worst === "broken" && (noEffect.length === 0 || history.faults.some(tookHold));

@@ -15,7 +15,7 @@ import {
   type ObserverGroup,
   type Plan,
 } from "../core/index.ts";
-import type { Environment } from "../environment/index.ts";
+import { maskHeaders, type Environment } from "../environment/index.ts";
 import {
   describeSelect,
   machinesIn,
@@ -114,7 +114,7 @@ export function suitObservers({ probes, slos }: Scenario, plan: Plan, kinds: Kin
 
 /** Why observers must not run on these machines. */
 export function observerRefusals(
-  { probes }: Scenario,
+  scenario: Scenario,
   { observers = [] }: Plan,
   environment: Environment,
   inventory: Inventory,
@@ -125,12 +125,17 @@ export function observerRefusals(
   if (machines.length === 0) return [];
   const targets = machines.map((machine) => targetOf(machine, inventory));
   const work = { id: "observers", kind: "observers", when: "", says: "", undo: null, objections: [], targets };
-  const asksEtcd = groups.some((group) => group.probes.some((name) => probes[name]!.kind === "etcd-write"));
+  const [{ probes }, masked] = [scenario, maskHeaders(scenario).probes];
+  const hasSecrets = (name: string): boolean =>
+    probes[name]!.kind === "etcd-write"
+      ? (etcd?.password ?? etcd?.tls?.key) !== undefined
+      : JSON.stringify(probes[name]) !== JSON.stringify(masked[name]);
+  const stored = reach?.ssm && groups.flatMap((group) => group.probes).find(hasSecrets);
   return [
     ...targetPolicyRefusals(work, environment, inventory, "observers would run on"),
-    ...(reach?.ssm && asksEtcd && (etcd?.password ?? etcd?.tls?.key) !== undefined
+    ...(stored
       ? [
-          "observers on machines would need etcd's credentials, and Systems Manager stores every command that it runs; use pods or ssh",
+          `observers on machines would need the credentials of probe ${stored}, and Systems Manager stores every command that it runs; use pods or ssh`,
         ]
       : []),
   ];

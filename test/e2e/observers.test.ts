@@ -11,7 +11,7 @@ describe("an observer on a machine", () => {
   let service: SmallService;
   const until = waiter(async () => "");
   const platform = {
-    machines: [{ name: "m1", zone: "a" }],
+    machines: ["m1", "m2"].map((name) => ({ name, zone: "a" })),
     reach: { local: {} },
     observers: { node: process.execPath },
   };
@@ -26,9 +26,9 @@ describe("an observer on a machine", () => {
   });
   afterEach(() => service.close());
   const flags = ["--env", "env.json", "--yes", "--no-watchdog"];
-  /** The processes of the newest run's observers. */
+  /** The process of the newest run's first observer. */
   const running = (): string[] =>
-    spawnSync("pgrep", ["-f", `observer-${keyOf(service.runs().at(-1)!)}/observer.cjs`], { encoding: "utf8" })
+    spawnSync("pgrep", ["-f", `observer-${keyOf(`${service.runs().at(-1)!} m1`)}/observer.cjs`], { encoding: "utf8" })
       .stdout.split("\n")
       .filter(Boolean);
 
@@ -37,7 +37,7 @@ describe("an observer on a machine", () => {
     const folder = join(service.folder, "runs", service.runs()[0]!);
     const { observers, verdict } = JSON.parse(readFileSync(join(folder, "report.json"), "utf8")) as JudgedRun;
     const failed = observers!.all.map(({ saw }) => saw[0]!.segments.some(({ why }) => why === "5xx"));
-    assert.deepEqual(failed, [true, true], verdict.headline);
+    assert.deepEqual(failed, [true, true, true], verdict.headline);
     assert.match(readFileSync(join(folder, "report.html"), "utf8"), /Who could reach whom/);
     await until("its end", () => running().length === 0);
   });
@@ -58,7 +58,7 @@ describe("an observer on a machine", () => {
     service.environment({ ...platform, observers: { node: "/no/node" } });
     assert.match(
       (await service.expect(3, "run", "short.json", ...flags)).stdout,
-      /Refused: .*m1 needs Node.*observers\.node/s,
+      /Refused: .*m\d needs Node.*observers\.node/s,
     );
     service.environment({ ...platform, observers: undefined, deny: { names: ["m1"] } });
     assert.match(

@@ -23,7 +23,7 @@ export const mergingMutants: readonly Mutant[] = [
     file: "runner/judging/observers.ts",
     code: "if (wanted === undefined) return allowingForClocks(probe,",
     instead:
-      "if (wanted === undefined) return allowingForClocks({ ...probe, streams: probe.streams.filter((one) => uncovered(one, probe, windowOf(history)).length === 0) },",
+      "if (wanted === undefined) return allowingForClocks({ ...probe, streams: probe.streams.filter((one) => absencesOf(one, probe, windowOf(history)).length === 0) },",
   },
   {
     name: "a batch that is handed over twice counts twice",

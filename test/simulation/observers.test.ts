@@ -45,8 +45,21 @@ describe("observers in simulated time", function () {
 
   it("are unknown once they are gone, never good", async () => {
     const { run } = await live([{}, { diesMs: 1_000 }], { availability: 0.99 });
-    assert.equal(run.verdict.value, "inconclusive");
-    assert.ok(run.observers!.all[1]!.saw[0]!.unknownMs > 30_000);
+    assert.match(run.verdict.headline, /^Inconclusive: Nothing is known from m1 for 3\d s/);
+  });
+
+  it("can't vouch for a time in which they were gone, paused or out of contact, whatever the timeout", async () => {
+    for (const fate of [{ diesMs: 0, replacedMs: 5_000 }, { pausedMs: 5_000 }, { unheardMs: 14_000 }]) {
+      const { run } = await liveFleet({ fates: [fate], faultMs: 15_000, slo: { always: true }, timeoutMs: 10_000 });
+      assert.match(run.verdict.headline, /^Inconclusive: Nothing is known from m0 for [45]/);
+    }
+  });
+
+  it("may be gone if a share of them is enough", async () => {
+    const { run } = await live([{}, { diesMs: 0 }], { always: true, observers: "50%" }, 1_000);
+    assert.match(run.verdict.headline, /^Held: .* Nothing is known from m1/);
+    const lost = await live([{ diesMs: 1_900 }], { always: true, during: "fault", observers: "any" }, 1_000);
+    assert.deepEqual([lost.run.slos[0]!.verdict, lost.run.verdict.value], ["held", "inconclusive"]);
   });
 
   it("look only once a second after 10 s without contact", async () => {

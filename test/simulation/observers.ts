@@ -23,6 +23,8 @@ export interface Fate {
   /** Calls take this long on the way there, and no time on the way back. */
   readonly lagMs?: number;
   readonly drift?: number;
+  /** Its machine is suspended for this long, and its clock with it. */
+  readonly pausedMs?: number;
   /** Acknowledgements get lost, so it hands batches over again. */
   readonly repeats?: boolean;
 }
@@ -31,11 +33,12 @@ export interface Fleet {
   readonly fates: readonly Fate[];
   readonly faultMs: number;
   readonly slo: Partial<Slo>;
+  readonly timeoutMs?: number;
 }
 
 export const perSecond = 20;
 
-export async function liveFleet({ fates, faultMs, slo }: Fleet) {
+export async function liveFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
   const service = new Service();
   /** By observer, on the true clock. */
   const sent = fates.map((): number[] => []);
@@ -62,7 +65,8 @@ export async function liveFleet({ fates, faultMs, slo }: Fleet) {
       const index = Number(name!.slice(1));
       const {
         isCutOff,
-        unheardMs = 0,
+        pausedMs = 0,
+        unheardMs = pausedMs,
         diesMs = Infinity,
         replacedMs = Infinity,
         lagMs = 1,
@@ -72,10 +76,14 @@ export async function liveFleet({ fates, faultMs, slo }: Fleet) {
       const sinceMs = (): number => clock.now() - zeroMs;
       const boot = (id: string, lives: () => boolean) => {
         const [offsetMs, rate] = [7e6 * (index + id.length), 1 + drift];
+        const lostMs = (atMs: number): number => Math.max(0, Math.min(atMs - zeroMs, pausedMs));
         const own: Clock = {
           ...clock,
-          now: () => clock.now() * rate + offsetMs,
-          schedule: (atMs, task) => clock.schedule((atMs - offsetMs) / rate + 1e-6, () => lives() && task()),
+          now: () => (clock.now() - lostMs(clock.now())) * rate + offsetMs,
+          schedule(atMs, task) {
+            const dueMs = (atMs - offsetMs) / rate + 1e-6;
+            return clock.schedule(dueMs + (dueMs > zeroMs ? pausedMs : 0), () => lives() && task());
+          },
         };
         const send: Sender["send"] = (done) => {
           sent[index]!.push(clock.now());
@@ -119,7 +127,7 @@ export async function liveFleet({ fates, faultMs, slo }: Fleet) {
   const { entries } = await runDrill(
     service,
     {
-      probes: { pay: { kind: "requests", observers: { machines: {} } } },
+      probes: { pay: { kind: "requests", timeout: timeoutMs, observers: { machines: {} } } },
       faults: [{ id: "f", kind: "stop", at: 0, for: faultMs }],
       slos: [{ name: "customers can pay", probe: "pay", ...slo }],
       recovery: { timeout: 25_000, stableFor: 1_000 },

@@ -6,6 +6,8 @@ import type { Batch, Begin, Call, Handover } from "./protocol.ts";
 const mostDrift = 0.000_5;
 /** The quickest of this many calls sets an observer's clock. */
 const firstCalls = 5;
+/** A smaller jump of its clock only widens the error bars. */
+const longestJumpMs = 250;
 
 /**
  * How far an observer's clock is from the run's. Its times are all shifted by one offset, so that they stay in order;
@@ -18,13 +20,15 @@ export class ClockOffset {
   #offsetMs: number | undefined;
   /** The most that the offset has been wrong so far. */
   errorMs = 0;
+  /** As when its machine was paused: its times would hide the pause. */
+  hasJumped = false;
 
   /** The observer read `theirsMs` between the other two, which are on the run's clock. */
   measured(sentMs: number, theirsMs: number, answeredMs: number): void {
     const driftMs = mostDrift * (answeredMs - this.#measuredMs);
     const [low, high] = [sentMs - theirsMs, answeredMs - theirsMs];
     const [stillLow, stillHigh] = [Math.max(low, this.#low - driftMs), Math.min(high, this.#high + driftMs)];
-    // They don't overlap if a clock has jumped, as when a machine was paused.
+    this.hasJumped = stillLow - stillHigh > longestJumpMs;
     [this.#low, this.#high] = stillLow <= stillHigh ? [stillLow, stillHigh] : [low, high];
     this.#measuredMs = sentMs;
     if (this.#offsetMs === undefined) return;
@@ -73,7 +77,8 @@ export function follow(input: FollowInput): Followed {
   const { line, token, clock, runTime } = input;
   const begun = Promise.withResolvers<void>();
   const ending = new AbortController();
-  let known = { boot: "", calls: 0, after: 0, hasBegun: false, offset: new ClockOffset() };
+  const unknown = (boot: string) => ({ boot, calls: 0, after: 0, hasBegun: false, offset: new ClockOffset() });
+  let known = unknown("");
   let [heardMs, hasEverBegun, isSilent] = [clock.now(), false, false];
 
   /** @returns whether it has handed over all that it has */
@@ -87,12 +92,15 @@ export function follow(input: FollowInput): Followed {
       | Handover
       | undefined;
     if (answer?.kind !== "Handover") throw new Error("something other than an observer answered");
-    if (answer.boot !== boot)
-      known = { boot: answer.boot, calls: 0, after: 0, hasBegun: false, offset: new ClockOffset() };
     known.offset.measured(sentMs, answer.nowMs, runTime(clock.now()));
     known.calls += 1;
+    if (answer.boot !== boot || known.offset.hasJumped) {
+      known = unknown(answer.boot);
+      return end;
+    }
     if (answer.failure !== undefined) throw new Error(answer.failure);
-    if (answer.hasBegun && !known.hasBegun) {
+    if (!known.hasBegun) {
+      if (!begin || answer.offsetMs !== begin.offsetMs) return end;
       known.hasBegun = hasEverBegun = true;
       input.begun();
       begun.resolve();
@@ -102,7 +110,7 @@ export function follow(input: FollowInput): Followed {
       known.after = batch.n;
       input.take(batch, known.offset.errorMs);
     }
-    return !answer.hasMore && (known.hasBegun || end);
+    return !answer.hasMore;
   };
 
   const following = (async () => {

@@ -30,11 +30,14 @@ const answer = observer({
     const { open: openProbe } = observerKinds[spec.kind as keyof typeof observerKinds] as Probe;
     return openProbe(spec, context as ProbeContext);
   },
-  exit() {
-    if (isOnMachine && /\/firedrill-observer-\w+$/.test(folder)) rmSync(folder, { recursive: true, force: true });
-    process.exit(0);
-  },
+  exit: () => exit(0),
 });
+
+/** Its folder may hold credentials. */
+function exit(code: number): void {
+  if (isOnMachine && /\/firedrill-observer-\w+$/.test(folder)) rmSync(folder, { recursive: true, force: true });
+  process.exit(code);
+}
 
 const mostBytes = 65_536;
 const hashOf = (token: unknown): Buffer => createHash("sha256").update(String(token)).digest();
@@ -53,5 +56,5 @@ const server = createServer({ keepAliveTimeout: 60_000 }, (request, response) =>
 });
 server.listen(isOnMachine ? address : Number(address));
 // With 0, the Job would take it for finished and start no replacement.
-process.on("SIGTERM", () => process.exit(143));
+process.on("SIGTERM", () => exit(143));
 if (isOnMachine) setInterval(() => existsSync(ordersFile) || process.exit(0), 500);

@@ -20,7 +20,8 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
   const kept: Batch[] = [];
   const stops: (() => Promise<void>)[] = [];
   let [count, share, calledMs] = [0, 1, clock.now()];
-  let begun: Promise<void> | undefined;
+  let begun = Promise.resolve();
+  let offsetInUseMs: number | undefined;
   let ended: Promise<void> | undefined;
   let failure: string | undefined;
   let keepRunning = clock.schedule(clock.now() + orders.lastsMs, exit);
@@ -49,7 +50,11 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
     }),
   });
 
+  const stopAll = async (): Promise<void> => void (await Promise.all(stops.splice(0).map((stop) => stop())));
   const begin = async ({ offsetMs, untilMs, parts }: Begin): Promise<void> => {
+    if (offsetMs === offsetInUseMs || failure !== undefined) return;
+    await stopAll();
+    kept.length = 0;
     keepRunning();
     keepRunning = clock.schedule(untilMs - offsetMs, exit);
     const journal: Pick<Journal, "append" | "runTime"> = {
@@ -68,6 +73,7 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
       })),
     );
     for (const one of opened) stops.push(ask(one, parts[one.name]).stop);
+    offsetInUseMs = offsetMs;
   };
 
   return async (call) => {
@@ -75,12 +81,11 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
     if (call.boot === boot) {
       [calledMs, share] = [nowMs, call.share];
       kept.splice(0, kept.findLastIndex(({ n }) => n <= call.after) + 1);
-      if (call.begin && !ended)
-        begun ??= begin(call.begin).catch((error: unknown) => void (failure = messageOf(error)));
-      if (call.end)
-        await (ended ??= Promise.resolve(begun).then(
-          async () => void (await Promise.all(stops.map((stop) => stop()))),
-        ));
+      if (call.end) await (ended ??= begun.then(stopAll));
+      else if (call.begin && !ended)
+        await (begun = begun
+          .then(() => begin(call.begin!))
+          .catch((error: unknown) => void (failure = messageOf(error))));
     }
     const batches: Batch[] = [];
     let bytes = 0;
@@ -90,6 +95,6 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
       batches.push(batch);
     }
     const hasMore = batches.length < kept.length;
-    return { kind: "Handover", boot, nowMs, hasBegun: begun !== undefined, failure, batches, hasMore };
+    return { kind: "Handover", boot, nowMs, offsetMs: offsetInUseMs, failure, batches, hasMore };
   };
 }

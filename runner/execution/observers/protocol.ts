@@ -26,6 +26,7 @@ export interface Call {
   readonly token: string;
   /** The process that the rest is meant for; a replacement ignores it. */
   readonly boot: string;
+  /** With a new offset, it drops what it has kept and begins again. */
   readonly begin?: Begin | undefined;
   /** The last batch that has arrived. */
   readonly after: number;
@@ -56,7 +57,8 @@ export interface Handover {
   readonly boot: string;
   /** Its own clock when the call arrived. */
   readonly nowMs: number;
-  readonly hasBegun: boolean;
+  /** The one that it has begun with. */
+  readonly offsetMs?: number | undefined;
   /** Why it couldn't begin. */
   readonly failure?: string | undefined;
   /** The oldest that haven't been acknowledged. */

@@ -170,8 +170,22 @@ export function uncovered(stream: StreamHistory, probe: ProbeHistory, window: Wi
  * never sent can't, so the tolerance is lower than for late answers.
  */
 export function unseenIn(stream: StreamHistory, probe: ProbeHistory, window: Window, blind: readonly Stall[]): Stall[] {
+  if (stream.by) return absencesOf(stream, probe, window);
   const lateMs = longestLateMs(probe);
   return uncovered(stream, probe, window, lateMs).filter(({ from, to }) => stalledMs(blind, from, to) > lateMs);
+}
+
+/** Less than the second between two looks of an observer that is out of contact. */
+const longestAbsenceMs = 500;
+
+/** When an observer was gone, stalled or out of contact. A long timeout only excuses its last, pending questions. */
+export function absencesOf(stream: StreamHistory, probe: ProbeHistory, window: Window): Stall[] {
+  let [knownMs, askedMs] = [-Infinity, -Infinity];
+  stream.observations.each((start, _end, value) => {
+    askedMs = start;
+    if (value !== "unknown") knownMs = start;
+  });
+  return uncovered(stream, probe, window, longestAbsenceMs).filter(({ from, to }) => from < knownMs || to > askedMs);
 }
 
 export function notAsked(stream: StreamHistory, everyMs: number, { fromMs, toMs }: Window): number {

@@ -9,10 +9,8 @@ const partLength = 40_000;
 const mostBytes = 16_000;
 
 /** Others may write to /tmp, so a folder that isn't ours is never used. */
-const folderOf = (run: string): string =>
-  `umask 077; if [ "$(id -u)" = 0 ]; then d=/run; else d=\${XDG_RUNTIME_DIR:-/tmp}; fi; d=$d/firedrill-observer-${keyOf(run)}`;
-const inFolder = (run: string): string =>
-  `${folderOf(run)}\n[ ! -L "$d" ] && [ -O "$d" ] && cd "$d" || { echo 'its folder is gone'; exit 1; }`;
+const folderOf = (run: string, { id }: MachineRef): string =>
+  `umask 077; if [ "$(id -u)" = 0 ]; then d=/run; else d=\${XDG_RUNTIME_DIR:-/tmp}; fi; d=$d/firedrill-observer-${keyOf(`${run} ${id}`)}`;
 
 const caller = `require("http").request({ socketPath: "socket", method: "POST" }, (answer) => answer.pipe(process.stdout))
 .on("error", () => { console.log("it is not running"); process.exit(1); }).end(process.env.CALL)`;
@@ -30,25 +28,26 @@ export async function startOnMachine(
     throw new ExpectedError(
       `${machine.name} needs Node 22.19 or newer (${output}); install it, or give its path as observers.node in the environment file`,
     );
-  await client.act(machine, `${folderOf(run)}\nmkdir "$d"`, { signal });
+  await client.act(machine, `${folderOf(run, machine)}\nmkdir "$d"`, { signal });
+  const inFolder = `${folderOf(run, machine)}\n[ ! -L "$d" ] && [ -O "$d" ] && cd "$d" || { echo 'its folder is gone'; exit 1; }`;
   for (const [name, text] of Object.entries(files)) {
     const packed = gzipSync(text).toString("base64");
     for (let from = 0; from < packed.length; from += partLength) {
       const unpack = from + partLength < packed.length ? "" : `&& base64 -d < parts | gzip -d > ${name} && rm parts`;
       const part = packed.slice(from, from + partLength);
-      await client.act(machine, `${inFolder(run)}\necho ${part} >> parts ${unpack}`, { signal });
+      await client.act(machine, `${inFolder}\necho ${part} >> parts ${unpack}`, { signal });
     }
   }
   await client.act(
     machine,
-    `${inFolder(run)}
+    `${inFolder}
 setsid ${quoted(node)} "$d/${programFile}" socket > log 2>&1 < /dev/null &
 while [ ! -S socket ]; do kill -0 $! 2> /dev/null || { tail -n 5 log; exit 1; }; sleep 0.1; done`,
     { signal },
   );
   return {
     async call(request, late) {
-      const script = `${inFolder(run)}\nCALL=${quoted(JSON.stringify(request))} ${quoted(node)} -e ${quoted(caller)}`;
+      const script = `${inFolder}\nCALL=${quoted(JSON.stringify(request))} ${quoted(node)} -e ${quoted(caller)}`;
       return jsonOf(await client.act(machine, script, { signal: late }));
     },
     place: () => ({ zone, machine: machine.id }),
@@ -59,5 +58,5 @@ while [ ! -S socket ]; do kill -0 $! 2> /dev/null || { tail -n 5 log; exit 1; };
 
 /** An observer exits when its folder is gone, which is safer than a signal to a process id. */
 export async function removeFromMachine(machine: MachineRef, run: string, client: MachinesClient): Promise<void> {
-  await client.act(machine, `${folderOf(run)}\n[ ! -O "$d" ] || rm -rf "$d"`);
+  await client.act(machine, `${folderOf(run, machine)}\n[ ! -O "$d" ] || rm -rf "$d"`);
 }
