@@ -83,9 +83,9 @@ function addressesIn(range: string): string[] {
 const tellsAddresses = `ip -o addr show up 2>/dev/null | sed -n '/ scope host/d; s/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address: \\1/p'`;
 
 /**
- * The addresses of peers, including those of their pods, and those that no API reports: the environment file lists a machine by one address, so
- * it is asked for the rest. Addresses that the targets or other machines also have, such as that of a container bridge,
- * are left out. A machine that doesn't answer keeps only its listed address.
+ * The addresses of peers, including those of their pods, and those that no API reports: the environment file lists a
+ * machine by one address, so it is asked for the rest. Addresses that the targets or other machines also have, such as
+ * that of a container bridge, are left out. A machine that doesn't answer keeps only its listed address.
  */
 export async function withOtherAddresses(
   hosts: readonly string[],
