@@ -21,7 +21,7 @@ describe("an observer on a machine", () => {
     for (const drill of ["short.json", "long.json"].map((name) => join(service.folder, name)))
       writeFileSync(
         drill,
-        readFileSync(drill, "utf8").replace('"rate"', '"observers":["here",{"machines":{}}],"rate"'),
+        readFileSync(drill, "utf8").replace('"20/s"', '"30/s","observers":["here",{"machines":{}}]'),
       );
   });
   afterEach(() => service.close());
