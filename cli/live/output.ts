@@ -1,9 +1,8 @@
 import { sentenceLines } from "../../reports/words/columns.ts";
-import { lineTeller, phaseLine, stamped, turnLine } from "../../reports/words/live.ts";
+import { lineTeller, phaseLine, stamped, turnLine, type Turn } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { hashedLines, type Entry } from "../../runner/journal/index.ts";
 import { drawBoard } from "./board.ts";
-import { outageTeller } from "./outages.ts";
 import { follow, newProgress, outlookOf, type Progress } from "./progress.ts";
 
 export interface LiveOutput {
@@ -133,4 +132,38 @@ function beforeWrites(stream: NodeJS.WriteStream, clear: () => void): () => void
     return write(...args);
   };
   return () => void (stream.write = write);
+}
+
+/** A shorter good spell between two bad answers doesn't end an outage: a flapping service is reported once. */
+const backForMs = 1_000;
+
+interface Outage {
+  readonly fromMs: number;
+  /** The first good answer since the last bad one. */
+  goodMs: number | undefined;
+}
+
+/** Reports an outage at its first bad answer, and again once the service has been back for a second. */
+export function outageTeller(): (entry: Entry) => Turn[] {
+  const down = new Map<string, Outage>();
+  return (entry) => {
+    if (entry.type !== "observations") return [];
+    const said: Turn[] = [];
+    for (const [startMs, endMs, value, why] of entry.raw) {
+      const known = down.get(entry.stream);
+      if (value === "b") {
+        if (known) known.goodMs = undefined;
+        else {
+          down.set(entry.stream, { fromMs: startMs, goodMs: undefined });
+          said.push({ stream: entry.stream, why: why ?? "" });
+        }
+      } else if (value === "g" && known) {
+        known.goodMs ??= endMs;
+        if (endMs - known.goodMs < backForMs) continue;
+        down.delete(entry.stream);
+        said.push({ stream: entry.stream, downMs: known.goodMs - known.fromMs });
+      }
+    }
+    return said;
+  };
 }

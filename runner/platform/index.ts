@@ -11,7 +11,7 @@ export * from "./http/index.ts";
 export * from "./kubernetes/index.ts";
 export * from "./machines/index.ts";
 export * from "./monitoring/index.ts";
-export * from "./observers/index.ts";
+export type * from "./observers/index.ts";
 export { actFor, done, type Change, type ChangedService } from "./changes.ts";
 export { connect, connectInCluster, type OwnPlace } from "./clients.ts";
 export {

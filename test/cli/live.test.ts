@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
 import { Chalk } from "chalk";
-import { outageTeller } from "../../cli/live/outages.ts";
+import { liveOutput, outageTeller } from "../../cli/live/output.ts";
 import { drawBoard } from "../../cli/live/board.ts";
-import { liveOutput } from "../../cli/live/output.ts";
 import { follow, newProgress } from "../../cli/live/progress.ts";
 import { lineTeller, turnLine } from "../../reports/words/live.ts";
 import type { Entry, EntryBodies, EntryType, RawObservation } from "../../runner/journal/entries.ts";

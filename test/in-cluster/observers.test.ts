@@ -67,6 +67,29 @@ describe("observers in pods, in the lab", () => {
       assert.deepEqual(faults, []);
     });
 
+  it("are refused where these credentials may not start them", async () => {
+    await cluster.kubectl("create", "clusterrole", "reader", "--verb=get,list,watch", "--resource=*.*");
+    await cluster.kubectl(
+      "create",
+      "clusterrolebinding",
+      "reader",
+      "--clusterrole=reader",
+      "--serviceaccount=default:default",
+    );
+    const flags = await withObservers({ namespace: "default" });
+    const environment = parse(readFileSync(flags[1]!, "utf8")) as { kubernetes: { kubeconfig: string } };
+    const kubeconfig = parse(readFileSync(environment.kubernetes.kubeconfig, "utf8")) as { users: object[] };
+    const user = { token: await cluster.kubectl("create", "token", "default") };
+    environment.kubernetes.kubeconfig = join(cluster.runs.drills(), "kubeconfig");
+    writeFileSync(
+      environment.kubernetes.kubeconfig,
+      stringify({ ...kubeconfig, users: [{ ...kubeconfig.users[0], user }] }),
+    );
+    writeFileSync(flags[1]!, stringify(environment));
+    const { stderr } = await expectExit(3, "run", drill(), ...flags);
+    assert.match(stderr, /create jobs.*firedrill permissions/s);
+  });
+
   it("are replaced by Kubernetes, and what they missed is unknown", async () => {
     const run = cluster.start(drill("{ pods: 2 }", "20s"));
     await run.says(/fault f: injected/);

@@ -9,4 +9,4 @@ export {
 } from "./changes.ts";
 export type { MachinesClient } from "./client.ts";
 export type { CommandsClient } from "./commands.ts";
-export { MachineUnreachable, onMachineByHand, wayLabels, type MachineRef } from "./way.ts";
+export { MachineUnreachable, onMachineByHand, observerLabels, wayLabels, type MachineRef } from "./way.ts";

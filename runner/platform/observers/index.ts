@@ -1,2 +1,2 @@
 /** Starts observers in pods and on machines, reaches them, and removes them. */
-export { observerLabels, type LeftObservers, type ObserverLine } from "./way.ts";
+export type { LeftObservers, ObserverLine } from "./way.ts";

@@ -10,15 +10,8 @@ import {
   type V1Job,
   type V1Pod,
 } from "../kubernetes/index.ts";
-import {
-  keyOf,
-  observerLabels,
-  observerPort,
-  programFile,
-  type Delivery,
-  type LeftObservers,
-  type ObserverLine,
-} from "./way.ts";
+import { observerLabels } from "../machines/index.ts";
+import { keyOf, observerPort, programFile, type Delivery, type LeftObservers, type ObserverLine } from "./way.ts";
 
 type Group = Extract<ObserverGroup, { in: "pods" }>;
 interface Cluster {

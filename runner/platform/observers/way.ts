@@ -1,7 +1,5 @@
 import { createHash } from "node:crypto";
 
-export const observerLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "observer" };
-
 /** The kubelet's port: firewalls that shield pods from the control plane, as on EKS and GKE, leave it open. */
 export const observerPort = 10_250;
 export const programFile = "observer.cjs";
