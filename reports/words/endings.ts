@@ -199,7 +199,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "undo-error":
       return `undo of ${note.fault}: ${note.why}`;
     case "observer-silent":
-      return `observer ${note.name} can't be reached${aside(note.why)}; it keeps what it sees until it can`;
+      return `observer ${note.name} can't be reached${aside(note.why)}; if it is still running, its answers will arrive later`;
     case "observer-back":
       return `observer ${note.name} can be reached again`;
     case "observer-replaced":
