@@ -1,16 +1,14 @@
 verdict: inconclusive, exit 4, slo
 summary: "Can't tell whether “every group is whole again” held. Not recovered after 20.44 s; still bad (peer-5: 0 of 1)
   when the run ended. No replacement could be launched for peer-5: “We currently do not have sufficient m4.large
-  capacity in the Availability Zone you requested (eu-west-1b)”. 1 more SLO was inconclusive too."
+  capacity in the Availability Zone you requested (eu-west-1b)”."
 phases: baseline -4271, inject -327, recover 301, done 20441
 leader: peer-5 in term 4 from -4198, null in term 4 from 479, peer-1 in term 5 from 1477
 notes: ""
 SLO every group is whole again: inconclusive, not-recovered, not recovered after 20.44 s, used unknown, 19572..Infinity
-SLO every member is back and caught up: inconclusive, not-recovered, not recovered after 20.44 s, used unknown, 19656..Infinity
 fault leader: 301, closed, peer-5
 recovery peer-5: not seen, slowest old instance gone, fault 0..301, leader lost 187..479, group noticed 257..844, old
   instance gone 348..1498, leader elected 726..1477, new instance running not seen, volume attached not seen, DNS
   changed not seen, member started not seen, member caught up not seen, SLO met not seen
-stream members: 18 good, 69 bad, 1 unknown, outage 197..771 to not seen
 stream groups: 4 good, 21 bad, 0 unknown, outage -1128..456 to not seen
 life peer-5 eu-west-1b: running, shutting-down, terminated

@@ -13,7 +13,7 @@ export interface FoundLife {
 type Part = Record<string, unknown>;
 const file = join(import.meta.dirname, "found.yaml");
 
-/** What a row of the table leaves out. Times stay in the rows: near-kept.ts varies them in their order. */
+/** What a row of the table leaves out. Times stay in the rows: draw-life.ts varies them in their order. */
 const usual: Readonly<Record<string, Part>> = {
   platform: { membersByZone: [1, 1, 1], hasLearner: false, unhealed: [], deletesDisks: [] },
   drill: {
@@ -59,7 +59,7 @@ export function keepLife({ shows, life }: FoundLife): void {
     );
     row[name] = keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, own[key] ?? null]));
   }
-  if (!life.hasWatchdog) delete row["hasWatchdog"];
+  for (const key of ["hasWatchdog", "hasRealClients"]) if (!row[key]) delete row[key];
   if (life.accidents.length === 0) delete row["accidents"];
   const table = new Document([row], { aliasDuplicateObjects: false });
   // Short and deeply nested parts take one line each.

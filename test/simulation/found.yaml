@@ -62,7 +62,6 @@
       resizes: done
       restartsFrozen: false
       hasMesh: true
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 729ms, timeout: 1s }
@@ -71,7 +70,6 @@
     faults:
       - { id: f1, kind: daemon-stop, at: 0s, for: 41s, select: { namespace: mesh, owner: daemonset/linkerd, pick: 1 } }
     slos: [ { probe: requests, name: requests succeed, longestOutage: 18201ms } ]
-  hasRealClients: false
 
 - shows: events come again when a consumer goes on that was given up
   seed: 11
@@ -107,18 +105,15 @@
     slos: [ { probe: served, name: the service has addresses, longestOutage: 2s } ]
   weather:
     slowShare: 0.05
-  hasRealClients: false
   platform:
     electionMs: 1265
     bootMs: 22025
     launchMs: 16847
     healthCheckMs: 62074
     cluster: { startMs: 1173, silentMs: 20281, evictAfterMs: 10899, enforcesPolicies: true, resizes: done, restartsFrozen: false }
-    sabotage: []
 
 - shows: what somebody sets stays, also when they set something else later
   seed: 11434
-  hasRealClients: false
   accidents:
     - { what: edited, edit: gives a group another launch template, machine: 1, atMs: 2960 }
     - { what: edited, edit: takes a machine away from drills, machine: 1, atMs: 32655 }
@@ -127,8 +122,6 @@
     bootMs: 4806
     launchMs: 7326
     healthCheckMs: 37413
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 345ms, timeout: 1s }
@@ -142,7 +135,6 @@
 
 - shows: a network policy that somebody has deleted before its time cuts off nobody any more
   seed: 1216
-  hasRealClients: false
   accidents:
     - { what: ended early, kind: network-deny, atMs: 8000 }
   platform:
@@ -159,8 +151,6 @@
       resizes: done
       restartsFrozen: false
       hasMesh: true
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 576ms, timeout: 1s }
@@ -178,7 +168,6 @@
       web: { kind: workload-available, every: 1s, select: { namespace: shop, owner: deployment/web } }
     faults: [ { id: f2, kind: zone-partition, scope: all, at: 8s, for: 16s, select: { role: etcd, zone: eu-west-1c } } ]
     slos: [ { probe: web, name: the service is back, recoversWithin: 2875ms } ]
-  hasRealClients: false
   platform:
     electionMs: 1462
     bootMs: 3135
@@ -192,15 +181,12 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
   accidents:
     - { what: ended early, kind: zone-partition, atMs: 12000 }
 
 - shows: a proxy that was told once that its delay is over is not told again
   seed: 16837
   hasWatchdog: true
-  hasRealClients: false
   accidents:
     - { what: stalled, forMs: 17029, atMs: 2972 }
   platform:
@@ -217,8 +203,6 @@
       resizes: Deferred
       restartsFrozen: false
       hasMesh: true
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 489ms, timeout: 1s }
@@ -241,7 +225,6 @@
     launchMs: 12361
     healthCheckMs: 12177
     unhealed: [ 4 ]
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 446ms, timeout: 1s }
@@ -258,13 +241,11 @@
     lostShare: 0.3
     expiredForMs: 60000
   hasWatchdog: true
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: false, atChange: 3, when: after }
 
 - shows: a pod goes on that a killed run had asked to stop, where it stops only after the recovery has begun
   seed: 1876
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: true, atChange: 9, when: sent }
   platform:
@@ -281,7 +262,6 @@
       restartsFrozen: false
       hasMesh: true
       hasEvents: true
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 247ms, timeout: 1s }
@@ -329,8 +309,6 @@
       enforcesPolicies: false
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 465ms, timeout: 1s }
@@ -340,7 +318,6 @@
       - { id: f2, kind: pod-evict, within: 1m, at: 1s, select: { namespace: shop, owner: deployment/web, pick: 1 } }
     slos: [ { probe: requests, name: requests succeed, longestOutage: 13589ms } ]
   hasWatchdog: true
-  hasRealClients: false
 
 - shows: an undo that another fault keeps from its node does not hold up the undo of that other
   seed: 22492
@@ -357,8 +334,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 221ms, timeout: 1s }
@@ -368,11 +343,9 @@
       - { id: f2, kind: zone-partition, scope: all, at: 8s, for: 16s, select: { role: etcd, zone: eu-west-1c } }
     slos: [ { probe: web, name: the service is back, recoversWithin: 2875ms } ]
   hasWatchdog: true
-  hasRealClients: false
 
 - shows: a signal is not sent to a first process that has no handler for it
   seed: 2252
-  hasRealClients: false
   platform:
     electionMs: 495
     bootMs: 11816
@@ -386,7 +359,6 @@
       resizes: done
       restartsFrozen: true
       hasMesh: true
-    sabotage: []
     oddities:
       - a network ACL denies a range
       - first processes handle no signals
@@ -419,8 +391,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 498ms, timeout: 1s }
@@ -428,14 +398,12 @@
     faults: [ { id: f1, kind: node-drain, at: 0s, select: { notZone: eu-west-1c, pick: 1 } } ]
     slos: [ { probe: served, name: the service has addresses, longestOutage: 11664ms } ]
   hasWatchdog: true
-  hasRealClients: false
   accidents:
     - { what: interrupted, atMs: 11172 }
 
 - shows: a watchdog whose machine sleeps undoes what is left once it is awake
   seed: 24122
   hasWatchdog: true
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: false, atChange: 1, when: meanwhile }
     - { what: asleep, forMs: 607021, atChange: 0, when: after }
@@ -444,8 +412,6 @@
     bootMs: 8441
     launchMs: 21097
     healthCheckMs: 51058
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 271ms, timeout: 1s }
@@ -471,8 +437,6 @@
       enforcesPolicies: false
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 218ms, timeout: 1s }
@@ -482,13 +446,11 @@
       - { id: f1, kind: node-loss, at: 0s, select: { zone: eu-west-1c, pick: 1 } }
       - { id: f2, kind: pod-kill, graceSeconds: 0, at: 18s, select: { namespace: shop, owner: deployment/web } }
     slos: [ { probe: served, name: the service has addresses, longestOutage: 3709ms } ]
-  hasRealClients: false
   accidents:
     - { what: asleep, forMs: 238807, atChange: 0, when: after }
 
 - shows: nothing is marked after a standstill, as others may have made it theirs
   seed: 29373
-  hasRealClients: false
   accidents:
     - { what: stalled, forMs: 383335, atChange: 1, when: after }
     - { what: edited, edit: labels a namespace, machine: 2, atChange: 1, when: after }
@@ -505,8 +467,6 @@
       resizes: done
       restartsFrozen: true
       hasMesh: true
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 485ms, timeout: 1s }
@@ -527,7 +487,6 @@
     bootMs: 16358
     launchMs: 13680
     healthCheckMs: 51441
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 328ms, timeout: 1s }
@@ -541,7 +500,6 @@
     answersWithinMs: 102
     slowShare: 0.05
     throttledShare: 0.1
-  hasRealClients: false
 
 - shows: what somebody else has scaled meanwhile stays as it is
   seed: 3
@@ -567,7 +525,6 @@
 
 - shows: what a killed run has asked for is undone also where it is done only after the recovery has begun
   seed: 303
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: false, atChange: 3, when: sent }
   platform:
@@ -585,7 +542,6 @@
       restartsFrozen: false
       hasMesh: true
       hasEvents: true
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 275ms, timeout: 1s }
@@ -598,7 +554,6 @@
 - shows: an undo comes to its end though every third answer is lost
   seed: 31675
   hasWatchdog: true
-  hasRealClients: false
   platform:
     electionMs: 1981
     bootMs: 14423
@@ -611,9 +566,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 645ms, timeout: 1s }
@@ -642,7 +594,6 @@
       resizes: done
       restartsFrozen: false
       hasMesh: true
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 721ms, timeout: 1s }
@@ -652,7 +603,6 @@
       - { id: f1, kind: network-deny, direction: ingress, at: 0s, for: 30s, select: { namespace: bank, owner: deployment/api-gateway, pick: 2 } }
     slos: [ { probe: requests, name: requests succeed, recoversWithin: 18927ms } ]
     limits: { quorumLoss: expected, bystanders: [ etcd, worker ], podsOfWorkload: all }
-  hasRealClients: false
 
 - shows: an eviction that is only asked about, through the real client, ends no pod
   seed: 371
@@ -670,9 +620,6 @@
       enforcesPolicies: true
       resizes: Deferred
       restartsFrozen: true
-      hasMesh: false
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 645ms, timeout: 1s }
@@ -709,7 +656,6 @@
 
 - shows: a rule that is told of very late is against nobody
   seed: 40461
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: false, atChange: 0, when: meanwhile }
   platform:
@@ -729,13 +675,8 @@
       hasMesh: true
       hasVault: true
       hasEvents: false
-    sabotage: []
-    oddities: []
   drill:
     name: flood-turned-away
-    title: Turn a flood away at the load balancer
-    why: A flood of requests that have something in common is refused best where it comes in, by a rule that is put in while it lasts. The rule has to hold at every address within seconds, and customers must not notice any of it.
-    tags: [ kubernetes, mesh, balancer, firewall ]
     lab: specimen
     parameters:
       namespace: { default: bank, description: where the gateway is }
@@ -754,7 +695,6 @@
     abort: [ { probe: customers, badFor: 30s } ]
     limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 0 }
     recovery: { timeout: 2m, stableFor: 5s }
-    failsWhen: [ { sabotage: rule-lags, slo: the flood is turned away, because: "200, expected 403" } ]
 
 - shows: "what a harness that slept has read late says nothing of the time in between: not broken, but not known"
   seed: 410082
@@ -764,7 +704,6 @@
     bootMs: 13563
     launchMs: 28583
     healthCheckMs: 25508
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 663ms, timeout: 1s }
@@ -773,7 +712,6 @@
       - { id: f1, kind: instance-terminate, how: shutdown, at: 0s, select: { role: etcd, notZone: eu-west-1c, pick: 2 } }
     slos: [ { probe: members, name: every member is back, recoversWithin: 154s } ]
     limits: { quorumLoss: refuse, bystanders: [ etcd, worker ] }
-  hasRealClients: false
   accidents:
     - { what: asleep, forMs: 386972, atMs: 19410 }
   policy:
@@ -814,9 +752,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: true
-      hasMesh: false
-    sabotage: []
-  hasRealClients: false
   drill:
     probes:
       writes: { kind: etcd-write, every: 482ms, timeout: 1s }
@@ -836,7 +771,6 @@
     bootMs: 8136
     launchMs: 14914
     healthCheckMs: 25236
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 493ms, timeout: 1s }
@@ -844,7 +778,6 @@
     faults: [ { id: f1, kind: etcd-member-kill, at: 0s, select: { role: etcd, pick: 1 } } ]
     slos: [ { probe: members, name: every member is back, recoversWithin: 176s } ]
     limits: { quorumLoss: expected, bystanders: [ etcd, worker ] }
-  hasRealClients: false
   accidents:
     - { what: stalled, forMs: 60000, atMs: 2694 }
     - { what: edited, edit: tags a machine, machine: 5, atMs: 12000 }
@@ -853,7 +786,6 @@
 
 - shows: a zone that loses all of etcd counts as lost, whatever else is drained
   seed: 56141
-  hasRealClients: false
   platform:
     electionMs: 562
     bootMs: 5181
@@ -866,9 +798,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 434ms, timeout: 1s }
@@ -884,7 +813,6 @@
 
 - shows: a machine that died by itself needs no undo once AWS tells of that
   seed: 57384
-  hasRealClients: false
   accidents:
     - { what: machine lost, machine: 1, atChange: 3, when: after }
     - { what: disk full, forMs: 64554, atChange: 1, when: before }
@@ -894,8 +822,6 @@
     launchMs: 23677
     healthCheckMs: 43394
     late: { ms: 184518 }
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 353ms, timeout: 1s }
@@ -908,7 +834,6 @@
 
 - shows: an outage may have begun when the fault was sent, though the change that shows it came later
   seed: 59266
-  hasRealClients: false
   platform:
     electionMs: 448
     bootMs: 8913
@@ -923,8 +848,6 @@
       resizes: Deferred
       restartsFrozen: true
       hasMesh: true
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 741ms, timeout: 1s }
@@ -961,7 +884,6 @@
     bootMs: 13568
     launchMs: 15367
     healthCheckMs: 29371
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 767ms, timeout: 1s }
@@ -975,7 +897,6 @@
     answersWithinMs: 69
     slowShare: 0.05
     lostShare: 0.3
-  hasRealClients: false
   accidents:
     - { what: machine lost, machine: 7, atMs: 24539 }
     - { what: asleep, forMs: 372976, atMs: 55202 }
@@ -988,7 +909,6 @@
     launchMs: 14778
     healthCheckMs: 56949
     cluster: { startMs: 994, silentMs: 23047, evictAfterMs: 11595, enforcesPolicies: true, resizes: done, restartsFrozen: false }
-    sabotage: []
   drill:
     probes:
       served: { kind: endpoints, every: 1s, atLeast: 6, select: { namespace: shop, names: [ web ] } }
@@ -997,7 +917,6 @@
     slos: [ { probe: served, name: the service has addresses, longestOutage: 2s } ]
   weather:
     slowShare: 0.05
-  hasRealClients: false
 
 - shows: a member without a vote is no part of the quorum
   seed: 7
@@ -1026,12 +945,8 @@
     bootMs: 18336
     launchMs: 17115
     healthCheckMs: 15299
-    sabotage: []
   drill:
     name: etcd-volume-detached
-    title: Take the disk from under a running etcd member
-    why: A member that can't write any more must not take the cluster with it. Once the disk is attached again, the member must be whole by itself, with its data.
-    tags: [ etcd, disk ]
     parameters:
       disk-is-back-after: { default: 20s, description: how long the volume is away }
       whole-again-within: { default: 43s, description: how long the member may take to be whole again }
@@ -1048,19 +963,16 @@
     abort: [ { probe: writes, badFor: 60s } ]
     limits: { zones: 0, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
     recovery: { timeout: 60s, stableFor: 3s }
-    failsWhen: [ { sabotage: volume-stays-detached, undo: disk, because: aws ec2 attach-volume } ]
   weather:
     answersWithinMs: 239
     slowShare: 0.05
     throttledShare: 0.1
     lostShare: 0.3
     denied: untag
-  hasRealClients: false
 
 - shows: an undo asks again for each pod of which an answer was lost
   seed: 73116
   hasWatchdog: true
-  hasRealClients: false
   drill:
     probes:
       writes: { kind: etcd-write, every: 645ms, timeout: 1s }
@@ -1084,9 +996,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
-    oddities: []
 
 - shows: a probe's Lease is deleted that a killed run had asked for, where it is made only after the recovery has begun
   seed: 75724
@@ -1102,13 +1011,8 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: true
-      hasMesh: false
-    sabotage: []
   drill:
     name: node-loss
-    title: Lose a node and all pods on it
-    why: A machine dies and tells nobody. Its node must be found out, its pods must come up on other nodes, and its group must bring another machine that joins the cluster.
-    tags: [ kubernetes, node ]
     parameters:
       namespace: { default: shop, description: where the service is }
       workload: { default: deployment/web, description: a workload that has pods on many nodes }
@@ -1124,8 +1028,6 @@
     abort: [ { probe: api, badFor: 60s } ]
     limits: { zones: 0, instances: 1, etcdMembersDown: 1, nodes: 1, podsOfWorkload: 50% }
     recovery: { timeout: 60s, stableFor: 3s }
-    failsWhen: [ { sabotage: no-replacement, slo: every node is ready again, because: We currently do not have sufficient } ]
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: false, atChange: 0, when: sent }
 
@@ -1145,15 +1047,12 @@
 
 - shows: what is to be restored on a machine is told with its command there
   seed: 80862
-  hasRealClients: false
   platform:
     electionMs: 1202
     bootMs: 17955
     launchMs: 28814
     healthCheckMs: 58878
     late: { ms: 173879 }
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 568ms, timeout: 1s }
@@ -1182,7 +1081,6 @@
       resizes: Deferred
       restartsFrozen: true
       hasMesh: true
-    sabotage: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 708ms, timeout: 1s }
@@ -1199,7 +1097,6 @@
 
 - shows: a pod that an injection failed to evict does not count as gone
   seed: 86630
-  hasRealClients: false
   platform:
     electionMs: 904
     bootMs: 15735
@@ -1213,9 +1110,6 @@
       enforcesPolicies: true
       resizes: done
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
-    oddities: []
   drill:
     probes:
       writes: { kind: etcd-write, every: 402ms, timeout: 1s }
@@ -1243,13 +1137,8 @@
       enforcesPolicies: true
       resizes: Infeasible
       restartsFrozen: false
-      hasMesh: false
-    sabotage: []
   drill:
     name: node-loss
-    title: Lose a node and all pods on it
-    why: A machine dies and tells nobody. Its node must be found out, its pods must come up on other nodes, and its group must bring another machine that joins the cluster.
-    tags: [ kubernetes, node ]
     parameters:
       namespace: { default: shop, description: where the service is }
       workload: { default: deployment/web, description: a workload that has pods on many nodes }
@@ -1265,8 +1154,6 @@
     abort: [ { probe: api, badFor: 60s } ]
     limits: { zones: 0, instances: 1, etcdMembersDown: 1, nodes: 1, podsOfWorkload: 50% }
     recovery: { timeout: 60s, stableFor: 3s }
-    failsWhen: [ { sabotage: no-replacement, slo: every node is ready again, because: We currently do not have sufficient } ]
-  hasRealClients: false
   accidents:
     - { what: killed, withItsMachine: true, atChange: 0, when: sent }
 
