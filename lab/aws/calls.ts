@@ -1,13 +1,8 @@
 export interface Call {
-  readonly at: Date;
   readonly service: string;
   readonly action: string;
-  readonly requestId: string;
   readonly principal: string | undefined;
-  readonly userAgent: string;
   readonly status: number;
-  readonly error: string | undefined;
-  readonly tookMs: number;
 }
 
 export interface CallLog {
@@ -20,17 +15,15 @@ export interface CallLog {
 const mostCalls = 4_000;
 
 export function createCallLog(): CallLog {
-  const ring: Call[] = [];
-  let next = 0;
+  const calls: Call[] = [];
   const counts = new Map<string, number>();
   return {
     add(call) {
-      ring[next] = call;
-      next = (next + 1) % mostCalls;
+      if (calls.push(call) > mostCalls) calls.shift();
       const name = `${call.service}:${call.action}`;
       counts.set(name, (counts.get(name) ?? 0) + 1);
     },
-    list: () => (ring.length < mostCalls ? [...ring] : [...ring.slice(next), ...ring.slice(0, next)]),
-    counts: () => Object.fromEntries([...counts].sort(([a], [b]) => (a < b ? -1 : 1))),
+    list: () => [...calls],
+    counts: () => Object.fromEntries(counts),
   };
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { groupActions } from "./autoscaling/groups.ts";
+import { addGroup } from "./autoscaling/groups.ts";
 import type { Cloud } from "./cloud.ts";
-import { launchTemplateActions } from "./ec2/launch-templates.ts";
+import { addTemplate } from "./ec2/launch-templates.ts";
 import { securityGroupActions } from "./ec2/security-groups.ts";
 import { addVolume } from "./ec2/volumes.ts";
 import { loadBalancingActions } from "./load-balancing/actions.ts";
@@ -154,9 +154,9 @@ export async function createPlatformBalancer(
   return TargetGroupArn;
 }
 
-/** Its launch template has the same name. The group starts launching at once. */
+/** Its launch template has the same name, and is made if there is none. The group starts launching at once. */
 export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
-  const subnets = wanted.zones.map((zone) => {
+  const subnetIds = wanted.zones.map((zone) => {
     const subnet = [...cloud.state.subnets.values()].find(
       (each) => each.zone === zone && (wanted.subnets?.includes(each.tags.get("Name") ?? "") ?? true),
     );
@@ -164,36 +164,29 @@ export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
       throw new Error(`the group ${wanted.name} can't be in the zone "${zone}": the lab has no subnet there`);
     return subnet.id;
   });
-  const known = [...cloud.state.launchTemplates.values()].some((template) => template.name === wanted.name);
-  if (!known) {
-    run(cloud, launchTemplateActions.CreateLaunchTemplate!, "ec2", {
-      LaunchTemplateName: wanted.name,
-      "LaunchTemplateData.ImageId": imageId,
-      // Machines that attach their own volumes need a role, as on AWS.
-      "LaunchTemplateData.IamInstanceProfile.Name": "machine",
-      "LaunchTemplateData.InstanceType": wanted.instanceType ?? "t3.medium",
-      "LaunchTemplateData.UserData": Buffer.from(wanted.userData).toString("base64"),
-      ...Object.fromEntries(
-        (wanted.securityGroupIds ?? []).map((id, index) => [`LaunchTemplateData.SecurityGroupId.${index + 1}`, id]),
-      ),
+  const known = [...cloud.state.launchTemplates.values()].find((template) => template.name === wanted.name);
+  const { id, name } =
+    known ??
+    addTemplate(cloud, {
+      name: wanted.name,
+      createdBy: `arn:aws:iam::${cloud.accountId}:user/lab`,
+      description: undefined,
+      tags: new Map(),
+      data: {
+        imageId,
+        // Machines that attach their own volumes need a role, as on AWS.
+        profile: { name: "machine" },
+        instanceType: wanted.instanceType ?? "t3.medium",
+        userData: Buffer.from(wanted.userData).toString("base64"),
+        securityGroupIds: wanted.securityGroupIds,
+      },
     });
-  }
-  const size = String(wanted.size ?? 1);
-  const tags = Object.entries({ Name: wanted.name, ...wanted.tags }).flatMap(([key, value], index) => [
-    [`Tags.${index + 1}.Key`, key],
-    [`Tags.${index + 1}.Value`, value],
-    [`Tags.${index + 1}.PropagateAtLaunch`, "true"],
-  ]);
-  run(cloud, groupActions.CreateAutoScalingGroup!, "query", {
-    AutoScalingGroupName: wanted.name,
-    "LaunchTemplate.LaunchTemplateName": wanted.name,
-    "LaunchTemplate.Version": "$Default",
-    MinSize: size,
-    MaxSize: size,
-    DesiredCapacity: size,
-    VPCZoneIdentifier: subnets.join(","),
-    HealthCheckGracePeriod: "300",
-    ...(Object.fromEntries(tags) as Record<string, string>),
+  const tags = Object.entries({ Name: name, ...wanted.tags });
+  addGroup(cloud, wanted.size ?? 1, {
+    name,
+    subnetIds,
+    launchTemplate: { id, name, version: "$Default" },
+    tags: new Map(tags.map(([key, value]) => [key, { value, propagateAtLaunch: true }])),
   });
 }
 
@@ -208,9 +201,4 @@ function runAction(
 ): XmlObject | Promise<XmlObject> {
   const caller = { arn: `arn:aws:iam::${cloud.accountId}:user/lab`, userId: "lab" };
   return action.run(cloud, Params.parse(protocol, new URLSearchParams(form)), caller);
-}
-
-function run(cloud: Cloud, action: Action, protocol: "ec2" | "query", form: Record<string, string>): void {
-  const result = runAction(cloud, action, protocol, form);
-  if (result instanceof Promise) throw new Error("an action of the set-up must not be asynchronous");
 }

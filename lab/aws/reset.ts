@@ -5,6 +5,7 @@ import { networkFollows } from "./ec2/enforcement.ts";
 import { vpcsOf } from "./ec2/lookup.ts";
 import { copyOfBalancing, restoreBalancing, type Balancing } from "./load-balancing/state.ts";
 import type { AclAssociation, Group, NetworkAcl, SecurityGroup, Tags } from "./state.ts";
+import { refill } from "./refill.ts";
 import { copyOfWaf, restoreWaf, type Waf } from "./waf/state.ts";
 
 /** The healthy state: taken once the platform is set up, restored by a reset. */
@@ -18,26 +19,15 @@ export interface Baseline {
   readonly access: Access;
 }
 
-type GroupBaseline = Pick<
-  Group,
-  "min" | "max" | "desired" | "subnetIds" | "launchTemplate" | "healthCheckGracePeriodSeconds"
-> & { readonly tags: Group["tags"] };
+type GroupBaseline = Pick<Group, "min" | "max" | "desired" | "launchTemplate" | "tags">;
 
 export function takeBaseline(cloud: Cloud): Baseline {
   const { groups, volumes, launchTemplates } = cloud.state;
   return {
     groups: new Map(
-      [...groups.values()].map((group) => [
-        group.name,
-        {
-          min: group.min,
-          max: group.max,
-          desired: group.desired,
-          subnetIds: group.subnetIds,
-          launchTemplate: { ...group.launchTemplate },
-          healthCheckGracePeriodSeconds: group.healthCheckGracePeriodSeconds,
-          tags: new Map(group.tags),
-        },
+      [...groups].map(([name, { min, max, desired, launchTemplate, tags }]) => [
+        name,
+        { min, max, desired, launchTemplate, tags: new Map(tags) },
       ]),
     ),
     volumes: new Map(
@@ -64,8 +54,7 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
   for (const id of launchTemplates.keys()) if (!baseline.templates.has(id)) launchTemplates.delete(id);
   for (const group of groups.values()) {
     const whole = baseline.groups.get(group.name);
-    if (whole !== undefined)
-      Object.assign(group, { ...whole, launchTemplate: { ...whole.launchTemplate }, tags: new Map(whole.tags) });
+    if (whole !== undefined) Object.assign(group, { ...whole, tags: new Map(whole.tags) });
     group.suspended.clear();
     group.pendingCauses = [];
     group.launchFailures = 0;
@@ -77,8 +66,7 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
     if (volume === undefined) continue;
     volume.stuck = false;
     if (volume.attachment !== undefined) volume.attachment.deleteOnTermination = false;
-    volume.tags.clear();
-    for (const [key, value] of tags) volume.tags.set(key, value);
+    refill(volume.tags, tags);
   }
   for (const instance of [...instances.values()]) {
     if (instance.state === "terminated") instances.delete(instance.id);
@@ -131,19 +119,13 @@ function takeNetworkBaseline(cloud: Cloud): NetworkBaseline {
 function restoreNetwork(cloud: Cloud, baseline: NetworkBaseline): void {
   const { networkAcls, aclAssociations, securityGroups, instances, interfaces } = cloud.state;
   interfaces.clear();
-  for (const [subnetId, { aclId }] of baseline.associations) {
-    if (aclAssociations.get(subnetId)?.aclId !== aclId) {
-      aclAssociations.set(subnetId, baseline.associations.get(subnetId)!);
-    }
-  }
+  for (const [subnetId, association] of baseline.associations)
+    if (aclAssociations.get(subnetId)?.aclId !== association.aclId) aclAssociations.set(subnetId, association);
   for (const instance of instances.values())
     instance.securityGroupIds = instance.firstSecurityGroupIds.filter((id) => baseline.groups.has(id));
   keepOnly(networkAcls, baseline.acls);
   keepOnly(securityGroups, baseline.groups);
-  for (const { id, tags } of tagged(cloud)) {
-    tags.clear();
-    for (const [key, value] of baseline.tags.get(id) ?? []) tags.set(key, value);
-  }
+  for (const { id, tags } of tagged(cloud)) refill(tags, baseline.tags.get(id) ?? new Map());
   cloud.held.borders.clear();
   cloud.held.groups.clear();
   networkFollows(cloud);

@@ -29,7 +29,7 @@ export function createHandler(
   return (request, response) => {
     if (weather.isDown()) return void request.socket.resetAndDestroy();
     const at = new Date();
-    const startedMs = performance.now();
+
     const requestId = randomUUID();
     const called: Called = {
       service: undefined,
@@ -50,17 +50,7 @@ export function createHandler(
       .then(({ status, body, error }) => {
         const { service, action, caller, params, result } = called;
         const userAgent = request.headers["user-agent"] ?? "";
-        calls.add({
-          at,
-          service: service?.name ?? "",
-          action,
-          requestId,
-          principal: caller?.arn,
-          userAgent,
-          status,
-          error: error?.code,
-          tookMs: performance.now() - startedMs,
-        });
+        calls.add({ service: service?.name ?? "", action, principal: caller?.arn, status });
         // Unknown callers and unknown actions leave no trail.
         if (service && caller && Object.hasOwn(service.actions, action)) {
           const sourceAddress = request.socket.remoteAddress ?? "";

@@ -194,14 +194,7 @@ export interface LaunchData {
     | undefined;
 }
 
-export interface LaunchTemplateVersion {
-  readonly number: number;
-  readonly description: string | undefined;
-  readonly createdAt: Date;
-  readonly createdBy: string;
-  readonly data: LaunchData;
-}
-
+/** It has one version: the lab has no call that adds a second. */
 export interface LaunchTemplate {
   readonly id: string;
   readonly sequence: number;
@@ -209,8 +202,8 @@ export interface LaunchTemplate {
   readonly createdAt: Date;
   readonly createdBy: string;
   readonly tags: Tags;
-  /** The lab has no call that adds a second one. */
-  readonly versions: readonly [LaunchTemplateVersion];
+  readonly description: string | undefined;
+  readonly data: LaunchData;
 }
 
 export type ScalingProcess = (typeof scalingProcesses)[number];
@@ -268,9 +261,8 @@ export interface Group {
   min: number;
   max: number;
   desired: number;
-  subnetIds: readonly string[];
+  readonly subnetIds: readonly string[];
   launchTemplate: LaunchTemplateChoice;
-  healthCheckGracePeriodSeconds: number;
   /** What a user asked for that the next launch or termination will name as its cause. */
   pendingCauses: string[];
   launchFailures: number;

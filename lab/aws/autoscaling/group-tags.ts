@@ -5,13 +5,13 @@ import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Group } from "../state.ts";
 
-export interface GroupTag {
+interface GroupTag {
   readonly key: string;
   readonly value: string;
   readonly propagateAtLaunch: boolean;
 }
 
-export function readGroupTags(params: Params): GroupTag[] {
+function readGroupTags(params: Params): GroupTag[] {
   return params.list("Tags").map((tag) => {
     const key = tag.required("Key");
     if (key.startsWith("aws:")) throw validationError("aws: prefixed tag key names are not allowed for external use.");

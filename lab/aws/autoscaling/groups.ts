@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Caller, Cloud } from "../cloud.ts";
-import { templateNamed, templateVersion } from "../ec2/launch-templates.ts";
+import { templateData, templateNamed } from "../ec2/launch-templates.ts";
 import { checkLaunchable } from "../ec2/launch.ts";
 import { pageOf, type Action, type Actions } from "../protocol/action.ts";
 import { AwsError, validationError } from "../protocol/errors.ts";
@@ -16,19 +16,8 @@ import {
   type ScalingProcess,
 } from "../state.ts";
 import { causeTime } from "./activities.ts";
-import { groupTagViews, readGroupTags } from "./group-tags.ts";
+import { groupTagViews } from "./group-tags.ts";
 import { reconcile } from "./reconcile.ts";
-
-const settingsParameters = [
-  "AutoScalingGroupName",
-  "LaunchTemplate",
-  "MinSize",
-  "MaxSize",
-  "DesiredCapacity",
-  "AvailabilityZones",
-  "VPCZoneIdentifier",
-  "HealthCheckGracePeriod",
-] as const;
 
 export function groupNamed(cloud: Cloud, params: Params): Group {
   const name = params.required("AutoScalingGroupName");
@@ -37,68 +26,42 @@ export function groupNamed(cloud: Cloud, params: Params): Group {
   return group;
 }
 
-const createAutoScalingGroup: Action = {
-  parameters: [...settingsParameters, "Tags"],
-  run(cloud, params, caller) {
-    const name = params.required("AutoScalingGroupName");
-    if (cloud.state.groups.has(name)) {
-      throw new AwsError(
-        "AlreadyExists",
-        "AutoScalingGroup by this name already exists - A group with the name " + name + " already exists",
-      );
-    }
-    if (!params.has("LaunchTemplate")) {
-      throw validationError(
-        "Valid requests must contain either LaunchTemplate, LaunchConfigurationName, InstanceId or MixedInstancesPolicy parameter.",
-      );
-    }
-    const min = params.requiredInteger("MinSize", { min: 0, max: 10_000 });
-    const max = params.requiredInteger("MaxSize", { min: 0, max: 10_000 });
-    const desired = params.integer("DesiredCapacity") ?? min;
-    checkSizes(min, max, desired);
-    const subnetIds = readSubnets(cloud, params);
-    if (subnetIds === undefined) throw validationError("At least one Availability Zone or VPC Subnet is required.");
-    const group: Group = {
-      name,
-      arn: `arn:aws:autoscaling:${cloud.region}:${cloud.accountId}:autoScalingGroup:${randomUUID()}:autoScalingGroupName/${name}`,
-      createdAt: new Date(),
-      members: new Map(),
-      activities: [],
-      tags: new Map(
-        readGroupTags(params).map(({ key, value, propagateAtLaunch }) => [key, { value, propagateAtLaunch }]),
-      ),
-      suspended: new Map(),
-      min,
-      max,
-      desired,
-      subnetIds,
-      launchTemplate: readTemplate(cloud, params, caller),
-      healthCheckGracePeriodSeconds: params.integer("HealthCheckGracePeriod", { min: 0 }) ?? 0,
-      pendingCauses:
-        desired === 0
-          ? []
-          : [
-              `At ${causeTime()} a user request created an AutoScalingGroup changing the desired capacity from 0 to ${desired}.`,
-            ],
-      launchFailures: 0,
-      nextLaunchAt: 0,
-    };
-    cloud.state.groups.set(name, group);
-    cloud.timers.after(0, () => reconcile(cloud, group));
-    cloud.timers.every(cloud.timing.groupPeriodMs, () => reconcile(cloud, group));
-    return {};
-  },
-};
+/** Adds a group of a fixed size, which starts launching at once. */
+export function addGroup(
+  cloud: Cloud,
+  size: number,
+  given: Pick<Group, "name" | "tags" | "subnetIds" | "launchTemplate">,
+): void {
+  const group: Group = {
+    ...given,
+    arn: `arn:aws:autoscaling:${cloud.region}:${cloud.accountId}:autoScalingGroup:${randomUUID()}:autoScalingGroupName/${given.name}`,
+    createdAt: new Date(),
+    members: new Map(),
+    activities: [],
+    suspended: new Map(),
+    min: size,
+    max: size,
+    desired: size,
+    pendingCauses: [
+      `At ${causeTime()} a user request created an AutoScalingGroup changing the desired capacity from 0 to ${size}.`,
+    ],
+    launchFailures: 0,
+    nextLaunchAt: 0,
+  };
+  cloud.state.groups.set(group.name, group);
+  cloud.timers.after(0, () => reconcile(cloud, group));
+  cloud.timers.every(cloud.timing.groupPeriodMs, () => reconcile(cloud, group));
+}
 
 const updateAutoScalingGroup: Action = {
-  parameters: settingsParameters,
+  parameters: ["AutoScalingGroupName", "LaunchTemplate", "MinSize", "MaxSize", "DesiredCapacity"],
   run(cloud, params, caller) {
     const group = groupNamed(cloud, params);
     const min = params.integer("MinSize", { min: 0 }) ?? group.min;
     const max = params.integer("MaxSize", { min: 0 }) ?? group.max;
     const desired = params.integer("DesiredCapacity") ?? Math.min(Math.max(group.desired, min), max);
     checkSizes(min, max, desired);
-    const subnetIds = readSubnets(cloud, params) ?? group.subnetIds;
+
     const launchTemplate = params.has("LaunchTemplate") ? readTemplate(cloud, params, caller) : group.launchTemplate;
     if (desired !== group.desired) {
       group.pendingCauses.push(
@@ -106,15 +69,7 @@ const updateAutoScalingGroup: Action = {
           `desired: ${desired} changing the desired capacity from ${group.desired} to ${desired}.`,
       );
     }
-    Object.assign(group, {
-      min,
-      max,
-      desired,
-      subnetIds,
-      launchTemplate,
-      healthCheckGracePeriodSeconds:
-        params.integer("HealthCheckGracePeriod", { min: 0 }) ?? group.healthCheckGracePeriodSeconds,
-    });
+    Object.assign(group, { min, max, desired, launchTemplate });
     return {};
   },
 };
@@ -127,31 +82,13 @@ function checkSizes(min: number, max: number, desired: number): void {
     );
 }
 
-function readSubnets(cloud: Cloud, params: Params): string[] | undefined {
-  const all = [...cloud.state.subnets.values()];
-  const zones = params.strings("AvailabilityZones");
-  const unknownZone = zones.find((zone) => !all.some((subnet) => subnet.zone === zone));
-  if (unknownZone !== undefined) throw validationError(`Invalid availability zone: [${unknownZone}]`);
-  const ids = (params.string("VPCZoneIdentifier") ?? "")
-    .split(",")
-    .map((id) => id.trim())
-    .filter((id) => id !== "");
-  const unknown = ids.find((id) => !cloud.state.subnets.has(id));
-  if (unknown !== undefined) throw validationError(`The subnet ID '${unknown}' does not exist`);
-  if (ids.length > 0) return ids;
-  // The first of each zone stands for AWS's default subnets.
-  return zones.length > 0
-    ? zones.map((zone) => all.find((subnet) => subnet.zone === zone && subnet.cidr !== undefined)!.id)
-    : undefined;
-}
-
 /** EC2's errors about the template are wrapped in a `ValidationError` here. */
 function readTemplate(cloud: Cloud, params: Params, caller: Caller): LaunchTemplateChoice {
   const choice = params.child("LaunchTemplate");
   try {
     const template = templateNamed(cloud, choice.string("LaunchTemplateId"), choice.string("LaunchTemplateName"));
     const version = choice.string("Version") ?? "$Default";
-    const { data } = templateVersion(template, version);
+    const data = templateData(template, version);
     // Whoever gives a group its template must be allowed to launch from it.
     const needed = ["ec2:RunInstances", ...(data.profile === undefined ? [] : ["iam:PassRole"])];
     if (
@@ -182,8 +119,6 @@ function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
   }
 }
 
-const serviceRole = "aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
-
 const describeAutoScalingGroups: Action = {
   parameters: ["AutoScalingGroupNames", "MaxRecords", "NextToken"],
   run(cloud, params) {
@@ -213,10 +148,9 @@ function groupView(cloud: Cloud, group: Group): XmlObject {
     DesiredCapacity: group.desired,
     DefaultCooldown: 300,
     AvailabilityZones: zones,
-    LoadBalancerNames: [],
-    TargetGroupARNs: [],
+
     HealthCheckType: "EC2",
-    HealthCheckGracePeriod: group.healthCheckGracePeriodSeconds,
+    HealthCheckGracePeriod: 300,
     Instances: [...group.members.values()].map((member) => memberView(cloud, member)),
     CreatedTime: group.createdAt,
     SuspendedProcesses: [...group.suspended].map(([ProcessName, SuspensionReason]) => ({
@@ -224,12 +158,7 @@ function groupView(cloud: Cloud, group: Group): XmlObject {
       SuspensionReason,
     })),
     VPCZoneIdentifier: group.subnetIds.join(","),
-    EnabledMetrics: [],
     Tags: groupTagViews(group),
-    TerminationPolicies: ["Default"],
-    NewInstancesProtectedFromScaleIn: false,
-    ServiceLinkedRoleARN: `arn:aws:iam::${cloud.accountId}:role/${serviceRole}`,
-    TrafficSources: [],
   };
 }
 
@@ -286,7 +215,6 @@ export const processActions: Actions = {
 };
 
 export const groupActions: Actions = {
-  CreateAutoScalingGroup: createAutoScalingGroup,
   UpdateAutoScalingGroup: updateAutoScalingGroup,
   DescribeAutoScalingGroups: describeAutoScalingGroups,
 };

@@ -4,6 +4,7 @@ import { validationError } from "../protocol/errors.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Activity, Group, GroupMember } from "../state.ts";
 import { causeTime } from "./activities.ts";
+import { groupNamed } from "./groups.ts";
 import { memberOf, standing, terminateMember } from "./members.ts";
 
 function memberNamed(cloud: Cloud, instanceId: string): { readonly group: Group; readonly member: GroupMember } {
@@ -43,10 +44,7 @@ const terminateInstanceInAutoScalingGroup: Action = {
 const describeScalingActivities: Action = {
   parameters: ["AutoScalingGroupName", "MaxRecords", "NextToken"],
   run(cloud, params) {
-    const name = params.string("AutoScalingGroupName");
-    if (name !== undefined && !cloud.state.groups.has(name))
-      throw validationError("AutoScalingGroup name not found - null");
-    const groups = name === undefined ? [...cloud.state.groups.values()] : [cloud.state.groups.get(name)!];
+    const groups = params.has("AutoScalingGroupName") ? [groupNamed(cloud, params)] : [...cloud.state.groups.values()];
     const rows = groups
       .flatMap((group) => group.activities.map((activity) => ({ group, activity })))
 
@@ -68,8 +66,7 @@ const describeScalingActivities: Action = {
 const describeInstanceRefreshes: Action = {
   parameters: ["AutoScalingGroupName", "MaxRecords"],
   run(cloud, params) {
-    if (!cloud.state.groups.has(params.required("AutoScalingGroupName")))
-      throw validationError("AutoScalingGroup name not found - null");
+    groupNamed(cloud, params);
     return { InstanceRefreshes: [] };
   },
 };

@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import { openEgress, openRule } from "../ec2/flow-rules.ts";
-import { templateNamed, templateVersion } from "../ec2/launch-templates.ts";
+import { templateNamed } from "../ec2/launch-templates.ts";
 import { launchFrom, subnetNamed } from "../ec2/launch.ts";
 import { vpcOf } from "../ec2/lookup.ts";
 import { newId } from "../ids.ts";
@@ -88,7 +88,7 @@ function launchMember(cloud: Cloud, group: Group): void {
     status: "PreInService",
   });
   try {
-    const { data, version } = launchDataOf(cloud, group);
+    const { data } = templateNamed(cloud, group.launchTemplate.id, undefined);
     if (cloud.sabotage.isOn("no-replacement")) throw noCapacity(data, subnet);
     const extraLaunchMs = cloud.sabotage.isOn("slow-replacement") ? cloud.slowLaunchExtraMs : 0;
     const [instance] = launchFrom(
@@ -97,7 +97,7 @@ function launchMember(cloud: Cloud, group: Group): void {
       {
         subnet,
         count: 1,
-        tags: launchTags(group, version),
+        tags: launchTags(group),
         extraLaunchMs,
       },
     );
@@ -127,12 +127,6 @@ function reasonOf({ code, message }: AwsError): string {
   return `${words.replace(/\.?$/, ".")} ${ending}`;
 }
 
-function launchDataOf(cloud: Cloud, group: Group): { readonly data: LaunchData; readonly version: number } {
-  const template = templateNamed(cloud, group.launchTemplate.id, undefined);
-  const { data, number } = templateVersion(template, group.launchTemplate.version);
-  return { data, version: number };
-}
-
 /** Keeps the group balanced across zones. */
 function emptiestSubnet(cloud: Cloud, group: Group): Subnet {
   const members = standing(group);
@@ -141,11 +135,11 @@ function emptiestSubnet(cloud: Cloud, group: Group): Subnet {
   return subnets.reduce((best, subnet) => (load(subnet) < load(best) ? subnet : best));
 }
 
-function launchTags(group: Group, version: number): Tags {
+function launchTags(group: Group): Tags {
   const tags: Tags = new Map([
     ["aws:autoscaling:groupName", group.name],
     ["aws:ec2launchtemplate:id", group.launchTemplate.id],
-    ["aws:ec2launchtemplate:version", String(version)],
+    ["aws:ec2launchtemplate:version", "1"],
   ]);
   for (const [key, { value, propagateAtLaunch }] of group.tags) if (propagateAtLaunch) tags.set(key, value);
   return tags;

@@ -6,7 +6,7 @@ import type { Params } from "../protocol/params.ts";
 import { isDenied } from "../rights.ts";
 import type { Instance, InstanceState, Subnet } from "../state.ts";
 import { describeInstances, instancesNamed, instanceView, stateView } from "./describe-instances.ts";
-import { launchDataParameters, readLaunchData, templateNamed, templateVersion } from "./launch-templates.ts";
+import { launchDataParameters, readLaunchData, templateData, templateNamed } from "./launch-templates.ts";
 import { launchFrom, subnetNamed } from "./launch.ts";
 import { rebootInstance, startInstance, stopInstance, terminateInstance, type Ending } from "./lifecycle.ts";
 
@@ -46,7 +46,7 @@ function mergedData(cloud: Cloud, params: Params) {
   const choice = params.child("LaunchTemplate");
   const template = templateNamed(cloud, choice.string("LaunchTemplateId"), choice.string("LaunchTemplateName"));
   const given = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined));
-  return { ...templateVersion(template, choice.string("Version") ?? "$Default").data, ...given };
+  return { ...templateData(template, choice.string("Version") ?? "$Default"), ...given };
 }
 
 function chooseSubnet(cloud: Cloud, params: Params): Subnet {

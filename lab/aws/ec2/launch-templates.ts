@@ -4,7 +4,7 @@ import { ec2Filter, pageOf, type Action, type Actions } from "../protocol/action
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
-import type { LaunchData, LaunchTemplate, LaunchTemplateVersion } from "../state.ts";
+import type { LaunchData, LaunchTemplate } from "../state.ts";
 import { readTags, readTagSpecifications, tagSet } from "./tags.ts";
 
 /** In a launch template a list of structures has `…Request` types, but on the wire the names are the same. */
@@ -15,6 +15,15 @@ function readTemplateData(params: Params): LaunchData {
   if (unknown !== undefined)
     throw new AwsError("UnknownParameter", `The parameter LaunchTemplateData.${unknown} is not recognized`);
   return readLaunchData(data);
+}
+
+export function addTemplate(
+  cloud: Cloud,
+  given: Omit<LaunchTemplate, "id" | "sequence" | "createdAt">,
+): LaunchTemplate {
+  const template = { ...given, id: newId("lt"), sequence: cloud.nextSequence(), createdAt: new Date() };
+  cloud.state.launchTemplates.set(template.id, template);
+  return template;
 }
 
 const createLaunchTemplate: Action = {
@@ -31,25 +40,13 @@ const createLaunchTemplate: Action = {
     if ([...cloud.state.launchTemplates.values()].some((each) => each.name === name)) {
       throw new AwsError("InvalidLaunchTemplateName.AlreadyExistsException", "Launch template name already in use.");
     }
-    const createdAt = new Date();
-    const template: LaunchTemplate = {
-      id: newId("lt"),
-      sequence: cloud.nextSequence(),
+    const template = addTemplate(cloud, {
       name,
-      createdAt,
       createdBy: caller.arn,
+      description: params.string("VersionDescription"),
       tags: readTagSpecifications(params, "launch-template"),
-      versions: [
-        {
-          number: 1,
-          description: params.string("VersionDescription"),
-          createdAt,
-          createdBy: caller.arn,
-          data: readTemplateData(params),
-        },
-      ],
-    };
-    cloud.state.launchTemplates.set(template.id, template);
+      data: readTemplateData(params),
+    });
     return { launchTemplate: templateView(template) };
   },
 };
@@ -92,8 +89,8 @@ const describeLaunchTemplateVersions: Action = {
   parameters: ["LaunchTemplateId", "LaunchTemplateName", "LaunchTemplateVersion"],
   run(cloud, params) {
     const template = named(cloud, params);
-    for (const version of params.strings("LaunchTemplateVersion")) templateVersion(template, version);
-    return { launchTemplateVersionSet: [versionView(template, template.versions[0])] };
+    for (const version of params.strings("LaunchTemplateVersion")) templateData(template, version);
+    return { launchTemplateVersionSet: [versionView(template)] };
   },
 };
 
@@ -112,15 +109,15 @@ function templateView(template: LaunchTemplate): XmlObject {
   };
 }
 
-function versionView(template: LaunchTemplate, version: LaunchTemplateVersion): XmlObject {
-  const { data } = version;
+function versionView(template: LaunchTemplate): XmlObject {
+  const { data } = template;
   return {
     launchTemplateId: template.id,
     launchTemplateName: template.name,
-    versionNumber: version.number,
-    versionDescription: version.description,
-    createTime: version.createdAt,
-    createdBy: version.createdBy,
+    versionNumber: 1,
+    versionDescription: template.description,
+    createTime: template.createdAt,
+    createdBy: template.createdBy,
     defaultVersion: true,
     launchTemplateData: {
       imageId: data.imageId,
@@ -246,9 +243,9 @@ export function templateNamed(cloud: Cloud, id: string | undefined, name: string
   );
 }
 
-/** A version by its number, `$Latest` or `$Default`. */
-export function templateVersion(template: LaunchTemplate, version: string): LaunchTemplateVersion {
-  if (["$Default", "$Latest", "1"].includes(version)) return template.versions[0];
+/** The data of a version, by its number, `$Latest` or `$Default`. */
+export function templateData(template: LaunchTemplate, version: string): LaunchData {
+  if (["$Default", "$Latest", "1"].includes(version)) return template.data;
   throw new AwsError(
     "InvalidLaunchTemplateId.VersionNotFound",
     `Could not find launch template version ${version} of ${template.id}`,

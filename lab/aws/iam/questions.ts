@@ -11,7 +11,7 @@ type Thing = readonly [type: string, id: string];
  * An action that isn't here can't be restricted, or the lab doesn't know to what: it has to be allowed for everything.
  */
 const things: Readonly<Record<string, (params: Params, cloud: Cloud) => readonly Thing[]>> = {
-  DescribeInstanceAttribute: (params) => [["instance", params.string("InstanceId") ?? "*"]],
+  DescribeInstanceAttribute: named("instance", "InstanceId"),
   RebootInstances: instances,
   StartInstances: instances,
   StopInstances: instances,
@@ -25,7 +25,7 @@ const things: Readonly<Record<string, (params: Params, cloud: Cloud) => readonly
     const instance = state.volumes.get(volume)?.attachment?.instanceId;
     return [...(instance === undefined ? [] : [["instance", instance] as const]), ["volume", volume]];
   },
-  ModifyInstanceAttribute: (params) => [["instance", params.string("InstanceId") ?? "*"]],
+  ModifyInstanceAttribute: named("instance", "InstanceId"),
   ModifyNetworkInterfaceAttribute(params, { state }) {
     const id = params.string("NetworkInterfaceId") ?? "*";
     const instance = [...state.instances.values()].find(({ interfaceId }) => interfaceId === id)?.id;
@@ -41,8 +41,8 @@ const things: Readonly<Record<string, (params: Params, cloud: Cloud) => readonly
     ["network-acl", "*"],
     ["vpc", params.string("VpcId") ?? "*"],
   ],
-  CreateNetworkAclEntry: (params) => [["network-acl", params.string("NetworkAclId") ?? "*"]],
-  DeleteNetworkAcl: (params) => [["network-acl", params.string("NetworkAclId") ?? "*"]],
+  CreateNetworkAclEntry: named("network-acl", "NetworkAclId"),
+  DeleteNetworkAcl: named("network-acl", "NetworkAclId"),
   ReplaceNetworkAclAssociation(params, { state }) {
     const tie = params.string("AssociationId");
     const subnet = [...state.aclAssociations.values()].find(({ id }) => id === tie)?.subnetId;
@@ -55,10 +55,10 @@ const things: Readonly<Record<string, (params: Params, cloud: Cloud) => readonly
     ["security-group", "*"],
     ["vpc", params.string("VpcId") ?? "*"],
   ],
-  DeleteSecurityGroup: (params) => [["security-group", params.string("GroupId") ?? "*"]],
-  RevokeSecurityGroupEgress: (params) => [["security-group", params.string("GroupId") ?? "*"]],
+  DeleteSecurityGroup: named("security-group", "GroupId"),
+  RevokeSecurityGroupEgress: named("security-group", "GroupId"),
   CreateLaunchTemplate: () => [["launch-template", "*"]],
-  DeleteLaunchTemplate: (params) => [["launch-template", params.string("LaunchTemplateId") ?? "*"]],
+  DeleteLaunchTemplate: named("launch-template", "LaunchTemplateId"),
   RunInstances: (params) => [
     ["instance", "*"],
     ["network-interface", "*"],
@@ -66,6 +66,10 @@ const things: Readonly<Record<string, (params: Params, cloud: Cloud) => readonly
     ["subnet", params.string("SubnetId") ?? "*"],
   ],
 };
+
+function named(type: string, parameter: string): (params: Params) => Thing[] {
+  return (params) => [[type, params.string(parameter) ?? "*"]];
+}
 
 function instances(params: Params): Thing[] {
   return params.strings("InstanceId").map((id) => ["instance", id]);
@@ -146,7 +150,7 @@ export function roleArn({ accountId, roles }: Cloud, name: string): string {
 function templateData({ state }: Cloud, params: Params): LaunchData {
   const choice = params.child("LaunchTemplate");
   const template = state.launchTemplates.get(choice.string("LaunchTemplateId") ?? "");
-  return template ? template.versions[0].data : {};
+  return template?.data ?? {};
 }
 
 /**

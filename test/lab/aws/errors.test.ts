@@ -132,12 +132,6 @@ describe("lab AWS: errors match those of AWS", () => {
       /^AutoScalingGroup name not found/,
     ],
     [
-      "a duplicate group",
-      () => lab.autoScaling.createAutoScalingGroup({ AutoScalingGroupName: "group", MinSize: 0, MaxSize: 0 }),
-      "AlreadyExistsFault",
-    ],
-
-    [
       "a minimum above the maximum",
       () => lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "group", MinSize: 5 }),
       "ValidationError",

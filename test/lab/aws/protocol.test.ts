@@ -89,9 +89,7 @@ describe("lab AWS: one endpoint for all services", () => {
     const [first, second] = lab.aws.calls();
     assert.equal(first!.action, "DescribeSubnets");
     assert.equal(first!.principal, `arn:aws:iam::${accountId}:user/tester`);
-    assert.match(first!.userAgent, /aws-sdk-js/);
-    assert.equal(first!.error, undefined);
-    assert.equal(second!.error, "InvalidInstanceID.Malformed");
+    assert.deepEqual([first!.status, second!.status], [200, 400]);
     assert.deepEqual(lab.aws.callCounts(), { "ec2:DescribeInstances": 1, "ec2:DescribeSubnets": 1 });
   });
 

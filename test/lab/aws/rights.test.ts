@@ -35,7 +35,7 @@ describe("lab AWS: missing permissions", () => {
     });
     // The group keeps launching, and calls without a template succeed.
     await lab.untilInService();
-    await lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "peer-1", HealthCheckGracePeriod: 10 });
+    await lab.autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: "peer-1", MaxSize: 2 });
     lab.denied.clear();
     await give();
   });
