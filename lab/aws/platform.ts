@@ -1,13 +1,13 @@
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import { addGroup } from "./autoscaling/groups.ts";
 import type { Cloud } from "./cloud.ts";
+import { takeAddress } from "./ec2/addresses.ts";
+import { networkChanged } from "./ec2/enforcement.ts";
 import { addTemplate } from "./ec2/launch-templates.ts";
-import { securityGroupActions } from "./ec2/security-groups.ts";
+import { addSecurityGroup } from "./ec2/security-groups.ts";
 import { addVolume } from "./ec2/volumes.ts";
-import { loadBalancingActions } from "./load-balancing/actions.ts";
-import type { Action } from "./protocol/action.ts";
-import { Params } from "./protocol/params.ts";
-import type { XmlObject } from "./protocol/xml.ts";
+import { newId } from "./ids.ts";
+import { newArn } from "./load-balancing/lookup.ts";
 import { wafActions } from "./waf/actions.ts";
 
 export interface PlatformVolume {
@@ -68,24 +68,19 @@ export async function createPlatformVolume(cloud: Cloud, wanted: PlatformVolume)
   return volume.id;
 }
 
-export async function createPlatformSecurityGroup(cloud: Cloud, wanted: PlatformSecurityGroup): Promise<string> {
-  const { groupId } = await runAction(cloud, securityGroupActions.CreateSecurityGroup!, "ec2", {
-    GroupName: wanted.name,
-    GroupDescription: wanted.description,
-    VpcId: (cloud.state.peers.find(({ tags }) => tags.get("Name") === wanted.vpc) ?? cloud.state.vpc).id,
-  });
-  const permissions = [
-    ...wanted.ports.map(({ from, to }) => ({ IpProtocol: "tcp", FromPort: from, ToPort: to })),
-    { IpProtocol: "icmp", FromPort: -1, ToPort: -1 },
-  ].flatMap((permission, index) => [
-    ...Object.entries(permission).map(([key, value]) => [`IpPermissions.${index + 1}.${key}`, String(value)]),
-    "cidr" in wanted.from
-      ? [`IpPermissions.${index + 1}.IpRanges.1.CidrIp`, wanted.from.cidr]
-      : [`IpPermissions.${index + 1}.Groups.1.GroupId`, wanted.from.group],
-  ]);
-  const form = { GroupId: String(groupId), ...(Object.fromEntries(permissions) as Record<string, string>) };
-  await runAction(cloud, securityGroupActions.AuthorizeSecurityGroupIngress!, "ec2", form);
-  return String(groupId);
+export async function createPlatformSecurityGroup(
+  cloud: Cloud,
+  { name, description, vpc, from, ports }: PlatformSecurityGroup,
+): Promise<string> {
+  const its = cloud.state.peers.find(({ tags }) => tags.get("Name") === vpc) ?? cloud.state.vpc;
+  const group = addSecurityGroup(cloud, its, { name, description, tags: new Map() });
+  const peer = "cidr" in from ? from : { groupId: from.group };
+  group.ingress = [
+    ...ports.map((range) => ({ protocol: "tcp", ...range })),
+    { protocol: "icmp", from: -1, to: -1 },
+  ].map((rule) => ({ ...rule, peer, description: undefined }));
+  await networkChanged(cloud);
+  return group.id;
 }
 
 /** With its listener and target group; returns the target group's ARN. */
@@ -93,56 +88,52 @@ export async function createPlatformBalancer(
   cloud: Cloud,
   { name, zones, port, targetPort, healthPath, drainSeconds, webAcl }: PlatformBalancer,
 ): Promise<string> {
-  const {
-    CreateLoadBalancer,
-    CreateTargetGroup,
-    CreateListener,
-    ModifyLoadBalancerAttributes,
-    ModifyTargetGroupAttributes,
-  } = loadBalancingActions;
-  const subnets = [...cloud.state.subnets.values()];
-  const listed = (key: string, values: readonly string[]): Record<string, string> =>
-    Object.fromEntries(values.map((value, index) => [`${key}.member.${index + 1}`, value]));
-  const made = await runAction(cloud, CreateLoadBalancer!, "query", {
-    Name: name,
-    ...listed(
-      "Subnets",
-      zones.map((zone) => subnets.find((subnet) => subnet.zone === zone)!.id),
-    ),
+  const { region, state } = cloud;
+  const { balancers, groups, listeners } = state.balancing;
+  const subnets = zones.map((zone) => [...state.subnets.values()].find((subnet) => subnet.zone === zone)!);
+  const balancerArn = newArn(cloud, `loadbalancer/app/${name}`);
+  balancers.set(balancerArn, {
+    arn: balancerArn,
+    name,
+    dnsName: `${name}-${randomInt(1e8, 1e9)}.${region}.elb.amazonaws.com`,
+    vpcId: state.vpc.id,
+    nodes: subnets.map((subnet) => ({
+      id: newId("eni"),
+      subnetId: subnet.id,
+      zone: subnet.zone,
+      address: takeAddress(state, subnet),
+    })),
+    attributes: new Map([
+      ["load_balancing.cross_zone.enabled", "true"],
+      ["zonal_shift.config.enabled", "true"],
+    ]),
+    tags: new Map(),
   });
-  const { TargetGroups } = await runAction(cloud, CreateTargetGroup!, "query", {
-    Name: name,
-    Protocol: "HTTP",
-    Port: String(targetPort),
-    VpcId: cloud.state.vpc.id,
-    TargetType: "ip",
+  const group = newArn(cloud, `targetgroup/${name}`);
+  groups.set(group, {
+    arn: group,
+    name,
+    port: targetPort,
+    vpcId: state.vpc.id,
+    targetType: "ip",
     // As fast as AWS allows.
-    HealthCheckPath: healthPath,
-    HealthCheckIntervalSeconds: "5",
-    HealthCheckTimeoutSeconds: "2",
-    HealthyThresholdCount: "2",
+    check: {
+      path: healthPath,
+      intervalSeconds: 5,
+      timeoutSeconds: 2,
+      healthyThreshold: 2,
+      unhealthyThreshold: 2,
+      codes: "200",
+    },
+    attributes: new Map([
+      ["deregistration_delay.timeout_seconds", String(drainSeconds)],
+      ["load_balancing.cross_zone.enabled", "use_load_balancer_configuration"],
+    ]),
+    targets: new Map(),
+    tags: new Map(),
   });
-  const [[{ LoadBalancerArn }], [{ TargetGroupArn }]] = [made["LoadBalancers"], TargetGroups] as [
-    [{ LoadBalancerArn: string }],
-    [{ TargetGroupArn: string }],
-  ];
-  await runAction(cloud, ModifyLoadBalancerAttributes!, "query", {
-    LoadBalancerArn,
-    "Attributes.member.1.Key": "zonal_shift.config.enabled",
-    "Attributes.member.1.Value": "true",
-  });
-  await runAction(cloud, ModifyTargetGroupAttributes!, "query", {
-    TargetGroupArn,
-    "Attributes.member.1.Key": "deregistration_delay.timeout_seconds",
-    "Attributes.member.1.Value": String(drainSeconds),
-  });
-  await runAction(cloud, CreateListener!, "query", {
-    LoadBalancerArn,
-    Protocol: "HTTP",
-    Port: String(port),
-    "DefaultActions.member.1.Type": "forward",
-    "DefaultActions.member.1.TargetGroupArn": TargetGroupArn,
-  });
+  const arn = newArn(cloud, `listener/${balancerArn.split(":loadbalancer/")[1]}`);
+  listeners.set(arn, { arn, balancerArn, port, group });
   const { Summary } = wafActions.CreateWebACL(cloud, {
     Name: webAcl,
     Scope: "REGIONAL",
@@ -150,8 +141,8 @@ export async function createPlatformBalancer(
     Rules: [],
     VisibilityConfig: { SampledRequestsEnabled: false, CloudWatchMetricsEnabled: false, MetricName: webAcl },
   }) as { readonly Summary: { readonly ARN: string } };
-  wafActions.AssociateWebACL(cloud, { WebACLArn: Summary.ARN, ResourceArn: LoadBalancerArn });
-  return TargetGroupArn;
+  wafActions.AssociateWebACL(cloud, { WebACLArn: Summary.ARN, ResourceArn: balancerArn });
+  return group;
 }
 
 /** Its launch template has the same name, and is made if there is none. The group starts launching at once. */
@@ -188,17 +179,4 @@ export function createPlatformGroup(cloud: Cloud, wanted: PlatformGroup): void {
     launchTemplate: { id, name, version: "$Default" },
     tags: new Map(tags.map(([key, value]) => [key, { value, propagateAtLaunch: true }])),
   });
-}
-
-/**
- * Through the same code as a call over the wire, so that the platform holds nothing that the API couldn't have made.
- */
-function runAction(
-  cloud: Cloud,
-  action: Action,
-  protocol: "ec2" | "query",
-  form: Record<string, string>,
-): XmlObject | Promise<XmlObject> {
-  const caller = { arn: `arn:aws:iam::${cloud.accountId}:user/lab`, userId: "lab" };
-  return action.run(cloud, Params.parse(protocol, new URLSearchParams(form)), caller);
 }

@@ -1,7 +1,7 @@
 import { platformKey } from "../names.ts";
 import { copyOfAccess } from "./access.ts";
 import type { Caller, Cloud } from "./cloud.ts";
-import { copyOfBalancing } from "./load-balancing/state.ts";
+
 import type { Group, State } from "./state.ts";
 import { copyOfWaf } from "./waf/state.ts";
 
@@ -125,7 +125,7 @@ function copyOf(state: State): State {
     })),
     launchTemplates: each(state.launchTemplates, tagged),
     groups: each(state.groups, copyOfGroup),
-    balancing: copyOfBalancing(state.balancing),
+    balancing: structuredClone(state.balancing),
     waf: copyOfWaf(state.waf),
     access: copyOfAccess(state.access),
   };

@@ -3,7 +3,7 @@ import { standing } from "./autoscaling/members.ts";
 import type { Cloud } from "./cloud.ts";
 import { networkFollows } from "./ec2/enforcement.ts";
 import { vpcsOf } from "./ec2/lookup.ts";
-import { copyOfBalancing, restoreBalancing, type Balancing } from "./load-balancing/state.ts";
+import { restoreBalancing, type Balancing } from "./load-balancing/state.ts";
 import type { AclAssociation, Group, NetworkAcl, SecurityGroup, Tags } from "./state.ts";
 import { refill } from "./refill.ts";
 import { copyOfWaf, restoreWaf, type Waf } from "./waf/state.ts";
@@ -35,7 +35,7 @@ export function takeBaseline(cloud: Cloud): Baseline {
     ),
     templates: new Set(launchTemplates.keys()),
     network: takeNetworkBaseline(cloud),
-    balancing: copyOfBalancing(cloud.state.balancing),
+    balancing: structuredClone(cloud.state.balancing),
     waf: copyOfWaf(cloud.state.waf),
     access: copyOfAccess(cloud.state.access),
   };

@@ -30,58 +30,24 @@ const stsActions: Actions = { GetCallerIdentity: getCallerIdentity };
 export interface Service {
   /** As in the credential scope of a signature. */
   readonly name: string;
-  readonly version: string;
   readonly protocol: AnyProtocol;
-  readonly xmlns: string;
+  readonly xmlns?: string;
   readonly actions: Readonly<Record<string, unknown>>;
 }
 
 export interface FormService extends Service {
+  readonly version: string;
   readonly protocol: Protocol;
   readonly actions: Actions;
 }
 
-export const ssm = {
-  name: "ssm",
-  version: "2014-11-06",
-  protocol: "json",
-  xmlns: "",
-  actions: commandActions,
-} as const satisfies Service;
-
-export const waf = {
-  name: "wafv2",
-  version: "2019-07-29",
-  protocol: "json",
-  xmlns: "",
-  actions: wafActions,
-} as const satisfies Service;
-
+export const ssm = { name: "ssm", protocol: "json", actions: commandActions } as const;
+export const waf = { name: "wafv2", protocol: "json", actions: wafActions } as const;
+export const cloudTrail = { name: "cloudtrail", protocol: "json", actions: { LookupEvents: lookupEvents } } as const;
 /** S3's calls are told apart by method and path. */
-export const s3 = {
-  name: "s3",
-  version: "2006-03-01",
-  protocol: "rest",
-  xmlns: "",
-  actions: bucketActions,
-} as const satisfies Service;
-
+export const s3 = { name: "s3", protocol: "rest", actions: bucketActions } as const;
 /** ARC's calls are told apart by their paths. */
-export const arc = {
-  name: "arc-zonal-shift",
-  version: "2022-10-30",
-  protocol: "json",
-  xmlns: "",
-  actions: zonalShiftActions,
-} as const satisfies Service;
-
-export const cloudTrail = {
-  name: "cloudtrail",
-  version: "2013-11-01",
-  protocol: "json",
-  xmlns: "",
-  actions: { LookupEvents: lookupEvents },
-} as const satisfies Service;
+export const arc = { name: "arc-zonal-shift", protocol: "json", actions: zonalShiftActions } as const;
 
 export const services: readonly FormService[] = [
   {

@@ -54,18 +54,21 @@ describe("lab AWS: the aws command line", function () {
     return (output.trim() === "" ? undefined : JSON.parse(output)) as T;
   };
 
-  it("creates a load balancer, and removes a web ACL rule with the command that firedrill prints", async () => {
-    const subnets = await json<string[]>("ec2", "describe-subnets", "--query", "Subnets[].SubnetId");
-    const balancer = await json<string>(
-      "elbv2",
-      "create-load-balancer",
-      "--name",
-      "front",
-      "--subnets",
-      ...subnets,
-      "--query",
-      "LoadBalancers[0].LoadBalancerArn",
-    );
+  const newBalancer = async (name: string): Promise<string> => {
+    await lab.aws.createBalancer({
+      name,
+      zones: zones.slice(0, 2),
+      port: 80,
+      targetPort: 80,
+      healthPath: "/",
+      drainSeconds: 1,
+      webAcl: `${name}-open`,
+    });
+    return json("elbv2", "describe-load-balancers", "--names", name, "--query", "LoadBalancers[0].LoadBalancerArn");
+  };
+
+  it("removes a web ACL rule with the command that firedrill prints", async () => {
+    const balancer = await newBalancer("front");
     const named = ["--name", "front", "--scope", "REGIONAL"];
     const visibility = [
       "--visibility-config",
@@ -127,17 +130,7 @@ describe("lab AWS: the aws command line", function () {
   });
 
   it("shifts a load balancer's traffic away from a zone, and back with the command that firedrill prints", async () => {
-    const subnets = await json<string[]>("ec2", "describe-subnets", "--query", "Subnets[].SubnetId");
-    const balancer = await json<string>(
-      "elbv2",
-      "create-load-balancer",
-      "--name",
-      "shifted",
-      "--subnets",
-      ...subnets.slice(0, 2),
-      "--query",
-      "LoadBalancers[0].LoadBalancerArn",
-    );
+    const balancer = await newBalancer("shifted");
     const away = [
       "--resource-identifier",
       balancer,
@@ -148,19 +141,18 @@ describe("lab AWS: the aws command line", function () {
       "--comment",
       "firedrill run-1 shift x zonal-shift d",
     ];
-    assert.match(
-      (await aws("arc-zonal-shift", "start-zonal-shift", ...away)).errors,
-      /ResourceNotFoundException/,
-      "it has to be allowed first",
-    );
-    await json(
-      "elbv2",
-      "modify-load-balancer-attributes",
-      "--load-balancer-arn",
-      balancer,
-      "--attributes",
-      "Key=zonal_shift.config.enabled,Value=true",
-    );
+    const allow = (isOn: boolean) =>
+      json(
+        "elbv2",
+        "modify-load-balancer-attributes",
+        "--load-balancer-arn",
+        balancer,
+        "--attributes",
+        `Key=zonal_shift.config.enabled,Value=${isOn}`,
+      );
+    await allow(false);
+    assert.match((await aws("arc-zonal-shift", "start-zonal-shift", ...away)).errors, /ResourceNotFoundException/);
+    await allow(true);
     assert.equal(await json("arc-zonal-shift", "start-zonal-shift", ...away, "--query", "status"), "ACTIVE");
     assert.deepEqual(
       await json(

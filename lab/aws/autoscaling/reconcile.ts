@@ -1,9 +1,9 @@
 import type { Cloud } from "../cloud.ts";
-import { openEgress, openRule } from "../ec2/flow-rules.ts";
+import { openRule } from "../ec2/flow-rules.ts";
 import { templateNamed } from "../ec2/launch-templates.ts";
 import { launchFrom, subnetNamed } from "../ec2/launch.ts";
 import { vpcOf } from "../ec2/lookup.ts";
-import { newId } from "../ids.ts";
+import { addSecurityGroup } from "../ec2/security-groups.ts";
 import { AwsError } from "../protocol/errors.ts";
 import type { Group, GroupMember, LaunchData, Subnet, Tags } from "../state.ts";
 import { beginActivity, causeTime, endActivity, takeCause } from "./activities.ts";
@@ -164,18 +164,8 @@ function withOpenGroup(cloud: Cloud, data: LaunchData, subnet: Subnet): LaunchDa
   const { vpcId } = subnet;
   let group = [...securityGroups.values()].find((each) => each.name === name && each.vpcId === vpcId);
   if (group === undefined) {
-    const made = {
-      id: newId("sg"),
-      sequence: cloud.nextSequence(),
-      name,
-      description: "open to everybody",
-      vpcId,
-      ingress: [openRule({ cidr: "0.0.0.0/0" })],
-      egress: openEgress(false),
-      tags: new Map<string, string>(),
-    };
-    securityGroups.set(made.id, made);
-    group = made;
+    group = addSecurityGroup(cloud, vpcOf(cloud, subnet), { name, description: "open to everybody", tags: new Map() });
+    group.ingress = [openRule({ cidr: "0.0.0.0/0" })];
   }
   return {
     ...data,

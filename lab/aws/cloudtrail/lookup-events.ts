@@ -6,12 +6,12 @@ interface Lookup {
   /** Seconds since 1970. */
   readonly StartTime?: number;
   readonly EndTime?: number;
-  readonly EventCategory?: string;
+
   readonly MaxResults?: number;
   readonly NextToken?: string;
 }
 
-const known = ["LookupAttributes", "StartTime", "EndTime", "EventCategory", "MaxResults", "NextToken"];
+const known = ["LookupAttributes", "StartTime", "EndTime", "MaxResults", "NextToken"];
 const largestPage = 50;
 const secondMs = 1_000;
 
@@ -33,14 +33,7 @@ export function lookupEvents(trail: Trail, body: unknown): object {
   const unknown = Object.keys(body).find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new AwsError("InvalidParameterCombinationException", `The parameter ${unknown} is not recognized`);
-  const {
-    LookupAttributes = [],
-    StartTime,
-    EndTime,
-    EventCategory,
-    MaxResults = largestPage,
-    NextToken,
-  } = body as Lookup;
+  const { LookupAttributes = [], StartTime, EndTime, MaxResults = largestPage, NextToken } = body as Lookup;
   if (!Number.isInteger(MaxResults) || MaxResults < 1 || MaxResults > largestPage) {
     throw new AwsError(
       "InvalidMaxResultsException",
@@ -50,8 +43,6 @@ export function lookupEvents(trail: Trail, body: unknown): object {
   if (StartTime !== undefined && EndTime !== undefined && StartTime > EndTime) {
     throw new AwsError("InvalidTimeRangeException", "The start time is after the end time.");
   }
-  if (EventCategory !== undefined && EventCategory !== "insight")
-    throw new AwsError("InvalidEventCategoryException", `${EventCategory} is no event category`);
   if (LookupAttributes.length > 1)
     throw new AwsError("InvalidLookupAttributesException", "You can only use one lookup attribute");
   const [attribute] = LookupAttributes;
@@ -59,15 +50,12 @@ export function lookupEvents(trail: Trail, body: unknown): object {
   if (attribute && !read)
     throw new AwsError("InvalidLookupAttributesException", `Invalid lookup attribute: ${attribute.AttributeKey}`);
 
-  const found =
-    EventCategory === "insight"
-      ? []
-      : trail.delivered().filter((record) => {
-          const atSeconds = Date.parse(record.eventTime) / secondMs;
-          if (StartTime !== undefined && atSeconds < Math.floor(StartTime)) return false;
-          if (EndTime !== undefined && atSeconds > EndTime) return false;
-          return !read || read(record).includes(attribute.AttributeValue ?? "");
-        });
+  const found = trail.delivered().filter((record) => {
+    const atSeconds = Date.parse(record.eventTime) / secondMs;
+    if (StartTime !== undefined && atSeconds < Math.floor(StartTime)) return false;
+    if (EndTime !== undefined && atSeconds > EndTime) return false;
+    return !read || read(record).includes(attribute.AttributeValue ?? "");
+  });
   const from = NextToken === undefined ? 0 : found.findIndex(({ eventID }) => tokenOf(eventID) === NextToken);
   if (from < 0) throw new AwsError("InvalidNextTokenException", "The token is not valid, or has expired");
   const next = found[from + MaxResults];

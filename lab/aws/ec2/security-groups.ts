@@ -4,7 +4,7 @@ import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from 
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
-import type { FlowRule, SecurityGroup } from "../state.ts";
+import type { FlowRule, SecurityGroup, Vpc } from "../state.ts";
 import { networkChanged } from "./enforcement.ts";
 import { describeRule, isSameRule, openEgress, openRule, permissionViews, readFlowRules } from "./flow-rules.ts";
 import { securityGroupNamed, vpcNamed, vpcsOf } from "./lookup.ts";
@@ -12,25 +12,27 @@ import { readTagSpecifications, tagSet } from "./tags.ts";
 
 const mostRules = 60;
 
+/** A new group lets nothing in, and everything out. */
+export function addSecurityGroup(
+  cloud: Cloud,
+  vpc: Vpc,
+  given: Pick<SecurityGroup, "name" | "description" | "tags">,
+): SecurityGroup {
+  const egress = openEgress(vpc.ipv6Cidr !== undefined);
+  const group = { ...given, id: newId("sg"), sequence: cloud.nextSequence(), vpcId: vpc.id, ingress: [], egress };
+  cloud.state.securityGroups.set(group.id, group);
+  return group;
+}
+
 const createSecurityGroup: Action = {
   parameters: ["GroupName", "GroupDescription", "VpcId", "TagSpecification"],
   run(cloud, params) {
     const name = params.required("GroupName");
     const description = params.required("GroupDescription");
-    const { id: vpcId, ipv6Cidr } = vpcNamed(cloud, params.string("VpcId") ?? cloud.state.vpc.id);
-    checkName(cloud, name, vpcId);
+    const vpc = vpcNamed(cloud, params.string("VpcId") ?? cloud.state.vpc.id);
+    checkName(cloud, name, vpc.id);
     const tags = readTagSpecifications(params, "security-group");
-    const group: SecurityGroup = {
-      id: newId("sg"),
-      sequence: cloud.nextSequence(),
-      name,
-      description,
-      vpcId,
-      ingress: [],
-      egress: openEgress(ipv6Cidr !== undefined),
-      tags,
-    };
-    cloud.state.securityGroups.set(group.id, group);
+    const group = addSecurityGroup(cloud, vpc, { name, description, tags });
     return { return: true, groupId: group.id, securityGroupArn: arnOf(cloud, group), tagSet: tagSet(tags) };
   },
 };

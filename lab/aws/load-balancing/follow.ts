@@ -121,10 +121,10 @@ function settingsFor(cloud: Cloud, balancer: LoadBalancer, { zone }: NodePlace):
 }
 
 function checkOf({ timing }: Cloud, { check }: TargetGroup): CheckSettings {
-  const { path, port, intervalSeconds, timeoutSeconds, healthyThreshold, unhealthyThreshold, codes } = check;
+  const { path, intervalSeconds, timeoutSeconds, healthyThreshold, unhealthyThreshold, codes } = check;
   return {
     path,
-    port: port === "traffic-port" ? undefined : Number(port),
+
     everyMs: (intervalSeconds * 1_000) / hurry[timing.name],
     timeoutMs: timeoutSeconds * 1_000,
     healthyAfter: healthyThreshold,

@@ -23,13 +23,6 @@ export function groupAt({ state }: Cloud, arn: string): TargetGroup {
 export const sendersTo = ({ state }: Cloud, group: string): Listener[] =>
   [...state.balancing.listeners.values()].filter((listener) => listener.group === group);
 
-export function checkName(name: string, what: string): string {
-  if (/^[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,30}[a-zA-Z0-9])?$/.test(name)) return name;
-  throw validationError(
-    `The ${what} name '${name}' can only contain characters that are alphanumeric characters and hyphens(-), at most 32, and cannot begin or end with a hyphen`,
-  );
-}
-
 export const readTags = (params: Params): Map<string, string> =>
   new Map(params.list("Tags").map((tag) => [tag.required("Key"), tag.string("Value") ?? ""]));
 

@@ -9,11 +9,9 @@ export interface LoadBalancer {
   readonly arn: string;
   readonly name: string;
   readonly dnsName: string;
-  readonly createdAt: Date;
-  readonly scheme: "internal" | "internet-facing";
+
   readonly vpcId: string;
-  readonly securityGroupIds: readonly string[];
-  nodes: readonly NodePlace[];
+  readonly nodes: readonly NodePlace[];
   readonly attributes: Attributes;
   readonly tags: Tags;
 }
@@ -27,8 +25,7 @@ export interface Listener {
 
 export interface HealthCheck {
   readonly path: string;
-  /** `traffic-port`, or a number. */
-  readonly port: string;
+
   readonly intervalSeconds: number;
   readonly timeoutSeconds: number;
   readonly healthyThreshold: number;
@@ -87,26 +84,10 @@ export const noBalancing = (): Balancing => ({
   shifts: new Map(),
 });
 
-export function copyOfBalancing({ balancers, listeners, groups, shifts }: Balancing): Balancing {
-  const each = <Thing>(things: ReadonlyMap<string, Thing>, copy: (thing: Thing) => Thing): Map<string, Thing> =>
-    new Map([...things].map(([key, thing]) => [key, copy(thing)]));
-  return {
-    balancers: each(balancers, (one) => ({ ...one, attributes: new Map(one.attributes), tags: new Map(one.tags) })),
-    listeners: new Map(listeners),
-    groups: each(groups, (one) => ({
-      ...one,
-      attributes: new Map(one.attributes),
-      tags: new Map(one.tags),
-      targets: each(one.targets, (target) => ({ ...target })),
-    })),
-    shifts: new Map(shifts),
-  };
-}
-
 /** Its settings, without the targets: those come and go by themselves. */
 export function balancingSettings({ balancers, listeners, groups, shifts }: Balancing): unknown {
   return {
-    balancers: [...balancers.values()].map(({ createdAt: _createdAt, ...rest }) => rest),
+    balancers: [...balancers.values()],
     listeners,
     targetGroups: [...groups.values()].map(({ targets: _targets, ...rest }) => rest),
     shifts: [...shifts.values()].flatMap(({ resource, awayFrom, cancelled }) =>
@@ -118,15 +99,13 @@ export function balancingSettings({ balancers, listeners, groups, shifts }: Bala
 /** Removes what was created since, and brings back what was deleted. Targets stay as they are. */
 export function restoreBalancing(now: Balancing, whole: Balancing): void {
   const targets = new Map([...now.groups].map(([arn, group]) => [arn, group.targets]));
-  const { balancers, listeners, groups, shifts } = copyOfBalancing(whole);
+  const { balancers, listeners, groups, shifts } = structuredClone(whole);
   refill(now.balancers, balancers);
   refill(now.listeners, listeners);
   refill(now.groups, groups);
   refill(now.shifts, shifts);
   for (const group of now.groups.values()) {
     const own = targets.get(group.arn);
-    if (own === undefined) continue;
-    group.targets.clear();
-    for (const [key, target] of own) group.targets.set(key, target);
+    if (own !== undefined) refill(group.targets, own);
   }
 }

@@ -3,74 +3,8 @@ import { pageOf, type Action, type Actions } from "../protocol/action.ts";
 import { AwsError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
-import { balancerAt, checkName, groupAt, newArn, pairs, readTags, sendersTo, setAttributes } from "./lookup.ts";
-import type { HealthCheck, Target, TargetGroup } from "./state.ts";
-
-const usualAttributes = {
-  "deregistration_delay.timeout_seconds": "300",
-  "load_balancing.cross_zone.enabled": "use_load_balancer_configuration",
-};
-
-const checkParameters = [
-  "HealthCheckPath",
-  "HealthCheckPort",
-  "HealthCheckIntervalSeconds",
-  "HealthCheckTimeoutSeconds",
-  "HealthyThresholdCount",
-  "UnhealthyThresholdCount",
-  "Matcher",
-];
-
-function readCheck(params: Params): HealthCheck {
-  const protocol = params.string("HealthCheckProtocol") ?? "HTTP";
-  if (protocol !== "HTTP")
-    throw new AwsError("InvalidConfigurationRequest", `The lab checks targets by HTTP, and not by ${protocol}`);
-  const check = {
-    path: params.string("HealthCheckPath") ?? "/",
-    port: params.string("HealthCheckPort") ?? "traffic-port",
-    intervalSeconds: params.integer("HealthCheckIntervalSeconds", { min: 5, max: 300 }) ?? 30,
-    timeoutSeconds: params.integer("HealthCheckTimeoutSeconds", { min: 2, max: 120 }) ?? 5,
-    healthyThreshold: params.integer("HealthyThresholdCount", { min: 2, max: 10 }) ?? 5,
-    unhealthyThreshold: params.integer("UnhealthyThresholdCount", { min: 2, max: 10 }) ?? 2,
-    codes: params.child("Matcher").string("HttpCode") ?? "200",
-  };
-  if (check.timeoutSeconds >= check.intervalSeconds)
-    throw new AwsError("ValidationError", "Health check interval must be greater than the timeout.");
-  return check;
-}
-
-const createTargetGroup: Action = {
-  parameters: ["Name", "Protocol", "Port", "VpcId", "TargetType", "HealthCheckProtocol", "Tags", ...checkParameters],
-  accepted: ["ProtocolVersion", "HealthCheckEnabled", "IpAddressType"],
-  run(cloud, params) {
-    const name = checkName(params.required("Name"), "target group");
-    const targetType = params.string("TargetType") ?? "instance";
-    if ((params.string("Protocol") ?? "HTTP") !== "HTTP" || (targetType !== "instance" && targetType !== "ip"))
-      throw new AwsError(
-        "InvalidConfigurationRequest",
-        "The lab has target groups for HTTP, of instances or addresses",
-      );
-    const { groups } = cloud.state.balancing;
-    if ([...groups.values()].some((one) => one.name === name))
-      throw new AwsError(
-        "DuplicateTargetGroupName",
-        `A target group with the same name '${name}' exists, but with different settings`,
-      );
-    const group: TargetGroup = {
-      arn: newArn(cloud, `targetgroup/${name}`),
-      name,
-      port: params.requiredInteger("Port", { min: 1, max: 65_535 }),
-      vpcId: params.required("VpcId"),
-      targetType,
-      check: readCheck(params),
-      attributes: new Map(Object.entries(usualAttributes)),
-      targets: new Map(),
-      tags: readTags(params),
-    };
-    groups.set(group.arn, group);
-    return { TargetGroups: [groupView(cloud, group)] };
-  },
-};
+import { balancerAt, groupAt, pairs, sendersTo, setAttributes } from "./lookup.ts";
+import type { Target, TargetGroup } from "./state.ts";
 
 const describeTargetGroups: Action = {
   parameters: ["LoadBalancerArn", "TargetGroupArns", "Names", "PageSize", "Marker"],
@@ -121,7 +55,7 @@ function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: 
     Port: port,
     VpcId: vpcId,
     HealthCheckProtocol: "HTTP",
-    HealthCheckPort: check.port,
+    HealthCheckPort: "traffic-port",
     HealthCheckEnabled: true,
     HealthCheckIntervalSeconds: check.intervalSeconds,
     HealthCheckTimeoutSeconds: check.timeoutSeconds,
@@ -137,7 +71,6 @@ function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: 
 }
 
 export const targetGroupActions: Actions = {
-  CreateTargetGroup: createTargetGroup,
   DescribeTargetGroups: describeTargetGroups,
   DescribeTargetGroupAttributes: describeTargetGroupAttributes,
   ModifyTargetGroupAttributes: modifyTargetGroupAttributes,
@@ -157,19 +90,7 @@ function namedIn(params: Params, group: TargetGroup): Named[] {
   }));
 }
 
-function placeOf(
-  { state }: Cloud,
-  { id }: Named,
-  { targetType }: TargetGroup,
-): { readonly address: string; readonly zone: string } {
-  if (targetType === "instance") {
-    const instance = state.instances.get(id);
-    if (instance?.state === "running") return { address: instance.address, zone: instance.zone };
-    throw new AwsError(
-      "InvalidTarget",
-      `The following targets are not in a running state and cannot be registered: '${id}'`,
-    );
-  }
+function placeOf({ state }: Cloud, { id }: Named): { readonly address: string; readonly zone: string } {
   // All subnets of the lab are a /24.
   const subnet = [...state.subnets.values()].find(
     ({ cidr }) => cidr !== undefined && id.split(".").slice(0, 3).join(".") === cidr.split(".").slice(0, 3).join("."),
@@ -185,7 +106,7 @@ const registerTargets: Action = {
     params.requireList("Targets");
     const targets = namedIn(params, group).map((named): Target => ({
       ...named,
-      ...placeOf(cloud, named, group),
+      ...placeOf(cloud, named),
       state: "initial",
       reason: "Elb.RegistrationInProgress",
       description: "Target registration is in progress",
@@ -221,37 +142,17 @@ const deregisterTargets: Action = {
 };
 
 const describeTargetHealth: Action = {
-  parameters: ["TargetGroupArn", "Targets"],
-  accepted: ["Include"],
+  parameters: ["TargetGroupArn"],
   run(cloud, params) {
     const group = groupAt(cloud, params.required("TargetGroupArn"));
-    const named = namedIn(params, group);
-    const notRegistered = ({ id, port }: Named): XmlObject => ({
-      Target: { Id: id, Port: port },
-      TargetHealth: {
-        State: "unused",
-        Reason: "Target.NotRegistered",
-        Description: "Target is not registered to the target group",
-      },
-    });
-    const views =
-      named.length === 0
-        ? [...group.targets.values()].map((target) => healthView(group, target))
-        : named.map((one) => {
-            const target = group.targets.get(keyOf(one));
-            return target ? healthView(group, target) : notRegistered(one);
-          });
-    return { TargetHealthDescriptions: views };
+    return { TargetHealthDescriptions: [...group.targets.values()].map((target) => healthView(group, target)) };
   },
 };
 
-function healthView(
-  { targetType, check }: TargetGroup,
-  { id, port, zone, state, reason, description }: Target,
-): XmlObject {
+function healthView({ targetType }: TargetGroup, { id, port, zone, state, reason, description }: Target): XmlObject {
   return {
     Target: { Id: id, Port: port, AvailabilityZone: targetType === "ip" ? zone : undefined },
-    HealthCheckPort: check.port === "traffic-port" ? port : Number(check.port),
+    HealthCheckPort: port,
     TargetHealth: { State: state, Reason: reason, Description: description },
   };
 }

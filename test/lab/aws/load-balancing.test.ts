@@ -117,19 +117,6 @@ describe("lab AWS: load balancers", () => {
     const refused = (call: Promise<unknown>, name: string): Promise<void> => assert.rejects(call, { name });
     await refused(client.describeTargetHealth({ TargetGroupArn: `${group}0` }), "TargetGroupNotFoundException");
     await refused(client.registerTargets(registered(["192.0.2.1"])), "InvalidTargetException");
-    await refused(
-      client.createTargetGroup({ Name: "web", Port: 80, VpcId: "vpc-1" }),
-      "DuplicateTargetGroupNameException",
-    );
-    await refused(
-      client.createListener({
-        LoadBalancerArn: balancer,
-        Port: 80,
-        Protocol: "HTTP",
-        DefaultActions: [{ Type: "forward", TargetGroupArn: group }],
-      }),
-      "DuplicateListenerException",
-    );
   });
 
   it("is restored by a reset, with its targets, after a change", async () => {

@@ -78,7 +78,7 @@ export function cloudOf(told: Told, { accountId, sequenceOf, activities = [], ba
       createdAt: noDate,
       createdBy: "",
       tags: asMap(tags),
-      versions: [{ number: 1 }],
+      data: {},
     })) as unknown as State["launchTemplates"],
     groups: new Map(
       [...told.groups.values()].map((group) => [group.name, groupOf(group, { accountId, told, activities })]),
@@ -203,7 +203,6 @@ function groupOf(
     desired,
     subnetIds: of.map((zone) => `subnet-${zone.at(-1)}`),
     launchTemplate: template,
-    healthCheckGracePeriodSeconds: 0,
   };
   return group as unknown as Group;
 }

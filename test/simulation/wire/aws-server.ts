@@ -30,16 +30,13 @@ function balancingOf({ balancers, targetGroups }: Pick<FakeAws, "balancers" | "t
         name,
         targetType,
         port,
-        check: { port: "traffic-port" },
+        check: {},
         attributes: new Map(Object.entries(attributes)),
         targets: new Map(targets.map(({ id, zone, state }) => [`${id}:${port}`, { id, port, zone, state }])),
       }) as unknown as TargetGroup,
   );
   const listeners = targetGroups.flatMap(({ arn: group, balancers: of }) =>
-    of.map(
-      (balancerArn) =>
-        ({ arn: `${balancerArn} ${group}`, balancerArn, port, action: { group } }) as unknown as Listener,
-    ),
+    of.map((balancerArn): Listener => ({ arn: `${balancerArn} ${group}`, balancerArn, port, group })),
   );
   return {
     balancers: new Map(

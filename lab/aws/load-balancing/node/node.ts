@@ -265,12 +265,12 @@ function createHealthChecks(changed: () => void): HealthChecks {
 }
 
 /** Checks a target once, on a new connection. Never rejects: no response is a result too. */
-function ask({ target, check: { path, port = target.port, timeoutMs, codes } }: Checked): Promise<TargetHealth> {
+function ask({ target, check: { path, timeoutMs, codes } }: Checked): Promise<TargetHealth> {
   return new Promise((resolve) => {
     const fail = (reason: string, description: string): void => resolve({ state: "unhealthy", reason, description });
     const asked = request({
       host: target.address,
-      port,
+      port: target.port,
       path,
       agent: false,
       headers: { "user-agent": "ELB-HealthChecker/2.0", connection: "close" },

@@ -18,8 +18,7 @@ export interface TargetSettings {
 
 export interface CheckSettings {
   readonly path: string;
-  /** Undefined: the port that the target gets requests on. */
-  readonly port: number | undefined;
+
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly healthyAfter: number;
