@@ -13,19 +13,19 @@ import { tagActions } from "./ec2/tags.ts";
 import { volumeActions } from "./ec2/volumes.ts";
 import { iamActions } from "./iam/simulator.ts";
 import { loadBalancingActions } from "./load-balancing/actions.ts";
-import type { Action, Actions } from "./protocol/action.ts";
+import type { Actions } from "./protocol/action.ts";
 import type { AnyProtocol, Protocol } from "./protocol/errors.ts";
 import { bucketActions } from "./s3.ts";
 import { commandActions } from "./ssm.ts";
 import { wafActions } from "./waf/actions.ts";
 import { zonalShiftActions } from "./zonal-shift.ts";
 
-const getCallerIdentity: Action = {
-  parameters: [],
-  run: (cloud, _params, caller) => ({ UserId: caller.userId, Account: cloud.accountId, Arn: caller.arn }),
+const stsActions: Actions = {
+  GetCallerIdentity: {
+    parameters: [],
+    run: (cloud, _params, caller) => ({ UserId: caller.userId, Account: cloud.accountId, Arn: caller.arn }),
+  },
 };
-
-const stsActions: Actions = { GetCallerIdentity: getCallerIdentity };
 
 export interface Service {
   /** As in the credential scope of a signature. */

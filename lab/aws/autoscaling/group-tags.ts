@@ -1,5 +1,5 @@
 import type { Cloud } from "../cloud.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import type { Actions } from "../protocol/action.ts";
 import { validationError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
@@ -36,28 +36,25 @@ function groupOf(cloud: Cloud, tag: Params): Group {
   return group;
 }
 
-const createOrUpdateTags: Action = {
-  parameters: ["Tags"],
-  run(cloud, params) {
-    params.requireList("Tags");
-    const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
-    readGroupTags(params).forEach(({ key, value, propagateAtLaunch }, index) => {
-      groups[index]!.tags.set(key, { value, propagateAtLaunch });
-    });
-    return {};
-  },
-};
-
-const deleteTags: Action = {
-  parameters: ["Tags"],
-  run(cloud, params) {
-    const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
-    readGroupTags(params).forEach(({ key }, index) => groups[index]!.tags.delete(key));
-    return {};
-  },
-};
-
 export const groupTagActions: Actions = {
-  CreateOrUpdateTags: createOrUpdateTags,
-  DeleteTags: deleteTags,
+  CreateOrUpdateTags: {
+    parameters: ["Tags"],
+    run(cloud, params) {
+      params.requireList("Tags");
+      const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
+      readGroupTags(params).forEach(({ key, value, propagateAtLaunch }, index) => {
+        groups[index]!.tags.set(key, { value, propagateAtLaunch });
+      });
+      return {};
+    },
+  },
+
+  DeleteTags: {
+    parameters: ["Tags"],
+    run(cloud, params) {
+      const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
+      readGroupTags(params).forEach(({ key }, index) => groups[index]!.tags.delete(key));
+      return {};
+    },
+  },
 };

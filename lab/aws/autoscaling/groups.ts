@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { Caller, Cloud } from "../cloud.ts";
 import { templateData, templateNamed } from "../ec2/launch-templates.ts";
 import { checkLaunchable } from "../ec2/launch.ts";
-import { pageOf, type Action, type Actions } from "../protocol/action.ts";
+import { pageOf, type Actions } from "../protocol/action.ts";
 import { AwsError, validationError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
@@ -53,27 +53,6 @@ export function addGroup(
   cloud.timers.every(cloud.timing.groupPeriodMs, () => reconcile(cloud, group));
 }
 
-const updateAutoScalingGroup: Action = {
-  parameters: ["AutoScalingGroupName", "LaunchTemplate", "MinSize", "MaxSize", "DesiredCapacity"],
-  run(cloud, params, caller) {
-    const group = groupNamed(cloud, params);
-    const min = params.integer("MinSize", { min: 0 }) ?? group.min;
-    const max = params.integer("MaxSize", { min: 0 }) ?? group.max;
-    const desired = params.integer("DesiredCapacity") ?? Math.min(Math.max(group.desired, min), max);
-    checkSizes(min, max, desired);
-
-    const launchTemplate = params.has("LaunchTemplate") ? readTemplate(cloud, params, caller) : group.launchTemplate;
-    if (desired !== group.desired) {
-      group.pendingCauses.push(
-        `At ${causeTime()} a user request update of AutoScalingGroup constraints to min: ${min}, max: ${max}, ` +
-          `desired: ${desired} changing the desired capacity from ${group.desired} to ${desired}.`,
-      );
-    }
-    Object.assign(group, { min, max, desired, launchTemplate });
-    return {};
-  },
-};
-
 function checkSizes(min: number, max: number, desired: number): void {
   if (min > max) throw validationError(`Max bound, ${max}, must be greater than or equal to min bound, ${min}`);
   if (desired < min || desired > max)
@@ -118,23 +97,6 @@ function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
     throw validationError(`You must use a valid fully-formed launch template. ${error.message}`);
   }
 }
-
-const describeAutoScalingGroups: Action = {
-  parameters: ["AutoScalingGroupNames", "MaxRecords", "NextToken"],
-  run(cloud, params) {
-    const names = params.strings("AutoScalingGroupNames");
-    const groups = [...cloud.state.groups.values()]
-      .filter((group) => names.length === 0 || names.includes(group.name))
-      .sort((a, b) => (a.name < b.name ? -1 : 1));
-    const page = pageOf(
-      groups,
-      (group) => group.name,
-      params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50,
-      params.string("NextToken"),
-    );
-    return { AutoScalingGroups: page.items.map((group) => groupView(cloud, group)), NextToken: page.nextToken };
-  },
-};
 
 function groupView(cloud: Cloud, group: Group): XmlObject {
   const zones = [...new Set(group.subnetIds.map((id) => cloud.state.subnets.get(id)!.zone))].sort();
@@ -187,34 +149,66 @@ function readProcesses(params: Params): readonly ScalingProcess[] {
   });
 }
 
-const suspendProcesses: Action = {
-  parameters: ["AutoScalingGroupName", "ScalingProcesses"],
-  run(cloud, params) {
-    const group = groupNamed(cloud, params);
-    for (const process of readProcesses(params)) {
-      if (!group.suspended.has(process)) group.suspended.set(process, `User suspended at ${causeTime()}`);
-    }
-    return {};
-  },
-};
-
-const resumeProcesses: Action = {
-  parameters: ["AutoScalingGroupName", "ScalingProcesses"],
-  run(cloud, params) {
-    const group = groupNamed(cloud, params);
-    const resumed = readProcesses(params);
-    if (cloud.sabotage.isOn("launch-stays-suspended")) return {};
-    for (const process of resumed) group.suspended.delete(process);
-    return {};
-  },
-};
-
 export const processActions: Actions = {
-  SuspendProcesses: suspendProcesses,
-  ResumeProcesses: resumeProcesses,
+  SuspendProcesses: {
+    parameters: ["AutoScalingGroupName", "ScalingProcesses"],
+    run(cloud, params) {
+      const group = groupNamed(cloud, params);
+      for (const process of readProcesses(params)) {
+        if (!group.suspended.has(process)) group.suspended.set(process, `User suspended at ${causeTime()}`);
+      }
+      return {};
+    },
+  },
+
+  ResumeProcesses: {
+    parameters: ["AutoScalingGroupName", "ScalingProcesses"],
+    run(cloud, params) {
+      const group = groupNamed(cloud, params);
+      const resumed = readProcesses(params);
+      if (cloud.sabotage.isOn("launch-stays-suspended")) return {};
+      for (const process of resumed) group.suspended.delete(process);
+      return {};
+    },
+  },
 };
 
 export const groupActions: Actions = {
-  UpdateAutoScalingGroup: updateAutoScalingGroup,
-  DescribeAutoScalingGroups: describeAutoScalingGroups,
+  UpdateAutoScalingGroup: {
+    parameters: ["AutoScalingGroupName", "LaunchTemplate", "MinSize", "MaxSize", "DesiredCapacity"],
+    run(cloud, params, caller) {
+      const group = groupNamed(cloud, params);
+      const min = params.integer("MinSize", { min: 0 }) ?? group.min;
+      const max = params.integer("MaxSize", { min: 0 }) ?? group.max;
+      const desired = params.integer("DesiredCapacity") ?? Math.min(Math.max(group.desired, min), max);
+      checkSizes(min, max, desired);
+
+      const launchTemplate = params.has("LaunchTemplate") ? readTemplate(cloud, params, caller) : group.launchTemplate;
+      if (desired !== group.desired) {
+        group.pendingCauses.push(
+          `At ${causeTime()} a user request update of AutoScalingGroup constraints to min: ${min}, max: ${max}, ` +
+            `desired: ${desired} changing the desired capacity from ${group.desired} to ${desired}.`,
+        );
+      }
+      Object.assign(group, { min, max, desired, launchTemplate });
+      return {};
+    },
+  },
+
+  DescribeAutoScalingGroups: {
+    parameters: ["AutoScalingGroupNames", "MaxRecords", "NextToken"],
+    run(cloud, params) {
+      const names = params.strings("AutoScalingGroupNames");
+      const groups = [...cloud.state.groups.values()]
+        .filter((group) => names.length === 0 || names.includes(group.name))
+        .sort((a, b) => (a.name < b.name ? -1 : 1));
+      const page = pageOf(
+        groups,
+        (group) => group.name,
+        params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50,
+        params.string("NextToken"),
+      );
+      return { AutoScalingGroups: page.items.map((group) => groupView(cloud, group)), NextToken: page.nextToken };
+    },
+  },
 };

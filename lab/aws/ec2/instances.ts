@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId } from "../ids.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import type { Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import { isDenied } from "../rights.ts";
@@ -11,33 +11,6 @@ import { launchFrom, subnetNamed } from "./launch.ts";
 import { rebootInstance, startInstance, stopInstance, terminateInstance, type Ending } from "./lifecycle.ts";
 
 const mostInstancesAtOnce = 100;
-
-const runInstances: Action = {
-  parameters: [...launchDataParameters, "MinCount", "MaxCount", "SubnetId", "Placement", "LaunchTemplate"],
-  // The SDK adds one by itself.
-  accepted: ["ClientToken"],
-  needs: (cloud, params) => (mergedData(cloud, params).profile === undefined ? [] : ["iam:PassRole"]),
-  run(cloud, params) {
-    const minCount = params.requiredInteger("MinCount", { min: 1, max: mostInstancesAtOnce });
-    const count = params.requiredInteger("MaxCount", { min: 1, max: mostInstancesAtOnce });
-    if (minCount > count) {
-      throw invalidParameterValue(
-        `Value (${minCount}) for parameter minCount is invalid. The minimum must not be greater than the maximum (${count}).`,
-      );
-    }
-    const instances = launchFrom(cloud, mergedData(cloud, params), {
-      subnet: chooseSubnet(cloud, params),
-      count,
-      tags: new Map(),
-    });
-    return {
-      reservationId: instances[0]!.reservationId,
-      ownerId: cloud.accountId,
-      groupSet: [],
-      instancesSet: instances.map((instance) => instanceView(cloud, instance)),
-    };
-  },
-};
 
 /** The call's parameters override its launch template's. */
 function mergedData(cloud: Cloud, params: Params) {
@@ -68,22 +41,6 @@ function chooseSubnet(cloud: Cloud, params: Params): Subnet {
   return subnet;
 }
 
-const terminateInstances: Action = {
-  parameters: ["InstanceId", "SkipOsShutdown"],
-  // Force applies to instances that don't shut down in time, and the lab forces those anyway.
-  accepted: ["Force"],
-  run(cloud, params) {
-    params.requireList("InstanceId");
-    const instances = instancesNamed(cloud, params.strings("InstanceId"));
-    const { open, refusal } = splitByProtection(instances);
-    const instancesSet = open.map((instance) =>
-      changed(instance, () => terminateInstance(cloud, instance, endingOf(params))),
-    );
-    if (refusal !== undefined) throw refusal;
-    return { instancesSet };
-  },
-};
-
 const endingOf = (params: Params): Ending => (params.boolean("SkipOsShutdown") === true ? "power-cut" : "orderly");
 
 function changed(instance: Instance, act: () => void) {
@@ -92,55 +49,8 @@ function changed(instance: Instance, act: () => void) {
   return { instanceId: instance.id, currentState: stateView(instance.state), previousState };
 }
 
-const stopInstances: Action = {
-  parameters: ["InstanceId", "SkipOsShutdown"],
-  accepted: ["Force"],
-  run(cloud, params) {
-    params.requireList("InstanceId");
-    const instances = instancesNamed(cloud, params.strings("InstanceId"));
-    checkStates(instances, ["running", "stopping", "stopped"], "stopped");
-    checkStoppable(instances);
-    return {
-      instancesSet: instances.map((instance) =>
-        changed(instance, () => stopInstance(cloud, instance, endingOf(params))),
-      ),
-    };
-  },
-};
-
 /** EC2 accepts the start of an instance whose disk it can't decrypt, then gives up on it. */
 const keyFailure = { code: "Client.InternalError", message: "Client.InternalError: Client error on launch" };
-
-const startInstances: Action = {
-  parameters: ["InstanceId"],
-  run(cloud, params, caller) {
-    params.requireList("InstanceId");
-    const instances = instancesNamed(cloud, params.strings("InstanceId"));
-    checkStates(instances, ["stopped", "pending", "running"], "started");
-    // The call is still accepted: only the start fails.
-    const isSealed = ({ id }: Instance): boolean =>
-      isDenied(cloud, caller, "kms:CreateGrant") &&
-      [...cloud.state.volumes.values()].some(
-        ({ attachment, kmsKeyId }) => attachment?.instanceId === id && kmsKeyId !== undefined,
-      );
-    return {
-      instancesSet: instances.map((instance) =>
-        changed(instance, () => startInstance(cloud, instance, isSealed(instance) ? keyFailure : undefined)),
-      ),
-    };
-  },
-};
-
-const rebootInstances: Action = {
-  parameters: ["InstanceId"],
-  run(cloud, params) {
-    params.requireList("InstanceId");
-    const instances = instancesNamed(cloud, params.strings("InstanceId"));
-    checkStates(instances, ["running"], "rebooted");
-    for (const instance of instances) rebootInstance(cloud, instance);
-    return { return: true };
-  },
-};
 
 /** All or nothing: one instance in the wrong state, and none of them is touched. */
 function checkStates(instances: readonly Instance[], states: readonly InstanceState[], wanted: string): void {
@@ -153,12 +63,97 @@ function checkStates(instances: readonly Instance[], states: readonly InstanceSt
 }
 
 export const instanceActions: Actions = {
-  RunInstances: runInstances,
+  RunInstances: {
+    parameters: [...launchDataParameters, "MinCount", "MaxCount", "SubnetId", "Placement", "LaunchTemplate"],
+    // The SDK adds one by itself.
+    accepted: ["ClientToken"],
+    needs: (cloud, params) => (mergedData(cloud, params).profile === undefined ? [] : ["iam:PassRole"]),
+    run(cloud, params) {
+      const minCount = params.requiredInteger("MinCount", { min: 1, max: mostInstancesAtOnce });
+      const count = params.requiredInteger("MaxCount", { min: 1, max: mostInstancesAtOnce });
+      if (minCount > count) {
+        throw invalidParameterValue(
+          `Value (${minCount}) for parameter minCount is invalid. The minimum must not be greater than the maximum (${count}).`,
+        );
+      }
+      const instances = launchFrom(cloud, mergedData(cloud, params), {
+        subnet: chooseSubnet(cloud, params),
+        count,
+        tags: new Map(),
+      });
+      return {
+        reservationId: instances[0]!.reservationId,
+        ownerId: cloud.accountId,
+        groupSet: [],
+        instancesSet: instances.map((instance) => instanceView(cloud, instance)),
+      };
+    },
+  },
+
   DescribeInstances: describeInstances,
-  TerminateInstances: terminateInstances,
-  StopInstances: stopInstances,
-  StartInstances: startInstances,
-  RebootInstances: rebootInstances,
+
+  TerminateInstances: {
+    parameters: ["InstanceId", "SkipOsShutdown"],
+    // Force applies to instances that don't shut down in time, and the lab forces those anyway.
+    accepted: ["Force"],
+    run(cloud, params) {
+      params.requireList("InstanceId");
+      const instances = instancesNamed(cloud, params.strings("InstanceId"));
+      const { open, refusal } = splitByProtection(instances);
+      const instancesSet = open.map((instance) =>
+        changed(instance, () => terminateInstance(cloud, instance, endingOf(params))),
+      );
+      if (refusal !== undefined) throw refusal;
+      return { instancesSet };
+    },
+  },
+
+  StopInstances: {
+    parameters: ["InstanceId", "SkipOsShutdown"],
+    accepted: ["Force"],
+    run(cloud, params) {
+      params.requireList("InstanceId");
+      const instances = instancesNamed(cloud, params.strings("InstanceId"));
+      checkStates(instances, ["running", "stopping", "stopped"], "stopped");
+      checkStoppable(instances);
+      return {
+        instancesSet: instances.map((instance) =>
+          changed(instance, () => stopInstance(cloud, instance, endingOf(params))),
+        ),
+      };
+    },
+  },
+
+  StartInstances: {
+    parameters: ["InstanceId"],
+    run(cloud, params, caller) {
+      params.requireList("InstanceId");
+      const instances = instancesNamed(cloud, params.strings("InstanceId"));
+      checkStates(instances, ["stopped", "pending", "running"], "started");
+      // The call is still accepted: only the start fails.
+      const isSealed = ({ id }: Instance): boolean =>
+        isDenied(cloud, caller, "kms:CreateGrant") &&
+        [...cloud.state.volumes.values()].some(
+          ({ attachment, kmsKeyId }) => attachment?.instanceId === id && kmsKeyId !== undefined,
+        );
+      return {
+        instancesSet: instances.map((instance) =>
+          changed(instance, () => startInstance(cloud, instance, isSealed(instance) ? keyFailure : undefined)),
+        ),
+      };
+    },
+  },
+
+  RebootInstances: {
+    parameters: ["InstanceId"],
+    run(cloud, params) {
+      params.requireList("InstanceId");
+      const instances = instancesNamed(cloud, params.strings("InstanceId"));
+      checkStates(instances, ["running"], "rebooted");
+      for (const instance of instances) rebootInstance(cloud, instance);
+      return { return: true };
+    },
+  },
 };
 
 /** What keeps calls from terminating an instance: stop protection prevents that, too. */
@@ -225,32 +220,29 @@ function readSwitch(params: Params, name: string): boolean {
   return value.boolean("Value")!;
 }
 
-const modifyInstanceAttribute: Action = {
-  parameters: ["InstanceId", ...Object.keys(changes)],
-  run(cloud, params) {
-    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
-    const asked = Object.keys(changes).filter((name) => params.has(name));
-    if (asked.length === 0) throw new AwsError("InvalidParameterCombination", "No attributes specified.");
-    if (asked.length > 1) {
-      throw new AwsError("InvalidParameterCombination", "Fields for multiple attribute types specified");
-    }
-    changes[asked[0]!]!(cloud, instance!, params);
-    return { return: true };
-  },
-};
-
-const describeInstanceAttribute: Action = {
-  parameters: ["InstanceId", "Attribute"],
-  run(cloud, params) {
-    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
-    const attribute = params.required("Attribute");
-    if (attribute !== "disableApiTermination" && attribute !== "disableApiStop")
-      throw invalidParameterValue(`Value (${attribute}) for parameter attribute is invalid. Unknown attribute.`);
-    return { instanceId: instance!.id, [attribute]: { value: instance![attribute] } };
-  },
-};
-
 export const instanceAttributeActions: Actions = {
-  ModifyInstanceAttribute: modifyInstanceAttribute,
-  DescribeInstanceAttribute: describeInstanceAttribute,
+  ModifyInstanceAttribute: {
+    parameters: ["InstanceId", ...Object.keys(changes)],
+    run(cloud, params) {
+      const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
+      const asked = Object.keys(changes).filter((name) => params.has(name));
+      if (asked.length === 0) throw new AwsError("InvalidParameterCombination", "No attributes specified.");
+      if (asked.length > 1) {
+        throw new AwsError("InvalidParameterCombination", "Fields for multiple attribute types specified");
+      }
+      changes[asked[0]!]!(cloud, instance!, params);
+      return { return: true };
+    },
+  },
+
+  DescribeInstanceAttribute: {
+    parameters: ["InstanceId", "Attribute"],
+    run(cloud, params) {
+      const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
+      const attribute = params.required("Attribute");
+      if (attribute !== "disableApiTermination" && attribute !== "disableApiStop")
+        throw invalidParameterValue(`Value (${attribute}) for parameter attribute is invalid. Unknown attribute.`);
+      return { instanceId: instance!.id, [attribute]: { value: instance![attribute] } };
+    },
+  },
 };

@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId, newId } from "../ids.ts";
-import { ec2Filter, pageOf, type Action, type Actions } from "../protocol/action.ts";
+import { ec2Filter, pageOf, type Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
@@ -25,74 +25,6 @@ export function addTemplate(
   cloud.state.launchTemplates.set(template.id, template);
   return template;
 }
-
-const createLaunchTemplate: Action = {
-  parameters: ["LaunchTemplateName", "LaunchTemplateData", "VersionDescription", "TagSpecification"],
-  accepted: ["ClientToken"],
-  run(cloud, params, caller) {
-    const name = params.required("LaunchTemplateName");
-    if (!/^[a-zA-Z0-9().\-/_]{3,128}$/.test(name)) {
-      throw new AwsError(
-        "InvalidLaunchTemplateName.MalformedException",
-        `Launch template name ${name} is malformed: 3 to 128 letters, digits and ().-/_`,
-      );
-    }
-    if ([...cloud.state.launchTemplates.values()].some((each) => each.name === name)) {
-      throw new AwsError("InvalidLaunchTemplateName.AlreadyExistsException", "Launch template name already in use.");
-    }
-    const template = addTemplate(cloud, {
-      name,
-      createdBy: caller.arn,
-      description: params.string("VersionDescription"),
-      tags: readTagSpecifications(params, "launch-template"),
-      data: readTemplateData(params),
-    });
-    return { launchTemplate: templateView(template) };
-  },
-};
-
-const deleteLaunchTemplate: Action = {
-  parameters: ["LaunchTemplateId", "LaunchTemplateName"],
-  run(cloud, params) {
-    const template = named(cloud, params);
-    cloud.state.launchTemplates.delete(template.id);
-    return { launchTemplate: templateView(template) };
-  },
-};
-
-const describeLaunchTemplates: Action = {
-  parameters: ["LaunchTemplateId", "LaunchTemplateName", "Filter", "MaxResults", "NextToken"],
-  run(cloud, params) {
-    const named = [
-      ...params.strings("LaunchTemplateId").map((id) => templateNamed(cloud, id, undefined)),
-      ...params.strings("LaunchTemplateName").map((name) => templateNamed(cloud, undefined, name)),
-    ];
-    const matches = ec2Filter<LaunchTemplate>(
-      params,
-      {
-        "launch-template-name": (template) => [template.name],
-      },
-      (template) => template.tags,
-    );
-    const all = named.length > 0 ? named : [...cloud.state.launchTemplates.values()];
-    const page = pageOf(
-      all.filter(matches),
-      (each) => each.sequence,
-      params.integer("MaxResults", { min: 1, max: 200 }) ?? 200,
-      params.string("NextToken"),
-    );
-    return { launchTemplates: page.items.map(templateView), nextToken: page.nextToken };
-  },
-};
-
-const describeLaunchTemplateVersions: Action = {
-  parameters: ["LaunchTemplateId", "LaunchTemplateName", "LaunchTemplateVersion"],
-  run(cloud, params) {
-    const template = named(cloud, params);
-    for (const version of params.strings("LaunchTemplateVersion")) templateData(template, version);
-    return { launchTemplateVersionSet: [versionView(template)] };
-  },
-};
 
 const named = (cloud: Cloud, params: Params): LaunchTemplate =>
   templateNamed(cloud, params.string("LaunchTemplateId"), params.string("LaunchTemplateName"));
@@ -141,10 +73,73 @@ function versionView(template: LaunchTemplate): XmlObject {
 }
 
 export const launchTemplateActions: Actions = {
-  CreateLaunchTemplate: createLaunchTemplate,
-  DeleteLaunchTemplate: deleteLaunchTemplate,
-  DescribeLaunchTemplates: describeLaunchTemplates,
-  DescribeLaunchTemplateVersions: describeLaunchTemplateVersions,
+  CreateLaunchTemplate: {
+    parameters: ["LaunchTemplateName", "LaunchTemplateData", "VersionDescription", "TagSpecification"],
+    accepted: ["ClientToken"],
+    run(cloud, params, caller) {
+      const name = params.required("LaunchTemplateName");
+      if (!/^[a-zA-Z0-9().\-/_]{3,128}$/.test(name)) {
+        throw new AwsError(
+          "InvalidLaunchTemplateName.MalformedException",
+          `Launch template name ${name} is malformed: 3 to 128 letters, digits and ().-/_`,
+        );
+      }
+      if ([...cloud.state.launchTemplates.values()].some((each) => each.name === name)) {
+        throw new AwsError("InvalidLaunchTemplateName.AlreadyExistsException", "Launch template name already in use.");
+      }
+      const template = addTemplate(cloud, {
+        name,
+        createdBy: caller.arn,
+        description: params.string("VersionDescription"),
+        tags: readTagSpecifications(params, "launch-template"),
+        data: readTemplateData(params),
+      });
+      return { launchTemplate: templateView(template) };
+    },
+  },
+
+  DeleteLaunchTemplate: {
+    parameters: ["LaunchTemplateId", "LaunchTemplateName"],
+    run(cloud, params) {
+      const template = named(cloud, params);
+      cloud.state.launchTemplates.delete(template.id);
+      return { launchTemplate: templateView(template) };
+    },
+  },
+
+  DescribeLaunchTemplates: {
+    parameters: ["LaunchTemplateId", "LaunchTemplateName", "Filter", "MaxResults", "NextToken"],
+    run(cloud, params) {
+      const named = [
+        ...params.strings("LaunchTemplateId").map((id) => templateNamed(cloud, id, undefined)),
+        ...params.strings("LaunchTemplateName").map((name) => templateNamed(cloud, undefined, name)),
+      ];
+      const matches = ec2Filter<LaunchTemplate>(
+        params,
+        {
+          "launch-template-name": (template) => [template.name],
+        },
+        (template) => template.tags,
+      );
+      const all = named.length > 0 ? named : [...cloud.state.launchTemplates.values()];
+      const page = pageOf(
+        all.filter(matches),
+        (each) => each.sequence,
+        params.integer("MaxResults", { min: 1, max: 200 }) ?? 200,
+        params.string("NextToken"),
+      );
+      return { launchTemplates: page.items.map(templateView), nextToken: page.nextToken };
+    },
+  },
+
+  DescribeLaunchTemplateVersions: {
+    parameters: ["LaunchTemplateId", "LaunchTemplateName", "LaunchTemplateVersion"],
+    run(cloud, params) {
+      const template = named(cloud, params);
+      for (const version of params.strings("LaunchTemplateVersion")) templateData(template, version);
+      return { launchTemplateVersionSet: [versionView(template)] };
+    },
+  },
 };
 
 export const launchDataParameters = [

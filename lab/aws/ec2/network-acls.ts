@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId, newId } from "../ids.ts";
-import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Actions, type FilterTable } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { AclAssociation, NetworkAcl, Vpc } from "../state.ts";
@@ -30,69 +30,6 @@ const hasIpv6 = ({ ipv6Cidr }: Vpc): boolean => ipv6Cidr !== undefined;
 const associationsOf = (cloud: Cloud, acl: NetworkAcl): AclAssociation[] =>
   [...cloud.state.aclAssociations.values()].filter((association) => association.aclId === acl.id);
 
-const createNetworkAcl: Action = {
-  parameters: ["VpcId", "TagSpecification"],
-  accepted: ["ClientToken"],
-  run(cloud, params) {
-    const { id: vpcId } = vpcNamed(cloud, params.required("VpcId"));
-    const acl: NetworkAcl = {
-      id: newId("acl"),
-      sequence: cloud.nextSequence(),
-      vpcId,
-      isDefault: false,
-      entries: [],
-      tags: readTagSpecifications(params, "network-acl"),
-    };
-    cloud.state.networkAcls.set(acl.id, acl);
-    return { networkAcl: aclView(cloud, acl), clientToken: params.string("ClientToken") };
-  },
-};
-
-const deleteNetworkAcl: Action = {
-  parameters: ["NetworkAclId"],
-  run(cloud, params) {
-    const acl = aclNamed(cloud, params.required("NetworkAclId"));
-    if (acl.isDefault) throw invalidParameterValue(`cannot delete default network ACL ${acl.id}`);
-    if (associationsOf(cloud, acl).length > 0) {
-      throw new AwsError("DependencyViolation", `The networkAcl '${acl.id}' has dependencies and cannot be deleted.`);
-    }
-    cloud.state.networkAcls.delete(acl.id);
-    return { return: true };
-  },
-};
-
-const createNetworkAclEntry: Action = {
-  parameters: entryParameters,
-  async run(cloud, params) {
-    const acl = aclNamed(cloud, params.required("NetworkAclId"));
-    const entry = readEntry(params);
-    if (acl.entries.some((each) => isSame(each, entry))) {
-      throw new AwsError(
-        "NetworkAclEntryAlreadyExists",
-        `The network acl entry identified by ${entry.ruleNumber} already exists.`,
-      );
-    }
-    if (acl.entries.filter(({ egress }) => egress === entry.egress).length >= mostEntries(cloud, acl)) {
-      throw new AwsError("NetworkAclEntryLimitExceeded", `The limit of entries in ${acl.id} has been reached.`);
-    }
-    acl.entries = [...acl.entries, entry];
-    await networkChanged(cloud);
-    return { return: true };
-  },
-};
-
-const deleteNetworkAclEntry: Action = {
-  parameters: ["NetworkAclId", "RuleNumber", "Egress"],
-  async run(cloud, params) {
-    const acl = aclNamed(cloud, params.required("NetworkAclId"));
-    const key = readEntryKey(params);
-    checkEntry(acl, key);
-    acl.entries = acl.entries.filter((each) => !isSame(each, key));
-    await networkChanged(cloud);
-    return { return: true };
-  },
-};
-
 const isSame = (a: EntryKey, b: EntryKey): boolean => a.ruleNumber === b.ruleNumber && a.egress === b.egress;
 
 function checkEntry(acl: NetworkAcl, key: EntryKey): void {
@@ -103,32 +40,6 @@ function checkEntry(acl: NetworkAcl, key: EntryKey): void {
   );
 }
 
-/** The new association is made in the old one's place, in one step: a subnet is never without an ACL. */
-const replaceNetworkAclAssociation: Action = {
-  parameters: ["AssociationId", "NetworkAclId"],
-  async run(cloud, params) {
-    const associationId = params.required("AssociationId");
-    checkId("aclassoc", associationId);
-    const old = [...cloud.state.aclAssociations.values()].find((each) => each.id === associationId);
-    if (old === undefined) {
-      throw new AwsError("InvalidAssociationID.NotFound", `The association ID '${associationId}' does not exist`);
-    }
-    const acl = aclNamed(cloud, params.required("NetworkAclId"));
-    const before = cloud.state.networkAcls.get(old.aclId)!;
-    if (acl.vpcId !== before.vpcId)
-      throw new AwsError(
-        "InvalidParameterValue",
-        `Network ACL ${acl.id} and subnet ${old.subnetId} belong to different networks.`,
-      );
-    // A restore is a change to an ACL that is older than the current one.
-    if (cloud.sabotage.isOn("acl-stays") && acl.sequence < before.sequence) holdBorder(cloud, old.subnetId, before);
-    const association: AclAssociation = { id: newId("aclassoc"), subnetId: old.subnetId, aclId: acl.id };
-    cloud.state.aclAssociations.set(old.subnetId, association);
-    await networkChanged(cloud);
-    return { newAssociationId: association.id };
-  },
-};
-
 function filtersOf(cloud: Cloud): FilterTable<NetworkAcl> {
   return {
     "association.subnet-id": (acl) => associationsOf(cloud, acl).map((each) => each.subnetId),
@@ -136,20 +47,6 @@ function filtersOf(cloud: Cloud): FilterTable<NetworkAcl> {
     "vpc-id": (acl) => [acl.vpcId],
   };
 }
-
-const describeNetworkAcls: Action = {
-  parameters: ["NetworkAclId", "Filter", "MaxResults", "NextToken"],
-  run(cloud, params) {
-    const ids = [...new Set(params.strings("NetworkAclId"))];
-    const all = ids.length > 0 ? ids.map((id) => aclNamed(cloud, id)) : [...cloud.state.networkAcls.values()];
-    const page = ec2Page(
-      params,
-      all.filter(ec2Filter(params, filtersOf(cloud), (acl) => acl.tags)),
-      (acl) => acl.sequence,
-    );
-    return { networkAclSet: page.items.map((acl) => aclView(cloud, acl)), nextToken: page.nextToken };
-  },
-};
 
 function aclView(cloud: Cloud, acl: NetworkAcl): XmlObject {
   return {
@@ -184,10 +81,106 @@ export function defaultAcl(
 }
 
 export const networkAclActions: Actions = {
-  CreateNetworkAcl: createNetworkAcl,
-  DeleteNetworkAcl: deleteNetworkAcl,
-  CreateNetworkAclEntry: createNetworkAclEntry,
-  DeleteNetworkAclEntry: deleteNetworkAclEntry,
-  ReplaceNetworkAclAssociation: replaceNetworkAclAssociation,
-  DescribeNetworkAcls: describeNetworkAcls,
+  CreateNetworkAcl: {
+    parameters: ["VpcId", "TagSpecification"],
+    accepted: ["ClientToken"],
+    run(cloud, params) {
+      const { id: vpcId } = vpcNamed(cloud, params.required("VpcId"));
+      const acl: NetworkAcl = {
+        id: newId("acl"),
+        sequence: cloud.nextSequence(),
+        vpcId,
+        isDefault: false,
+        entries: [],
+        tags: readTagSpecifications(params, "network-acl"),
+      };
+      cloud.state.networkAcls.set(acl.id, acl);
+      return { networkAcl: aclView(cloud, acl), clientToken: params.string("ClientToken") };
+    },
+  },
+
+  DeleteNetworkAcl: {
+    parameters: ["NetworkAclId"],
+    run(cloud, params) {
+      const acl = aclNamed(cloud, params.required("NetworkAclId"));
+      if (acl.isDefault) throw invalidParameterValue(`cannot delete default network ACL ${acl.id}`);
+      if (associationsOf(cloud, acl).length > 0) {
+        throw new AwsError("DependencyViolation", `The networkAcl '${acl.id}' has dependencies and cannot be deleted.`);
+      }
+      cloud.state.networkAcls.delete(acl.id);
+      return { return: true };
+    },
+  },
+
+  CreateNetworkAclEntry: {
+    parameters: entryParameters,
+    async run(cloud, params) {
+      const acl = aclNamed(cloud, params.required("NetworkAclId"));
+      const entry = readEntry(params);
+      if (acl.entries.some((each) => isSame(each, entry))) {
+        throw new AwsError(
+          "NetworkAclEntryAlreadyExists",
+          `The network acl entry identified by ${entry.ruleNumber} already exists.`,
+        );
+      }
+      if (acl.entries.filter(({ egress }) => egress === entry.egress).length >= mostEntries(cloud, acl)) {
+        throw new AwsError("NetworkAclEntryLimitExceeded", `The limit of entries in ${acl.id} has been reached.`);
+      }
+      acl.entries = [...acl.entries, entry];
+      await networkChanged(cloud);
+      return { return: true };
+    },
+  },
+
+  DeleteNetworkAclEntry: {
+    parameters: ["NetworkAclId", "RuleNumber", "Egress"],
+    async run(cloud, params) {
+      const acl = aclNamed(cloud, params.required("NetworkAclId"));
+      const key = readEntryKey(params);
+      checkEntry(acl, key);
+      acl.entries = acl.entries.filter((each) => !isSame(each, key));
+      await networkChanged(cloud);
+      return { return: true };
+    },
+  },
+
+  /** The new association is made in the old one's place, in one step: a subnet is never without an ACL. */
+  ReplaceNetworkAclAssociation: {
+    parameters: ["AssociationId", "NetworkAclId"],
+    async run(cloud, params) {
+      const associationId = params.required("AssociationId");
+      checkId("aclassoc", associationId);
+      const old = [...cloud.state.aclAssociations.values()].find((each) => each.id === associationId);
+      if (old === undefined) {
+        throw new AwsError("InvalidAssociationID.NotFound", `The association ID '${associationId}' does not exist`);
+      }
+      const acl = aclNamed(cloud, params.required("NetworkAclId"));
+      const before = cloud.state.networkAcls.get(old.aclId)!;
+      if (acl.vpcId !== before.vpcId)
+        throw new AwsError(
+          "InvalidParameterValue",
+          `Network ACL ${acl.id} and subnet ${old.subnetId} belong to different networks.`,
+        );
+      // A restore is a change to an ACL that is older than the current one.
+      if (cloud.sabotage.isOn("acl-stays") && acl.sequence < before.sequence) holdBorder(cloud, old.subnetId, before);
+      const association: AclAssociation = { id: newId("aclassoc"), subnetId: old.subnetId, aclId: acl.id };
+      cloud.state.aclAssociations.set(old.subnetId, association);
+      await networkChanged(cloud);
+      return { newAssociationId: association.id };
+    },
+  },
+
+  DescribeNetworkAcls: {
+    parameters: ["NetworkAclId", "Filter", "MaxResults", "NextToken"],
+    run(cloud, params) {
+      const ids = [...new Set(params.strings("NetworkAclId"))];
+      const all = ids.length > 0 ? ids.map((id) => aclNamed(cloud, id)) : [...cloud.state.networkAcls.values()];
+      const page = ec2Page(
+        params,
+        all.filter(ec2Filter(params, filtersOf(cloud), (acl) => acl.tags)),
+        (acl) => acl.sequence,
+      );
+      return { networkAclSet: page.items.map((acl) => aclView(cloud, acl)), nextToken: page.nextToken };
+    },
+  },
 };

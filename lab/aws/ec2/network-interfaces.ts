@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import { checkId } from "../ids.ts";
-import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Actions, type FilterTable } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { FurtherInterface, Instance } from "../state.ts";
@@ -38,22 +38,6 @@ async function changeGroups(cloud: Cloud, instance: Instance, groupIds: readonly
   instance.securityGroupIds = groups;
   await networkChanged(cloud);
 }
-
-const modifyNetworkInterfaceAttribute: Action = {
-  parameters: ["NetworkInterfaceId", "SecurityGroupId"],
-  async run(cloud, params) {
-    const id = params.required("NetworkInterfaceId");
-    const groups = params.strings("SecurityGroupId");
-    const further = cloud.state.interfaces.get(id);
-    if (further)
-      cloud.state.interfaces.set(id, {
-        ...further,
-        securityGroupIds: checkGroups(cloud, groups, cloud.state.subnets.get(further.subnetId)),
-      });
-    else await changeGroups(cloud, interfaceNamed(cloud, id), groups);
-    return { return: true };
-  },
-};
 
 /** An instance's interface, or one that an AWS service created. */
 interface Listed {
@@ -96,33 +80,6 @@ function allInterfaces(cloud: Cloud): Listed[] {
   }));
   return [...firsts, ...further, ...balancerInterfaces(cloud)];
 }
-
-const describeNetworkInterfaces: Action = {
-  parameters: ["NetworkInterfaceId", "Filter", "MaxResults", "NextToken"],
-  accepted: ["IncludeManagedResources"],
-  run(cloud, params) {
-    const ids = [...new Set(params.strings("NetworkInterfaceId"))];
-    const all = allInterfaces(cloud);
-    for (const id of ids) checkThere(id, all);
-    const page = ec2Page(
-      params,
-      all
-        .filter(({ id }) => ids.length === 0 || ids.includes(id))
-        .filter(ec2Filter(params, filters, () => new Map()))
-        .sort((a, b) => (a.id < b.id ? -1 : 1)),
-      ({ id }) => id,
-    );
-    return {
-      networkInterfaceSet: page.items.map(({ view, zone, isOfService = false }) => ({
-        ...view,
-        availabilityZone: zone,
-        requesterManaged: isOfService,
-        tagSet: [],
-      })),
-      nextToken: page.nextToken,
-    };
-  },
-};
 
 /** AWS's own machines have interfaces, too: only their descriptions tell whose they are. */
 function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
@@ -194,8 +151,48 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
 }
 
 export const networkInterfaceActions: Actions = {
-  DescribeNetworkInterfaces: describeNetworkInterfaces,
-  ModifyNetworkInterfaceAttribute: modifyNetworkInterfaceAttribute,
+  DescribeNetworkInterfaces: {
+    parameters: ["NetworkInterfaceId", "Filter", "MaxResults", "NextToken"],
+    accepted: ["IncludeManagedResources"],
+    run(cloud, params) {
+      const ids = [...new Set(params.strings("NetworkInterfaceId"))];
+      const all = allInterfaces(cloud);
+      for (const id of ids) checkThere(id, all);
+      const page = ec2Page(
+        params,
+        all
+          .filter(({ id }) => ids.length === 0 || ids.includes(id))
+          .filter(ec2Filter(params, filters, () => new Map()))
+          .sort((a, b) => (a.id < b.id ? -1 : 1)),
+        ({ id }) => id,
+      );
+      return {
+        networkInterfaceSet: page.items.map(({ view, zone, isOfService = false }) => ({
+          ...view,
+          availabilityZone: zone,
+          requesterManaged: isOfService,
+          tagSet: [],
+        })),
+        nextToken: page.nextToken,
+      };
+    },
+  },
+
+  ModifyNetworkInterfaceAttribute: {
+    parameters: ["NetworkInterfaceId", "SecurityGroupId"],
+    async run(cloud, params) {
+      const id = params.required("NetworkInterfaceId");
+      const groups = params.strings("SecurityGroupId");
+      const further = cloud.state.interfaces.get(id);
+      if (further)
+        cloud.state.interfaces.set(id, {
+          ...further,
+          securityGroupIds: checkGroups(cloud, groups, cloud.state.subnets.get(further.subnetId)),
+        });
+      else await changeGroups(cloud, interfaceNamed(cloud, id), groups);
+      return { return: true };
+    },
+  },
 };
 
 export const furtherInterfacesOf = ({ state }: Cloud, { id, state: is }: Instance): FurtherInterface[] =>
@@ -251,48 +248,6 @@ const addressLimits: Readonly<Record<string, number>> = {
 };
 const usualLimit = 10;
 
-const assignPrivateIpAddresses: Action = {
-  parameters: ["NetworkInterfaceId", "SecondaryPrivateIpAddressCount"],
-  async run(cloud, params) {
-    const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
-    const count = params.requiredInteger("SecondaryPrivateIpAddressCount", { min: 1 });
-    if (addressesOf(instance).length + count > (addressLimits[instance.instanceType] ?? usualLimit))
-      throw new AwsError("PrivateIpAddressLimitExceeded", "Number of private addresses will exceed limit.");
-    const subnet = subnetNamed(cloud, instance.subnetId);
-    // All or nothing.
-    if (freeAddressCount(cloud.state, subnet) < count) throw noFreeAddress(subnet);
-    const assigned = Array.from({ length: count }, () => takeAddress(cloud.state, subnet));
-    instance.secondaryAddresses = [...instance.secondaryAddresses, ...assigned];
-    await follow(cloud, instance);
-    return {
-      networkInterfaceId: instance.interfaceId,
-      assignedPrivateIpAddressesSet: assigned.map((privateIpAddress) => ({ privateIpAddress })),
-      assignedIpv4PrefixSet: [],
-      return: true,
-    };
-  },
-};
-
-const unassignPrivateIpAddresses: Action = {
-  parameters: ["NetworkInterfaceId", "PrivateIpAddress"],
-  async run(cloud, params) {
-    const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
-    params.requireList("PrivateIpAddress");
-    const addresses = params.strings("PrivateIpAddress");
-    if (addresses.includes(instance.address)) {
-      throw invalidParameterValue(`Primary IP address ${instance.address} cannot be unassigned`);
-    }
-    if (!addresses.every((address) => instance.secondaryAddresses.includes(address))) {
-      throw invalidParameterValue(
-        `Some of the specified addresses are not assigned to interface ${instance.interfaceId}`,
-      );
-    }
-    instance.secondaryAddresses = instance.secondaryAddresses.filter((address) => !addresses.includes(address));
-    await follow(cloud, instance);
-    return { return: true };
-  },
-};
-
 /** Rules first, then routes, so that no packet reaches an unguarded address. */
 async function follow(cloud: Cloud, instance: Instance): Promise<void> {
   await networkChanged(cloud);
@@ -300,6 +255,45 @@ async function follow(cloud: Cloud, instance: Instance): Promise<void> {
 }
 
 export const secondaryAddressActions: Actions = {
-  AssignPrivateIpAddresses: assignPrivateIpAddresses,
-  UnassignPrivateIpAddresses: unassignPrivateIpAddresses,
+  AssignPrivateIpAddresses: {
+    parameters: ["NetworkInterfaceId", "SecondaryPrivateIpAddressCount"],
+    async run(cloud, params) {
+      const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
+      const count = params.requiredInteger("SecondaryPrivateIpAddressCount", { min: 1 });
+      if (addressesOf(instance).length + count > (addressLimits[instance.instanceType] ?? usualLimit))
+        throw new AwsError("PrivateIpAddressLimitExceeded", "Number of private addresses will exceed limit.");
+      const subnet = subnetNamed(cloud, instance.subnetId);
+      // All or nothing.
+      if (freeAddressCount(cloud.state, subnet) < count) throw noFreeAddress(subnet);
+      const assigned = Array.from({ length: count }, () => takeAddress(cloud.state, subnet));
+      instance.secondaryAddresses = [...instance.secondaryAddresses, ...assigned];
+      await follow(cloud, instance);
+      return {
+        networkInterfaceId: instance.interfaceId,
+        assignedPrivateIpAddressesSet: assigned.map((privateIpAddress) => ({ privateIpAddress })),
+        assignedIpv4PrefixSet: [],
+        return: true,
+      };
+    },
+  },
+
+  UnassignPrivateIpAddresses: {
+    parameters: ["NetworkInterfaceId", "PrivateIpAddress"],
+    async run(cloud, params) {
+      const instance = interfaceNamed(cloud, params.required("NetworkInterfaceId"));
+      params.requireList("PrivateIpAddress");
+      const addresses = params.strings("PrivateIpAddress");
+      if (addresses.includes(instance.address)) {
+        throw invalidParameterValue(`Primary IP address ${instance.address} cannot be unassigned`);
+      }
+      if (!addresses.every((address) => instance.secondaryAddresses.includes(address))) {
+        throw invalidParameterValue(
+          `Some of the specified addresses are not assigned to interface ${instance.interfaceId}`,
+        );
+      }
+      instance.secondaryAddresses = instance.secondaryAddresses.filter((address) => !addresses.includes(address));
+      await follow(cloud, instance);
+      return { return: true };
+    },
+  },
 };

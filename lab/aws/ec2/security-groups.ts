@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import { newId } from "../ids.ts";
-import { ec2Filter, ec2Page, type Action, type Actions, type FilterTable } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Actions, type FilterTable } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
@@ -24,19 +24,6 @@ export function addSecurityGroup(
   return group;
 }
 
-const createSecurityGroup: Action = {
-  parameters: ["GroupName", "GroupDescription", "VpcId", "TagSpecification"],
-  run(cloud, params) {
-    const name = params.required("GroupName");
-    const description = params.required("GroupDescription");
-    const vpc = vpcNamed(cloud, params.string("VpcId") ?? cloud.state.vpc.id);
-    checkName(cloud, name, vpc.id);
-    const tags = readTagSpecifications(params, "security-group");
-    const group = addSecurityGroup(cloud, vpc, { name, description, tags });
-    return { return: true, groupId: group.id, securityGroupArn: arnOf(cloud, group), tagSet: tagSet(tags) };
-  },
-};
-
 function checkName(cloud: Cloud, name: string, vpcId: string): void {
   if (name.startsWith("sg-")) {
     throw invalidParameterValue(
@@ -52,24 +39,6 @@ function checkName(cloud: Cloud, name: string, vpcId: string): void {
     throw new AwsError("InvalidGroup.Duplicate", `The security group '${name}' already exists for VPC '${vpcId}'`);
   }
 }
-
-const deleteSecurityGroup: Action = {
-  parameters: ["GroupId"],
-  run(cloud, params) {
-    const group = named(cloud, params);
-    if (vpcsOf(cloud.state).some(({ defaultSecurityGroupId }) => defaultSecurityGroupId === group.id)) {
-      throw new AwsError(
-        "CannotDelete",
-        `the specified group: "${group.id}" name: "${group.name}" cannot be deleted by a user`,
-      );
-    }
-    if (isNeeded(cloud, group)) {
-      throw new AwsError("DependencyViolation", `resource ${group.id} has a dependent object`);
-    }
-    cloud.state.securityGroups.delete(group.id);
-    return { return: true, groupId: group.id };
-  },
-};
 
 function isNeeded(cloud: Cloud, group: SecurityGroup): boolean {
   const { instances, interfaces, securityGroups } = cloud.state;
@@ -87,36 +56,6 @@ function isNeeded(cloud: Cloud, group: SecurityGroup): boolean {
 
 const named = (cloud: Cloud, params: Params): SecurityGroup => securityGroupNamed(cloud, params.required("GroupId"));
 
-const authorizeIngress: Action = {
-  parameters: ["GroupId", "IpPermissions"],
-  async run(cloud, params) {
-    const group = named(cloud, params);
-    const rules = readFlowRules(cloud, params);
-    const known = group.ingress.find((each) => rules.some((rule) => isSameRule(each, rule)));
-    if (known)
-      throw new AwsError("InvalidPermission.Duplicate", `the specified rule ${describeRule(known)} already exists`);
-    if (group.ingress.length + rules.length > mostRules)
-      throw new AwsError(
-        "RulesPerSecurityGroupLimitExceeded",
-        "The maximum number of rules per security group has been reached.",
-      );
-    group.ingress = [...group.ingress, ...rules];
-    await networkChanged(cloud);
-    return { return: true };
-  },
-};
-
-const revokeEgress: Action = {
-  parameters: ["GroupId", "IpPermissions"],
-  async run(cloud, params) {
-    const group = named(cloud, params);
-    const gone = readFlowRules(cloud, params).map((wanted) => ruleLike(group.egress, wanted));
-    group.egress = group.egress.filter((rule) => !gone.includes(rule));
-    await networkChanged(cloud);
-    return { return: true };
-  },
-};
-
 function ruleLike(rules: readonly FlowRule[], wanted: FlowRule): FlowRule {
   const rule = rules.find((each) => isSameRule(each, wanted));
   if (rule !== undefined) return rule;
@@ -127,20 +66,6 @@ const filters: FilterTable<SecurityGroup> = {
   "group-id": ({ id }) => [id],
   "group-name": ({ name }) => [name],
   "vpc-id": ({ vpcId }) => [vpcId],
-};
-
-const describeSecurityGroups: Action = {
-  parameters: ["GroupId", "Filter", "MaxResults", "NextToken"],
-  run(cloud, params) {
-    const wanted = params.strings("GroupId").map((id) => securityGroupNamed(cloud, id));
-    const all = wanted.length > 0 ? wanted : [...cloud.state.securityGroups.values()];
-    const page = ec2Page(
-      params,
-      all.filter(ec2Filter(params, filters, (group) => group.tags)).sort((a, b) => a.sequence - b.sequence),
-      (group) => group.sequence,
-    );
-    return { securityGroupInfo: page.items.map((group) => groupView(cloud, group)), nextToken: page.nextToken };
-  },
 };
 
 const arnOf = (cloud: Cloud, group: SecurityGroup): string =>
@@ -175,9 +100,78 @@ export function defaultGroup(vpcId: string, ipv6: boolean): SecurityGroup {
 }
 
 export const securityGroupActions: Actions = {
-  CreateSecurityGroup: createSecurityGroup,
-  DeleteSecurityGroup: deleteSecurityGroup,
-  AuthorizeSecurityGroupIngress: authorizeIngress,
-  RevokeSecurityGroupEgress: revokeEgress,
-  DescribeSecurityGroups: describeSecurityGroups,
+  CreateSecurityGroup: {
+    parameters: ["GroupName", "GroupDescription", "VpcId", "TagSpecification"],
+    run(cloud, params) {
+      const name = params.required("GroupName");
+      const description = params.required("GroupDescription");
+      const vpc = vpcNamed(cloud, params.string("VpcId") ?? cloud.state.vpc.id);
+      checkName(cloud, name, vpc.id);
+      const tags = readTagSpecifications(params, "security-group");
+      const group = addSecurityGroup(cloud, vpc, { name, description, tags });
+      return { return: true, groupId: group.id, securityGroupArn: arnOf(cloud, group), tagSet: tagSet(tags) };
+    },
+  },
+
+  DeleteSecurityGroup: {
+    parameters: ["GroupId"],
+    run(cloud, params) {
+      const group = named(cloud, params);
+      if (vpcsOf(cloud.state).some(({ defaultSecurityGroupId }) => defaultSecurityGroupId === group.id)) {
+        throw new AwsError(
+          "CannotDelete",
+          `the specified group: "${group.id}" name: "${group.name}" cannot be deleted by a user`,
+        );
+      }
+      if (isNeeded(cloud, group)) {
+        throw new AwsError("DependencyViolation", `resource ${group.id} has a dependent object`);
+      }
+      cloud.state.securityGroups.delete(group.id);
+      return { return: true, groupId: group.id };
+    },
+  },
+
+  AuthorizeSecurityGroupIngress: {
+    parameters: ["GroupId", "IpPermissions"],
+    async run(cloud, params) {
+      const group = named(cloud, params);
+      const rules = readFlowRules(cloud, params);
+      const known = group.ingress.find((each) => rules.some((rule) => isSameRule(each, rule)));
+      if (known)
+        throw new AwsError("InvalidPermission.Duplicate", `the specified rule ${describeRule(known)} already exists`);
+      if (group.ingress.length + rules.length > mostRules)
+        throw new AwsError(
+          "RulesPerSecurityGroupLimitExceeded",
+          "The maximum number of rules per security group has been reached.",
+        );
+      group.ingress = [...group.ingress, ...rules];
+      await networkChanged(cloud);
+      return { return: true };
+    },
+  },
+
+  RevokeSecurityGroupEgress: {
+    parameters: ["GroupId", "IpPermissions"],
+    async run(cloud, params) {
+      const group = named(cloud, params);
+      const gone = readFlowRules(cloud, params).map((wanted) => ruleLike(group.egress, wanted));
+      group.egress = group.egress.filter((rule) => !gone.includes(rule));
+      await networkChanged(cloud);
+      return { return: true };
+    },
+  },
+
+  DescribeSecurityGroups: {
+    parameters: ["GroupId", "Filter", "MaxResults", "NextToken"],
+    run(cloud, params) {
+      const wanted = params.strings("GroupId").map((id) => securityGroupNamed(cloud, id));
+      const all = wanted.length > 0 ? wanted : [...cloud.state.securityGroups.values()];
+      const page = ec2Page(
+        params,
+        all.filter(ec2Filter(params, filters, (group) => group.tags)).sort((a, b) => a.sequence - b.sequence),
+        (group) => group.sequence,
+      );
+      return { securityGroupInfo: page.items.map((group) => groupView(cloud, group)), nextToken: page.nextToken };
+    },
+  },
 };

@@ -1,5 +1,5 @@
 import type { Cloud } from "../cloud.ts";
-import { ec2Filter, ec2Page, type Action, type Actions } from "../protocol/action.ts";
+import { ec2Filter, ec2Page, type Actions } from "../protocol/action.ts";
 import { AwsError, invalidParameterValue } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { Xml } from "../protocol/xml.ts";
@@ -79,60 +79,60 @@ function resourcesNamed(cloud: Cloud, params: Params): Tagged[] {
   });
 }
 
-const createTags: Action = {
-  parameters: ["ResourceId", "Tag"],
-  run(cloud, params) {
-    const resources = resourcesNamed(cloud, params);
-    params.requireList("Tag");
-    const tags = readTags(params);
-    for (const resource of resources) {
-      if (new Set([...resource.tags.keys(), ...tags.map(([key]) => key)]).size > mostTags) {
-        throw new AwsError("TagLimitExceeded", `Tag limit of ${mostTags} exceeded for resource ${resource.id}`);
+export const tagActions: Actions = {
+  CreateTags: {
+    parameters: ["ResourceId", "Tag"],
+    run(cloud, params) {
+      const resources = resourcesNamed(cloud, params);
+      params.requireList("Tag");
+      const tags = readTags(params);
+      for (const resource of resources) {
+        if (new Set([...resource.tags.keys(), ...tags.map(([key]) => key)]).size > mostTags) {
+          throw new AwsError("TagLimitExceeded", `Tag limit of ${mostTags} exceeded for resource ${resource.id}`);
+        }
       }
-    }
-    for (const resource of resources) for (const [key, value] of tags) resource.tags.set(key, value);
-    return { return: true };
+      for (const resource of resources) for (const [key, value] of tags) resource.tags.set(key, value);
+      return { return: true };
+    },
   },
-};
 
-const deleteTags: Action = {
-  parameters: ["ResourceId", "Tag"],
-  run(cloud, params) {
-    for (const { tags } of resourcesNamed(cloud, params)) {
-      // Without a list of tags all of the user's own go; with a value given, only a tag that has it.
-      if (!params.has("Tag")) for (const key of [...tags.keys()]) if (!key.startsWith("aws:")) tags.delete(key);
-      for (const tag of params.list("Tag")) {
-        const key = tag.required("Key");
-        checkTagKey(key);
-        const value = tag.string("Value");
-        if (value === undefined || tags.get(key) === value) tags.delete(key);
+  DeleteTags: {
+    parameters: ["ResourceId", "Tag"],
+    run(cloud, params) {
+      for (const { tags } of resourcesNamed(cloud, params)) {
+        // Without a list of tags all of the user's own go; with a value given, only a tag that has it.
+        if (!params.has("Tag")) for (const key of [...tags.keys()]) if (!key.startsWith("aws:")) tags.delete(key);
+        for (const tag of params.list("Tag")) {
+          const key = tag.required("Key");
+          checkTagKey(key);
+          const value = tag.string("Value");
+          if (value === undefined || tags.get(key) === value) tags.delete(key);
+        }
       }
-    }
-    return { return: true };
+      return { return: true };
+    },
+  },
+
+  DescribeTags: {
+    parameters: ["Filter", "MaxResults", "NextToken"],
+    run(cloud, params) {
+      const rows = taggedResources(cloud).flatMap((resource) =>
+        [...resource.tags].map(([key, value]) => ({ resource, key, value, order: `${resource.id} ${key}` })),
+      );
+      rows.sort((a, b) => (a.order < b.order ? -1 : 1));
+      const matches = ec2Filter<(typeof rows)[number]>(params, {
+        key: (row) => [row.key],
+      });
+      const page = ec2Page(params, rows.filter(matches), (row) => row.order);
+      return {
+        tagSet: page.items.map((row) => ({
+          resourceId: row.resource.id,
+          resourceType: row.resource.type,
+          key: row.key,
+          value: row.value,
+        })),
+        nextToken: page.nextToken,
+      };
+    },
   },
 };
-
-const describeTags: Action = {
-  parameters: ["Filter", "MaxResults", "NextToken"],
-  run(cloud, params) {
-    const rows = taggedResources(cloud).flatMap((resource) =>
-      [...resource.tags].map(([key, value]) => ({ resource, key, value, order: `${resource.id} ${key}` })),
-    );
-    rows.sort((a, b) => (a.order < b.order ? -1 : 1));
-    const matches = ec2Filter<(typeof rows)[number]>(params, {
-      key: (row) => [row.key],
-    });
-    const page = ec2Page(params, rows.filter(matches), (row) => row.order);
-    return {
-      tagSet: page.items.map((row) => ({
-        resourceId: row.resource.id,
-        resourceType: row.resource.type,
-        key: row.key,
-        value: row.value,
-      })),
-      nextToken: page.nextToken,
-    };
-  },
-};
-
-export const tagActions: Actions = { CreateTags: createTags, DeleteTags: deleteTags, DescribeTags: describeTags };

@@ -88,40 +88,9 @@ function readKey({ region, accountId }: Cloud, params: Params): string | undefin
     : `arn:aws:kms:${region}:${accountId}:${key.startsWith("alias/") ? key : `key/${key}`}`;
 }
 
-const describeVolumes: Action = {
-  parameters: ["VolumeId", "Filter", "MaxResults", "NextToken"],
-  run(cloud, params) {
-    const ids = params.strings("VolumeId");
-    if (ids.length > 0 && params.has("MaxResults")) {
-      throw new AwsError(
-        "InvalidParameterCombination",
-        "The parameter volumeSet cannot be used with the parameter maxResults",
-      );
-    }
-    const all =
-      ids.length > 0 ? [...new Set(ids)].map((id) => volumeNamed(cloud, id)) : [...cloud.state.volumes.values()];
-    const matches = ec2Filter(params, volumeFilters, (volume) => volume.tags);
-    const page = ec2Page(params, all.filter(matches), (volume) => volume.sequence);
-    return { volumeSet: page.items.map(volumeView), nextToken: page.nextToken };
-  },
-};
-
 const volumeFilters: FilterTable<Volume> = {
   "availability-zone": (volume) => [volume.zone],
   "volume-id": (volume) => [volume.id],
-};
-
-const attachVolume: Action = {
-  parameters: ["VolumeId", "InstanceId", "Device", "EbsCardIndex"],
-  run(cloud, params) {
-    const volume = volumeNamed(cloud, params.required("VolumeId"));
-    const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
-    const device = params.required("Device");
-    checkAttachable(cloud, volume, instance!, device);
-    const attachment = beginAttach(cloud, volume, instance!, device);
-    attachment.card = Number(params.string("EbsCardIndex") ?? 0);
-    return attachmentView(volume, attachment);
-  },
 };
 
 function checkAttachable(cloud: Cloud, volume: Volume, instance: Instance, device: string): void {
@@ -149,34 +118,6 @@ function checkAttachable(cloud: Cloud, volume: Volume, instance: Instance, devic
     throw new AwsError("IncorrectState", `${volume.id} is not 'available'.`);
 }
 
-const detachVolume: Action = {
-  parameters: ["VolumeId", "InstanceId", "Device", "Force"],
-  run(cloud, params) {
-    const volume = volumeNamed(cloud, params.required("VolumeId"));
-    const { attachment } = volume;
-    const instanceId = params.string("InstanceId");
-    const device = params.string("Device");
-    if (instanceId !== undefined) instancesNamed(cloud, [instanceId]);
-    if (attachment === undefined)
-      throw new AwsError("IncorrectState", `Volume '${volume.id}' is in the '${volume.state}' state.`);
-    const differs =
-      (instanceId !== undefined && instanceId !== attachment.instanceId) ||
-      (device !== undefined && device !== attachment.device);
-    if (differs) {
-      throw new AwsError(
-        "InvalidAttachment.NotFound",
-        `Volume '${volume.id}' is not attached to instance '${instanceId ?? attachment.instanceId}' as ${device ?? attachment.device}`,
-      );
-    }
-    const force = params.boolean("Force") ?? false;
-    if ((attachment.state === "detaching" || attachment.state === "busy") && !force) {
-      throw new AwsError("IncorrectState", `Volume '${volume.id}' is in the '${attachment.state}' state.`);
-    }
-    beginDetach(cloud, volume, attachment, force);
-    return attachmentView(volume, attachment);
-  },
-};
-
 function volumeView(volume: Volume): XmlObject {
   return {
     volumeId: volume.id,
@@ -201,7 +142,63 @@ function attachmentView(volume: Volume, attachment: Attachment): XmlObject {
 
 export const volumeActions: Actions = {
   CreateVolume: createVolume,
-  DescribeVolumes: describeVolumes,
-  AttachVolume: attachVolume,
-  DetachVolume: detachVolume,
+
+  DescribeVolumes: {
+    parameters: ["VolumeId", "Filter", "MaxResults", "NextToken"],
+    run(cloud, params) {
+      const ids = params.strings("VolumeId");
+      if (ids.length > 0 && params.has("MaxResults")) {
+        throw new AwsError(
+          "InvalidParameterCombination",
+          "The parameter volumeSet cannot be used with the parameter maxResults",
+        );
+      }
+      const all =
+        ids.length > 0 ? [...new Set(ids)].map((id) => volumeNamed(cloud, id)) : [...cloud.state.volumes.values()];
+      const matches = ec2Filter(params, volumeFilters, (volume) => volume.tags);
+      const page = ec2Page(params, all.filter(matches), (volume) => volume.sequence);
+      return { volumeSet: page.items.map(volumeView), nextToken: page.nextToken };
+    },
+  },
+
+  AttachVolume: {
+    parameters: ["VolumeId", "InstanceId", "Device", "EbsCardIndex"],
+    run(cloud, params) {
+      const volume = volumeNamed(cloud, params.required("VolumeId"));
+      const [instance] = instancesNamed(cloud, [params.required("InstanceId")]);
+      const device = params.required("Device");
+      checkAttachable(cloud, volume, instance!, device);
+      const attachment = beginAttach(cloud, volume, instance!, device);
+      attachment.card = Number(params.string("EbsCardIndex") ?? 0);
+      return attachmentView(volume, attachment);
+    },
+  },
+
+  DetachVolume: {
+    parameters: ["VolumeId", "InstanceId", "Device", "Force"],
+    run(cloud, params) {
+      const volume = volumeNamed(cloud, params.required("VolumeId"));
+      const { attachment } = volume;
+      const instanceId = params.string("InstanceId");
+      const device = params.string("Device");
+      if (instanceId !== undefined) instancesNamed(cloud, [instanceId]);
+      if (attachment === undefined)
+        throw new AwsError("IncorrectState", `Volume '${volume.id}' is in the '${volume.state}' state.`);
+      const differs =
+        (instanceId !== undefined && instanceId !== attachment.instanceId) ||
+        (device !== undefined && device !== attachment.device);
+      if (differs) {
+        throw new AwsError(
+          "InvalidAttachment.NotFound",
+          `Volume '${volume.id}' is not attached to instance '${instanceId ?? attachment.instanceId}' as ${device ?? attachment.device}`,
+        );
+      }
+      const force = params.boolean("Force") ?? false;
+      if ((attachment.state === "detaching" || attachment.state === "busy") && !force) {
+        throw new AwsError("IncorrectState", `Volume '${volume.id}' is in the '${attachment.state}' state.`);
+      }
+      beginDetach(cloud, volume, attachment, force);
+      return attachmentView(volume, attachment);
+    },
+  },
 };

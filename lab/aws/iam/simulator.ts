@@ -7,65 +7,6 @@ import type { XmlObject } from "../protocol/xml.ts";
 import { conditionKeys, decisionOn, type Decision, type Question } from "./policy.ts";
 import { roleArn } from "./questions.ts";
 
-const getRole: Action = {
-  parameters: ["RoleName"],
-  run(cloud, params) {
-    const name = params.required("RoleName");
-    const role = [...cloud.roles.values(), ...cloud.state.access.roles.keys()].find(
-      (one) => one.split("/").at(-1) === name,
-    );
-    if (role === undefined) throw noSuchEntity(`The role with name ${name} cannot be found.`);
-    const trust = cloud.state.access.roles.get(name)?.trust;
-    return {
-      Role: {
-        Path: `/${role.slice(0, -name.length)}`,
-        RoleName: name,
-        Arn: roleArn(cloud, name),
-        AssumeRolePolicyDocument: trust && encodeURIComponent(trust),
-      },
-    };
-  },
-};
-
-const simulatePrincipalPolicy: Action = {
-  parameters: ["PolicySourceArn", "ActionNames", "ResourceArns", "ContextEntries"],
-  run(cloud, params) {
-    const key = keyOf(cloud, params.required("PolicySourceArn"));
-    params.requireList("ActionNames");
-    const named = params.strings("ResourceArns");
-    const resources = named.length > 0 ? named : ["*"];
-    const context = contextOf(params);
-    const policies = cloud.policies.get(key);
-    const decide = (action: string, resource: string): Decision => {
-      if (cloud.sabotage.isDenied(action)) return "implicitDeny";
-      return policies ? decisionOn(policies, { action, resource, context }) : "allowed";
-    };
-    // AWS names what any statement asks for, those of other actions included.
-    const MissingContextValues = conditionKeys(policies ?? []).filter((name) => !(name in context));
-    return {
-      EvaluationResults: params.strings("ActionNames").map((action) => {
-        const each = resources.map((resource) => ({ resource, decision: decide(action, resource) }));
-        return {
-          EvalActionName: action,
-          EvalResourceName: "*",
-          EvalDecision: strictest(each.map(({ decision }) => decision)),
-          MissingContextValues,
-          ...(named.length === 0 || named.includes("*")
-            ? {}
-            : {
-                ResourceSpecificResults: each.map(({ resource, decision }) => ({
-                  EvalResourceName: resource,
-                  EvalResourceDecision: decision,
-                  MissingContextValues,
-                })),
-              }),
-        };
-      }),
-      IsTruncated: false,
-    };
-  },
-};
-
 function strictest(decisions: readonly Decision[]): Decision {
   return (["explicitDeny", "implicitDeny"] as const).find((one) => decisions.includes(one)) ?? "allowed";
 }
@@ -140,40 +81,38 @@ function telling(
 
 const swapped = ([name, role]: [string, MachineRole]): [MachineRole, string] => [role, name];
 
-const getInstanceProfile: Action = {
-  parameters: ["InstanceProfileName"],
-  run(cloud, params) {
-    const name = params.required("InstanceProfileName");
-    const role = cloud.state.access.roles.get(name);
-    if (!role) throw noSuchEntity(`Instance Profile ${name} cannot be found.`);
-    const Arn = `arn:aws:iam::${cloud.accountId}:instance-profile/${name}`;
-    return {
-      InstanceProfile: {
-        Path: "/",
-        InstanceProfileName: name,
-        Arn,
-        Roles: [
-          { Path: "/", RoleName: name, Arn: roleArn(cloud, name), AssumeRolePolicyDocument: encoded(role.trust) },
-        ],
-      },
-    };
-  },
-};
-
-/** The lab has AWS's own policies by their names alone, each in its first version. */
-const getPolicy: Action = {
-  parameters: ["PolicyArn"],
-  run(_cloud, params) {
-    const arn = params.required("PolicyArn");
-    const [, PolicyName] = /^arn:aws:iam::aws:policy\/(?:.*\/)?([\w+=,.@-]+)$/.exec(arn) ?? [];
-    if (PolicyName === undefined) throw noSuchEntity(`Policy ${arn} does not exist or is not attachable.`);
-    return { Policy: { PolicyName, Arn: arn, Path: "/", DefaultVersionId: "v1", IsAttachable: true } };
-  },
-};
-
 const roleActions: Actions = {
-  GetInstanceProfile: getInstanceProfile,
-  GetPolicy: getPolicy,
+  GetInstanceProfile: {
+    parameters: ["InstanceProfileName"],
+    run(cloud, params) {
+      const name = params.required("InstanceProfileName");
+      const role = cloud.state.access.roles.get(name);
+      if (!role) throw noSuchEntity(`Instance Profile ${name} cannot be found.`);
+      const Arn = `arn:aws:iam::${cloud.accountId}:instance-profile/${name}`;
+      return {
+        InstanceProfile: {
+          Path: "/",
+          InstanceProfileName: name,
+          Arn,
+          Roles: [
+            { Path: "/", RoleName: name, Arn: roleArn(cloud, name), AssumeRolePolicyDocument: encoded(role.trust) },
+          ],
+        },
+      };
+    },
+  },
+
+  /** The lab has AWS's own policies by their names alone, each in its first version. */
+  GetPolicy: {
+    parameters: ["PolicyArn"],
+    run(_cloud, params) {
+      const arn = params.required("PolicyArn");
+      const [, PolicyName] = /^arn:aws:iam::aws:policy\/(?:.*\/)?([\w+=,.@-]+)$/.exec(arn) ?? [];
+      if (PolicyName === undefined) throw noSuchEntity(`Policy ${arn} does not exist or is not attachable.`);
+      return { Policy: { PolicyName, Arn: arn, Path: "/", DefaultVersionId: "v1", IsAttachable: true } };
+    },
+  },
+
   ListRolePolicies: telling([], ({ inline }) => ({ PolicyNames: Object.keys(inline), IsTruncated: false })),
   ListAttachedRolePolicies: telling([], ({ attached }) => ({
     AttachedPolicies: attached.map((arn) => ({ PolicyName: arn.split("/").at(-1), PolicyArn: arn })),
@@ -197,6 +136,63 @@ const roleActions: Actions = {
 
 export const iamActions: Actions = {
   ...roleActions,
-  GetRole: getRole,
-  SimulatePrincipalPolicy: simulatePrincipalPolicy,
+
+  GetRole: {
+    parameters: ["RoleName"],
+    run(cloud, params) {
+      const name = params.required("RoleName");
+      const role = [...cloud.roles.values(), ...cloud.state.access.roles.keys()].find(
+        (one) => one.split("/").at(-1) === name,
+      );
+      if (role === undefined) throw noSuchEntity(`The role with name ${name} cannot be found.`);
+      const trust = cloud.state.access.roles.get(name)?.trust;
+      return {
+        Role: {
+          Path: `/${role.slice(0, -name.length)}`,
+          RoleName: name,
+          Arn: roleArn(cloud, name),
+          AssumeRolePolicyDocument: trust && encodeURIComponent(trust),
+        },
+      };
+    },
+  },
+
+  SimulatePrincipalPolicy: {
+    parameters: ["PolicySourceArn", "ActionNames", "ResourceArns", "ContextEntries"],
+    run(cloud, params) {
+      const key = keyOf(cloud, params.required("PolicySourceArn"));
+      params.requireList("ActionNames");
+      const named = params.strings("ResourceArns");
+      const resources = named.length > 0 ? named : ["*"];
+      const context = contextOf(params);
+      const policies = cloud.policies.get(key);
+      const decide = (action: string, resource: string): Decision => {
+        if (cloud.sabotage.isDenied(action)) return "implicitDeny";
+        return policies ? decisionOn(policies, { action, resource, context }) : "allowed";
+      };
+      // AWS names what any statement asks for, those of other actions included.
+      const MissingContextValues = conditionKeys(policies ?? []).filter((name) => !(name in context));
+      return {
+        EvaluationResults: params.strings("ActionNames").map((action) => {
+          const each = resources.map((resource) => ({ resource, decision: decide(action, resource) }));
+          return {
+            EvalActionName: action,
+            EvalResourceName: "*",
+            EvalDecision: strictest(each.map(({ decision }) => decision)),
+            MissingContextValues,
+            ...(named.length === 0 || named.includes("*")
+              ? {}
+              : {
+                  ResourceSpecificResults: each.map(({ resource, decision }) => ({
+                    EvalResourceName: resource,
+                    EvalResourceDecision: decision,
+                    MissingContextValues,
+                  })),
+                }),
+          };
+        }),
+        IsTruncated: false,
+      };
+    },
+  },
 };

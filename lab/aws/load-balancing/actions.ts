@@ -1,5 +1,5 @@
 import type { Cloud } from "../cloud.ts";
-import type { Action, Actions } from "../protocol/action.ts";
+import type { Actions } from "../protocol/action.ts";
 import { balancerActions } from "./balancers.ts";
 import { balancerAt, groupAt, pairs, readTags } from "./lookup.ts";
 import { targetActions, targetGroupActions } from "./target-groups.ts";
@@ -8,34 +8,34 @@ function taggedAt(cloud: Cloud, arn: string): { readonly tags: Map<string, strin
   return arn.includes(":targetgroup/") ? groupAt(cloud, arn) : balancerAt(cloud, arn);
 }
 
-const addTags: Action = {
-  parameters: ["ResourceArns", "Tags"],
-  run(cloud, params) {
-    const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
-    for (const { tags } of all) for (const [key, value] of readTags(params)) tags.set(key, value);
-    return {};
+const balancingTagActions: Actions = {
+  AddTags: {
+    parameters: ["ResourceArns", "Tags"],
+    run(cloud, params) {
+      const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
+      for (const { tags } of all) for (const [key, value] of readTags(params)) tags.set(key, value);
+      return {};
+    },
+  },
+
+  RemoveTags: {
+    parameters: ["ResourceArns", "TagKeys"],
+    run(cloud, params) {
+      const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
+      for (const { tags } of all) for (const key of params.strings("TagKeys")) tags.delete(key);
+      return {};
+    },
+  },
+
+  DescribeTags: {
+    parameters: ["ResourceArns"],
+    run: (cloud, params) => ({
+      TagDescriptions: params
+        .strings("ResourceArns")
+        .map((arn) => ({ ResourceArn: arn, Tags: pairs(taggedAt(cloud, arn).tags) })),
+    }),
   },
 };
-
-const removeTags: Action = {
-  parameters: ["ResourceArns", "TagKeys"],
-  run(cloud, params) {
-    const all = params.strings("ResourceArns").map((arn) => taggedAt(cloud, arn));
-    for (const { tags } of all) for (const key of params.strings("TagKeys")) tags.delete(key);
-    return {};
-  },
-};
-
-const describeTags: Action = {
-  parameters: ["ResourceArns"],
-  run: (cloud, params) => ({
-    TagDescriptions: params
-      .strings("ResourceArns")
-      .map((arn) => ({ ResourceArn: arn, Tags: pairs(taggedAt(cloud, arn).tags) })),
-  }),
-};
-
-const balancingTagActions: Actions = { AddTags: addTags, RemoveTags: removeTags, DescribeTags: describeTags };
 
 export const loadBalancingActions: Actions = {
   ...balancerActions,

@@ -1,49 +1,9 @@
 import type { Cloud } from "../cloud.ts";
-import { pageOf, type Action, type Actions } from "../protocol/action.ts";
+import { pageOf, type Actions } from "../protocol/action.ts";
 import { AwsError } from "../protocol/errors.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import { balancerAt, pairs, setAttributes } from "./lookup.ts";
 import type { LoadBalancer } from "./state.ts";
-
-const describeLoadBalancers: Action = {
-  parameters: ["LoadBalancerArns", "Names", "PageSize", "Marker"],
-  run(cloud, params) {
-    const all = [...cloud.state.balancing.balancers.values()];
-    const [arns, names] = [params.strings("LoadBalancerArns"), params.strings("Names")];
-    const missing = names.find((name) => !all.some((one) => one.name === name));
-    if (missing !== undefined) throw new AwsError("LoadBalancerNotFound", `Load balancers '[${missing}]' not found`);
-    const named =
-      arns.length > 0
-        ? arns.map((arn) => balancerAt(cloud, arn))
-        : all.filter(({ name }) => names.length === 0 || names.includes(name));
-    const page = pageOf(
-      named.sort((a, b) => (a.arn < b.arn ? -1 : 1)),
-      ({ arn }) => arn,
-      params.integer("PageSize", { min: 1, max: 400 }) ?? 400,
-      params.string("Marker"),
-    );
-    return { LoadBalancers: page.items.map((one) => balancerView(cloud, one)), NextMarker: page.nextToken };
-  },
-};
-
-const describeLoadBalancerAttributes: Action = {
-  parameters: ["LoadBalancerArn"],
-  run: (cloud, params) => ({ Attributes: pairs(balancerAt(cloud, params.required("LoadBalancerArn")).attributes) }),
-};
-
-const modifyLoadBalancerAttributes: Action = {
-  parameters: ["LoadBalancerArn", "Attributes"],
-  run(cloud, params) {
-    const { attributes } = balancerAt(cloud, params.required("LoadBalancerArn"));
-    const crossing = params.list("Attributes").find((one) => one.string("Key") === "load_balancing.cross_zone.enabled");
-    if (crossing && crossing.string("Value") !== "true")
-      throw new AwsError(
-        "InvalidConfigurationRequest",
-        "Cross-zone load balancing cannot be disabled on an application load balancer; set it on its target groups",
-      );
-    return { Attributes: setAttributes(attributes, params) };
-  },
-};
 
 function balancerView(cloud: Cloud, { arn, name, dnsName, vpcId, nodes }: LoadBalancer): XmlObject {
   return {
@@ -62,7 +22,45 @@ function balancerView(cloud: Cloud, { arn, name, dnsName, vpcId, nodes }: LoadBa
 }
 
 export const balancerActions: Actions = {
-  DescribeLoadBalancers: describeLoadBalancers,
-  DescribeLoadBalancerAttributes: describeLoadBalancerAttributes,
-  ModifyLoadBalancerAttributes: modifyLoadBalancerAttributes,
+  DescribeLoadBalancers: {
+    parameters: ["LoadBalancerArns", "Names", "PageSize", "Marker"],
+    run(cloud, params) {
+      const all = [...cloud.state.balancing.balancers.values()];
+      const [arns, names] = [params.strings("LoadBalancerArns"), params.strings("Names")];
+      const missing = names.find((name) => !all.some((one) => one.name === name));
+      if (missing !== undefined) throw new AwsError("LoadBalancerNotFound", `Load balancers '[${missing}]' not found`);
+      const named =
+        arns.length > 0
+          ? arns.map((arn) => balancerAt(cloud, arn))
+          : all.filter(({ name }) => names.length === 0 || names.includes(name));
+      const page = pageOf(
+        named.sort((a, b) => (a.arn < b.arn ? -1 : 1)),
+        ({ arn }) => arn,
+        params.integer("PageSize", { min: 1, max: 400 }) ?? 400,
+        params.string("Marker"),
+      );
+      return { LoadBalancers: page.items.map((one) => balancerView(cloud, one)), NextMarker: page.nextToken };
+    },
+  },
+
+  DescribeLoadBalancerAttributes: {
+    parameters: ["LoadBalancerArn"],
+    run: (cloud, params) => ({ Attributes: pairs(balancerAt(cloud, params.required("LoadBalancerArn")).attributes) }),
+  },
+
+  ModifyLoadBalancerAttributes: {
+    parameters: ["LoadBalancerArn", "Attributes"],
+    run(cloud, params) {
+      const { attributes } = balancerAt(cloud, params.required("LoadBalancerArn"));
+      const crossing = params
+        .list("Attributes")
+        .find((one) => one.string("Key") === "load_balancing.cross_zone.enabled");
+      if (crossing && crossing.string("Value") !== "true")
+        throw new AwsError(
+          "InvalidConfigurationRequest",
+          "Cross-zone load balancing cannot be disabled on an application load balancer; set it on its target groups",
+        );
+      return { Attributes: setAttributes(attributes, params) };
+    },
+  },
 };

@@ -1,51 +1,10 @@
 import type { Cloud } from "../cloud.ts";
-import { pageOf, type Action, type Actions } from "../protocol/action.ts";
+import { pageOf, type Actions } from "../protocol/action.ts";
 import { AwsError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import { balancerAt, groupAt, pairs, sendersTo, setAttributes } from "./lookup.ts";
 import type { Target, TargetGroup } from "./state.ts";
-
-const describeTargetGroups: Action = {
-  parameters: ["LoadBalancerArn", "TargetGroupArns", "Names", "PageSize", "Marker"],
-  run(cloud, params) {
-    const all = [...cloud.state.balancing.groups.values()];
-    const [arns, names, of] = [
-      params.strings("TargetGroupArns"),
-      params.strings("Names"),
-      params.string("LoadBalancerArn"),
-    ];
-    if (names.some((name) => !all.some((one) => one.name === name)))
-      throw new AwsError("TargetGroupNotFound", "One or more target groups not found");
-    const balancer = of === undefined ? undefined : balancerAt(cloud, of).arn;
-    const named =
-      arns.length > 0
-        ? arns.map((arn) => groupAt(cloud, arn))
-        : all.filter(({ name }) => names.length === 0 || names.includes(name));
-    const found = named.filter(
-      ({ arn }) => balancer === undefined || sendersTo(cloud, arn).some(({ balancerArn }) => balancerArn === balancer),
-    );
-    const page = pageOf(
-      found.sort((a, b) => (a.arn < b.arn ? -1 : 1)),
-      ({ arn }) => arn,
-      params.integer("PageSize", { min: 1, max: 400 }) ?? 400,
-      params.string("Marker"),
-    );
-    return { TargetGroups: page.items.map((one) => groupView(cloud, one)), NextMarker: page.nextToken };
-  },
-};
-
-const describeTargetGroupAttributes: Action = {
-  parameters: ["TargetGroupArn"],
-  run: (cloud, params) => ({ Attributes: pairs(groupAt(cloud, params.required("TargetGroupArn")).attributes) }),
-};
-
-const modifyTargetGroupAttributes: Action = {
-  parameters: ["TargetGroupArn", "Attributes"],
-  run: (cloud, params) => ({
-    Attributes: setAttributes(groupAt(cloud, params.required("TargetGroupArn")).attributes, params),
-  }),
-};
 
 function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: TargetGroup): XmlObject {
   return {
@@ -71,9 +30,47 @@ function groupView(cloud: Cloud, { arn, name, port, vpcId, targetType, check }: 
 }
 
 export const targetGroupActions: Actions = {
-  DescribeTargetGroups: describeTargetGroups,
-  DescribeTargetGroupAttributes: describeTargetGroupAttributes,
-  ModifyTargetGroupAttributes: modifyTargetGroupAttributes,
+  DescribeTargetGroups: {
+    parameters: ["LoadBalancerArn", "TargetGroupArns", "Names", "PageSize", "Marker"],
+    run(cloud, params) {
+      const all = [...cloud.state.balancing.groups.values()];
+      const [arns, names, of] = [
+        params.strings("TargetGroupArns"),
+        params.strings("Names"),
+        params.string("LoadBalancerArn"),
+      ];
+      if (names.some((name) => !all.some((one) => one.name === name)))
+        throw new AwsError("TargetGroupNotFound", "One or more target groups not found");
+      const balancer = of === undefined ? undefined : balancerAt(cloud, of).arn;
+      const named =
+        arns.length > 0
+          ? arns.map((arn) => groupAt(cloud, arn))
+          : all.filter(({ name }) => names.length === 0 || names.includes(name));
+      const found = named.filter(
+        ({ arn }) =>
+          balancer === undefined || sendersTo(cloud, arn).some(({ balancerArn }) => balancerArn === balancer),
+      );
+      const page = pageOf(
+        found.sort((a, b) => (a.arn < b.arn ? -1 : 1)),
+        ({ arn }) => arn,
+        params.integer("PageSize", { min: 1, max: 400 }) ?? 400,
+        params.string("Marker"),
+      );
+      return { TargetGroups: page.items.map((one) => groupView(cloud, one)), NextMarker: page.nextToken };
+    },
+  },
+
+  DescribeTargetGroupAttributes: {
+    parameters: ["TargetGroupArn"],
+    run: (cloud, params) => ({ Attributes: pairs(groupAt(cloud, params.required("TargetGroupArn")).attributes) }),
+  },
+
+  ModifyTargetGroupAttributes: {
+    parameters: ["TargetGroupArn", "Attributes"],
+    run: (cloud, params) => ({
+      Attributes: setAttributes(groupAt(cloud, params.required("TargetGroupArn")).attributes, params),
+    }),
+  },
 };
 
 interface Named {
@@ -99,56 +96,6 @@ function placeOf({ state }: Cloud, { id }: Named): { readonly address: string; r
   throw new AwsError("InvalidTarget", `The IP address '${id}' is not within the VPC`);
 }
 
-const registerTargets: Action = {
-  parameters: ["TargetGroupArn", "Targets"],
-  run(cloud, params) {
-    const group = groupAt(cloud, params.required("TargetGroupArn"));
-    params.requireList("Targets");
-    const targets = namedIn(params, group).map((named): Target => ({
-      ...named,
-      ...placeOf(cloud, named),
-      state: "initial",
-      reason: "Elb.RegistrationInProgress",
-      description: "Target registration is in progress",
-      goneAtMs: undefined,
-    }));
-    for (const target of targets) {
-      const before = group.targets.get(keyOf(target));
-      // An existing target is unchanged; a draining one is registered again.
-      if (before === undefined || before.state === "draining") group.targets.set(keyOf(target), target);
-    }
-    return {};
-  },
-};
-
-const deregisterTargets: Action = {
-  parameters: ["TargetGroupArn", "Targets"],
-  run(cloud, params) {
-    const group = groupAt(cloud, params.required("TargetGroupArn"));
-    params.requireList("Targets");
-    const delayMs = Number(group.attributes.get("deregistration_delay.timeout_seconds")) * 1_000;
-    for (const named of namedIn(params, group)) {
-      const target = group.targets.get(keyOf(named));
-      if (!target || target.state === "draining") continue;
-      Object.assign(target, {
-        state: "draining",
-        reason: "Target.DeregistrationInProgress",
-        description: "Target deregistration is in progress",
-        goneAtMs: Date.now() + delayMs,
-      });
-    }
-    return {};
-  },
-};
-
-const describeTargetHealth: Action = {
-  parameters: ["TargetGroupArn"],
-  run(cloud, params) {
-    const group = groupAt(cloud, params.required("TargetGroupArn"));
-    return { TargetHealthDescriptions: [...group.targets.values()].map((target) => healthView(group, target)) };
-  },
-};
-
 function healthView({ targetType }: TargetGroup, { id, port, zone, state, reason, description }: Target): XmlObject {
   return {
     Target: { Id: id, Port: port, AvailabilityZone: targetType === "ip" ? zone : undefined },
@@ -158,7 +105,53 @@ function healthView({ targetType }: TargetGroup, { id, port, zone, state, reason
 }
 
 export const targetActions: Actions = {
-  RegisterTargets: registerTargets,
-  DeregisterTargets: deregisterTargets,
-  DescribeTargetHealth: describeTargetHealth,
+  RegisterTargets: {
+    parameters: ["TargetGroupArn", "Targets"],
+    run(cloud, params) {
+      const group = groupAt(cloud, params.required("TargetGroupArn"));
+      params.requireList("Targets");
+      const targets = namedIn(params, group).map((named): Target => ({
+        ...named,
+        ...placeOf(cloud, named),
+        state: "initial",
+        reason: "Elb.RegistrationInProgress",
+        description: "Target registration is in progress",
+        goneAtMs: undefined,
+      }));
+      for (const target of targets) {
+        const before = group.targets.get(keyOf(target));
+        // An existing target is unchanged; a draining one is registered again.
+        if (before === undefined || before.state === "draining") group.targets.set(keyOf(target), target);
+      }
+      return {};
+    },
+  },
+
+  DeregisterTargets: {
+    parameters: ["TargetGroupArn", "Targets"],
+    run(cloud, params) {
+      const group = groupAt(cloud, params.required("TargetGroupArn"));
+      params.requireList("Targets");
+      const delayMs = Number(group.attributes.get("deregistration_delay.timeout_seconds")) * 1_000;
+      for (const named of namedIn(params, group)) {
+        const target = group.targets.get(keyOf(named));
+        if (!target || target.state === "draining") continue;
+        Object.assign(target, {
+          state: "draining",
+          reason: "Target.DeregistrationInProgress",
+          description: "Target deregistration is in progress",
+          goneAtMs: Date.now() + delayMs,
+        });
+      }
+      return {};
+    },
+  },
+
+  DescribeTargetHealth: {
+    parameters: ["TargetGroupArn"],
+    run(cloud, params) {
+      const group = groupAt(cloud, params.required("TargetGroupArn"));
+      return { TargetHealthDescriptions: [...group.targets.values()].map((target) => healthView(group, target)) };
+    },
+  },
 };

@@ -60,7 +60,6 @@ describe("the node of a load balancer", () => {
 
   const check = {
     path: "/healthz",
-    port: undefined,
     everyMs: 10,
     timeoutMs: 2_000,
     healthyAfter: 2,

@@ -15,7 +15,6 @@ describe("lab AWS: load balancers", () => {
   let lab: AwsUnderTest;
   let client: ElasticLoadBalancingV2;
   let group: string;
-  let balancer: string;
   /** By node id: where it was started, its settings, and which targets it finds dead. */
   const nodes = new Map<
     string,
@@ -59,7 +58,6 @@ describe("lab AWS: load balancers", () => {
       drainSeconds: 1,
       webAcl: "web",
     });
-    balancer = (await client.describeLoadBalancers({ Names: ["web"] })).LoadBalancers![0]!.LoadBalancerArn!;
   });
   afterEach(() => client.destroy());
 
