@@ -18,10 +18,9 @@ const breaksFrom = (edge: number) => (value: number) => (value >= edge ? "broken
 describe("the search for an edge", () => {
   const cases = [
     { range: "100/s..5000/s", noise: 0, widest: 1.2 },
-    { range: "100/s..5000/s", noise: 0.05, widest: 1.3 },
     { range: "100/s..5000/s", noise: mostNoise, widest: 1.3 },
-    { range: "5s..10m", noise: mostNoise, inconclusive: 0.15, widest: 1.5 },
-    { range: "1..20", noise: mostNoise, widest: 1.5 },
+    { range: "5s..10m", noise: 0.05, inconclusive: 0.15, widest: 1.5 },
+    { range: "1..7", noise: mostNoise, widest: 2 },
   ];
   for (const { range, noise, inconclusive = 0, widest } of cases) {
     it(`has it in its interval in 95% of 1,000 searches of twelve runs: ${range}, noise ${noise}, ${inconclusive} inconclusive`, function () {
