@@ -7,7 +7,7 @@ import { isReadOnly, type Trail } from "./cloudtrail/trail.ts";
 import { actionNamed, checkParameters, renderAnswer, renderFailure, serviceOf } from "./forms.ts";
 import { AwsError, dryRunOperation } from "./protocol/errors.ts";
 import { Params } from "./protocol/params.ts";
-import type { XmlObject } from "./protocol/xml.ts";
+
 import type { Replica } from "./replica.ts";
 import { checkRights } from "./rights.ts";
 import { answerBucketCall, bucketCallOf, type BucketCall } from "./s3.ts";
@@ -36,7 +36,7 @@ export function createHandler(
       action: "",
       caller: undefined,
       params: undefined,
-      result: undefined,
+
       status: 200,
     };
     answer({ cloud, weather, trail, replica }, request, requestId, called)
@@ -48,7 +48,7 @@ export function createHandler(
         },
       )
       .then(({ status, body, error }) => {
-        const { service, action, caller, params, result } = called;
+        const { service, action, caller, params } = called;
         const userAgent = request.headers["user-agent"] ?? "";
         calls.add({ service: service?.name ?? "", action, principal: caller?.arn, status });
         // Unknown callers and unknown actions leave no trail.
@@ -64,7 +64,6 @@ export function createHandler(
             userAgent,
             requestId,
             params,
-            result,
             error,
           });
         }
@@ -85,7 +84,7 @@ interface Called {
   action: string;
   caller: Caller | undefined;
   params: Params | undefined;
-  result: XmlObject | undefined;
+
   status: number;
 }
 
@@ -138,7 +137,7 @@ async function answer(parts: Parts, request: IncomingMessage, requestId: string,
     throw dryRunOperation();
   if (!isReadOnly(called.action)) replica.beforeChange();
   const result = await action.run(replica.seenBy(called.action, caller), params, caller);
-  called.result = result;
+
   return renderAnswer(service, called.action, result, requestId);
 }
 

@@ -92,13 +92,7 @@ const resourceTypes: Readonly<Record<string, string>> = {
   vpc: "AWS::EC2::VPC",
 };
 
-function resourcesOf({
-  requestParameters,
-  responseElements,
-}: TrailRecord): { ResourceType: string; ResourceName: string }[] {
-  const ids =
-    JSON.stringify([requestParameters, responseElements]).match(
-      /(?<=")(i|vol|sg|acl|eni|subnet|vpc)-[0-9a-f]{8,17}(?=")/g,
-    ) ?? [];
+function resourcesOf({ requestParameters }: TrailRecord): { ResourceType: string; ResourceName: string }[] {
+  const ids = JSON.stringify(requestParameters).match(/(?<=")(i|vol|sg|acl|eni|subnet|vpc)-[0-9a-f]{8,17}(?=")/g) ?? [];
   return [...new Set(ids)].map((id) => ({ ResourceType: resourceTypes[id.split("-")[0]!]!, ResourceName: id }));
 }

@@ -3,7 +3,6 @@ import { appendFileSync, existsSync, renameSync, statSync } from "node:fs";
 import type { Caller, Cloud } from "../cloud.ts";
 import type { AnyProtocol } from "../protocol/errors.ts";
 import type { Params, ParamTree } from "../protocol/params.ts";
-import type { Xml, XmlObject } from "../protocol/xml.ts";
 
 export interface Trail {
   /** The call shows up in lookups and in the file only once it is delivered. */
@@ -68,8 +67,7 @@ export interface TrailRecord {
   readonly errorCode?: string;
   readonly errorMessage?: string;
   readonly requestParameters: JsonObject | null;
-  /** Null for calls that only read. */
-  readonly responseElements: JsonObject | null;
+
   readonly requestID: string;
   readonly eventID: string;
   readonly readOnly: boolean;
@@ -89,14 +87,14 @@ interface Answered {
   readonly userAgent: string;
   readonly requestId: string;
   readonly params: Params | undefined;
-  readonly result: XmlObject | undefined;
+
   readonly error: { readonly code: string; readonly message: string } | undefined;
 }
 
 export const isReadOnly = (action: string): boolean => /^(Describe|Get|List|Lookup|Simulate)/.test(action);
 
 export function recordOf({ region, accountId }: Cloud, call: Answered): TrailRecord {
-  const { service, protocol, action, caller, error, params, result } = call;
+  const { service, protocol, action, caller, error, params } = call;
   const readOnly = isReadOnly(action);
   return {
     eventVersion: "1.11",
@@ -116,7 +114,6 @@ export function recordOf({ region, accountId }: Cloud, call: Answered): TrailRec
     userAgent: call.userAgent,
     ...(error && { errorCode: errorCode(protocol, error.code), errorMessage: error.message }),
     requestParameters: params ? requestParameters(protocol, params.tree()) : null,
-    responseElements: readOnly || error || !result ? null : responseElements(protocol, result, call.requestId),
     requestID: call.requestId,
     eventID: randomUUID(),
     readOnly,
@@ -188,30 +185,4 @@ function scalar(name: string, text: string): Json {
   if (/^(key|value)$/i.test(name)) return text;
   if (text === "true" || text === "false") return text === "true";
   return /^\d{1,9}$/.test(text) ? Number(text) : text;
-}
-
-function responseElements(protocol: Answered["protocol"], result: XmlObject, requestId: string): JsonObject | null {
-  const elements = plain(protocol, result) as JsonObject;
-  if (protocol === "ec2") return { requestId, ...elements };
-  return Object.keys(elements).length === 0 ? null : elements;
-}
-
-function plain(protocol: Answered["protocol"], value: Xml): Json {
-  if (value === undefined) return null;
-  if (value instanceof Date) return value.getTime();
-  if (typeof value !== "object") return value;
-  if (isList(value)) {
-    const items = value.map((item) => plain(protocol, item));
-    if (protocol !== "ec2") return items;
-    return items.length === 0 ? {} : { items };
-  }
-  return Object.fromEntries(
-    Object.entries(value).flatMap(([name, child]) =>
-      child === undefined ? [] : [[lowerFirst(name), plain(protocol, child)]],
-    ),
-  );
-}
-
-function isList(value: Xml): value is readonly Xml[] {
-  return Array.isArray(value);
 }

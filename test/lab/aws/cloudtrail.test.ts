@@ -47,7 +47,7 @@ describe("lab AWS: CloudTrail", () => {
         resourcesSet: { items: [{ resourceId: id }] },
         tagSet: { items: [{ key: "a", value: "1" }] },
       },
-      responseElements: { requestId: $metadata.requestId, return: true },
+
       requestID: $metadata.requestId,
       readOnly: false,
       eventType: "AwsApiCall",
@@ -67,16 +67,15 @@ describe("lab AWS: CloudTrail", () => {
     await assert.rejects(lab.terminate("i-0123456789abcdef0"));
     const suspended = await recordOf("SuspendProcesses");
     assert.deepEqual(
-      [suspended.eventSource, suspended.requestParameters, suspended.responseElements],
-      ["autoscaling.amazonaws.com", { autoScalingGroupName: "group", scalingProcesses: ["Launch"] }, null],
+      [suspended.eventSource, suspended.requestParameters],
+      ["autoscaling.amazonaws.com", { autoScalingGroupName: "group", scalingProcesses: ["Launch"] }],
     );
     const terminated = await recordOf("TerminateInstances");
     assert.equal(terminated.errorCode, "Client.InvalidInstanceID.NotFound");
     assert.match(terminated.errorMessage!, /i-0123456789abcdef0/);
-    assert.deepEqual(
-      [terminated.requestParameters, terminated.responseElements],
-      [{ instancesSet: { items: [{ instanceId: "i-0123456789abcdef0" }] } }, null],
-    );
+    assert.deepEqual(terminated.requestParameters, {
+      instancesSet: { items: [{ instanceId: "i-0123456789abcdef0" }] },
+    });
   });
 
   it("tells reads from writes, and stores only writes", async () => {
