@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers";
 import { setImmediate as turn, setTimeout as realPause } from "node:timers/promises";
 import type { Clock } from "../../runner/core/clock.ts";
 

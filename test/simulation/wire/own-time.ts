@@ -13,7 +13,7 @@ interface Timer {
  * simulation's while the work runs.
  */
 export async function withOwnTime<T>(clock: Clock, rng: Rng, work: () => Promise<T>): Promise<T> {
-  const { setTimeout: realSet, clearTimeout: realClear } = globalThis;
+  const { setTimeout: realSet, clearTimeout: realClear, setImmediate: realTurn } = globalThis;
   const realRandom = Math.random;
   const set = (task: (...args: unknown[]) => void, delayMs = 0, ...args: unknown[]): Timer => {
     const timer: Timer = { takeBack: clock.schedule(clock.now() + delayMs, () => task(...args)), unref: () => timer };
@@ -21,7 +21,9 @@ export async function withOwnTime<T>(clock: Clock, rng: Rng, work: () => Promise
   };
   const clear = (timer: Timer | Parameters<typeof realClear>[0]): void =>
     typeof timer === "object" && "takeBack" in timer ? timer.takeBack() : realClear(timer);
-  Object.assign(globalThis, { setTimeout: set, clearTimeout: clear });
+  // Simulated time would run ahead of a real turn of the event loop.
+  const atOnce = (task: (...args: unknown[]) => void, ...args: unknown[]): void => queueMicrotask(() => task(...args));
+  Object.assign(globalThis, { setTimeout: set, clearTimeout: clear, setImmediate: atOnce });
   Math.random = () => rng.next();
   const realId = crypto.randomUUID;
   let ids = 0;
@@ -30,7 +32,7 @@ export async function withOwnTime<T>(clock: Clock, rng: Rng, work: () => Promise
   try {
     return await work();
   } finally {
-    Object.assign(globalThis, { setTimeout: realSet, clearTimeout: realClear });
+    Object.assign(globalThis, { setTimeout: realSet, clearTimeout: realClear, setImmediate: realTurn });
     Math.random = realRandom;
     crypto.randomUUID = realId;
     syncBuiltinESMExports();
