@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { printFigures } from "./figures.ts";
 import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
 
-const rate = Number(process.env["RATE"] ?? 20_000);
+const rate = 20_000;
 const name = `bench-${process.pid}`;
 const lab = async (verb: string, ...args: readonly string[]): Promise<string> =>
   (await start(process.execPath, [main, "lab", verb, "--lab", name, ...args], { cwd: scratch }).ended).stdout;

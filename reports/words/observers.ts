@@ -36,12 +36,13 @@ export function whoSawWhat(probe: string, { observers, probes }: RunFacts): stri
   const unknown = all.filter(({ unknownMs }) => unknownMs > 0);
   const unknownFor = `${unknown.length > 1 ? "up to " : ""}${roughTime(Math.max(0, ...unknown.map(({ unknownMs }) => unknownMs)))}`;
   const hit = all.filter((one) => one.hitBy !== undefined && (unknown.includes(one) || !others.includes(one)));
+  const plural = hit.length === 1 ? "" : "s";
   return [
     ...alike.map((some) => `${whoOf(some[0]!)} ${troubleOf(some, isEtcd)} for ${lengthOf(some)}.`),
     alike.length > 0 && quiet.length > 0 && `${rest} noticed nothing.`,
     unknown.length > 0 && `Nothing is known from ${namesOf(unknown)} for ${unknownFor}.`,
     hit.length > 0 &&
-      `The ${hit.length === 1 ? "observer" : "observers"} ${hit.every(isZone) ? "in " : ""}${namesOf(hit)} ran inside what was hit.`,
+      `${hit.every(isZone) ? `The observer${plural} in` : `Observer${plural}`} ${namesOf(hit)} ran inside what was hit.`,
   ].filter((sentence) => sentence !== false);
 }
 

@@ -10,7 +10,7 @@ export type * from "./events/index.ts";
 export * from "./http/index.ts";
 export * from "./kubernetes/index.ts";
 export * from "./machines/index.ts";
-export * from "./monitoring/index.ts";
+export type * from "./monitoring/index.ts";
 export type * from "./observers/index.ts";
 export { actFor, done, type Change, type ChangedService } from "./changes.ts";
 export { connect, connectInCluster, type OwnPlace } from "./clients.ts";
@@ -41,7 +41,7 @@ export {
   type Identity,
   type KnownAs,
 } from "./identity.ts";
-export { linesOf } from "./network.ts";
+export { linesOf, QueryRefused } from "./network.ts";
 export type { SeenCertificate, WrittenCredential } from "./tls.ts";
 export { unverifiedLinks, type UnverifiedLink } from "./identity.ts";
 export type { World } from "./world.ts";

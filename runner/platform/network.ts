@@ -188,3 +188,11 @@ export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
     if (from < chunk.length) begun.push(chunk.subarray(from));
   }
 }
+
+/**
+ * A monitoring service rejects the query or our credentials. Asking again won't help, whatever state the platform is
+ * in.
+ */
+export class QueryRefused extends Error {
+  override readonly name = "QueryRefused";
+}

@@ -4,7 +4,8 @@ import { codeOf, isDenied } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
 import { allPages, type AwsHooks } from "./sdk.ts";
 import { openDescribed, listOf } from "./described-service.ts";
-import { QueryRefused, type Point, type TimeRange } from "../monitoring/index.ts";
+import type { Point, TimeRange } from "../monitoring/index.ts";
+import { QueryRefused } from "../network.ts";
 
 export interface CloudWatchMetric {
   readonly namespace: string;

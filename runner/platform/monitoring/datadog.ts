@@ -3,7 +3,8 @@ import { z } from "zod";
 import { jsonOf, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { getText } from "./get-text.ts";
-import { QueryRefused, type Point, type TimeRange } from "./query.ts";
+import type { Point, TimeRange } from "./query.ts";
+import { QueryRefused } from "../network.ts";
 import http from "../node-http.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
 

@@ -1,3 +1,3 @@
 /** Prometheus and Datadog. CloudWatch is in ../aws/. */
 export type { DatadogClient } from "./datadog.ts";
-export { QueryRefused, type Point, type Sample, type TimeRange } from "./query.ts";
+export type { Point, Sample, TimeRange } from "./query.ts";

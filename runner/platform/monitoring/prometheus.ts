@@ -3,7 +3,8 @@ import type { LookupFunction } from "node:net";
 import { z } from "zod";
 import type { Environment } from "../../environment/index.ts";
 import { getText } from "./get-text.ts";
-import { QueryRefused, type Sample } from "./query.ts";
+import type { Sample } from "./query.ts";
+import { QueryRefused } from "../network.ts";
 import http from "../node-http.ts";
 
 export interface PrometheusClient {

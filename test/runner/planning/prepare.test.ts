@@ -10,7 +10,7 @@ import type { EtcdSelf } from "../../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
 import { clientOn } from "../../../runner/platform/kubernetes/client.ts";
-import { QueryRefused } from "../../../runner/platform/monitoring/query.ts";
+import { QueryRefused } from "../../../runner/platform/network.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { waitOutStaleTags } from "../../../runner/undoing/ownership-tags.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";

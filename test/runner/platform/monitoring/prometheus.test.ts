@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { LookupFunction } from "node:net";
-import { QueryRefused } from "../../../../runner/platform/monitoring/query.ts";
+import { QueryRefused } from "../../../../runner/platform/network.ts";
 import { connectPrometheus } from "../../../../runner/platform/monitoring/prometheus.ts";
 import { startServer, type TestServer } from "../http/server.ts";
 
