@@ -76,5 +76,5 @@ async function compare(rate: number, rounds: number, limit: number): Promise<Fig
   ];
 }
 
-printFigures([...(await compare(5_000, 3, 15)), ...(await compare(20_000, 1, 50))]);
+printFigures([...(await compare(5_000, 2, 25)), ...(await compare(20_000, 1, 75))]);
 server.close();

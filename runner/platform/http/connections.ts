@@ -24,6 +24,7 @@ interface Connection {
   /** A request sent after this may race with the server closing the connection. */
   reusableUntilMs: number;
   state: "connecting" | "unused" | "used";
+  readonly isSpare: boolean;
 }
 
 export interface Connections {
@@ -61,7 +62,7 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
   let spareOpenedMs = -Infinity;
   let provenUntilMs = -Infinity;
 
-  function start(): Connection {
+  function start({ isSpare = false } = {}): Connection {
     const onread: OnReadOpts = {
       buffer,
       callback(count) {
@@ -75,6 +76,7 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
       tell: undefined,
       reusableUntilMs: 0,
       state: "connecting",
+      isSpare,
     };
     connection.socket
       .once("encrypted" in connection.socket ? "secureConnect" : "connect", () => (connection.state = "unused"))
@@ -98,8 +100,9 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
     if (!answer) return;
     if (reuse === "mixed" && connection.state !== "used") {
       provenUntilMs = clock.now() + provenForMs;
-      // It replaces the one that has been idle the longest.
-      if (idle[0]) end(idle[0], "reset");
+      // A spare replaces the one that has been idle the longest. Any other was needed: if it replaced one too, the pool
+      // could never grow, and each burst would open connections again.
+      if (connection.isSpare && idle[0]) end(idle[0], "reset");
     }
     connection.state = "used";
     // A response may arrive before its request is fully sent, and the server may never read the rest.
@@ -142,7 +145,7 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
     if (spare && nowMs > spareOpenedMs + spareLifeMs) end(spare, "reset");
     const ready = spare?.state === "unused" ? spare : undefined;
     if (ready) spare = undefined;
-    if (!spare && nowMs >= spareOpenedMs + spareEveryMs) [spare, spareOpenedMs] = [start(), nowMs];
+    if (!spare && nowMs >= spareOpenedMs + spareEveryMs) [spare, spareOpenedMs] = [start({ isSpare: true }), nowMs];
     return ready ?? takeIdle();
   }
 

@@ -223,6 +223,16 @@ describe("the HTTP sender", () => {
     });
   });
 
+  it("keeps the connections that a burst needed for the next one", async () => {
+    const server = await serve();
+    const clock = { ...realClock, now: () => 0 };
+    const sender = httpSender(requestSchema.parse({ url: server.url }), { ...own, clock });
+    for (let burst = 0; burst < 5; burst += 1) await Promise.all(Array.from({ length: 10 }, () => told(sender)));
+    sender.close();
+    // The spare is one more, and replaces another.
+    assert.ok(server.connections.size <= 12, `${server.connections.size} connections`);
+  });
+
   it("doesn't mistake a stray response for that of the next request", async () => {
     const server = await serve();
     const sender = senderTo(server);
