@@ -89,6 +89,7 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     "late-aws",
     "margin-runs",
     "network-slow",
+    "observers",
     "own-etcd",
     "own-kernel-ways",
     "package",
