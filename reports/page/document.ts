@@ -318,7 +318,7 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .views > label { flex: 1 1 0; min-width: 0; padding: 5px 4px; text-align: center; font-size: 13px; } .views > label .faint { display: block; margin: 0; }
   .axis .lane-name { display: none; }
   .reach thead { display: none; } .reach tr { display: grid; grid-template-columns: repeat(auto-fit, minmax(88px, 1fr)); }
-  .reach th:first-child { width: auto; grid-column: 1 / -1; padding-bottom: 0; } .reach td { padding: 2px 8px 4px 0; } .reach .idle { display: none; }
+  .reach th:first-child, .reach td:only-of-type { width: auto; grid-column: 1 / -1; padding-bottom: 0; } .reach td { padding: 2px 8px 4px 0; } .reach .idle { display: none; }
   .reach td::before { content: attr(data-to); font-size: 12px; overflow-wrap: anywhere; }
   .axis .odd, .axis .half .faint { display: none; }
   .axis .early text { text-anchor: start; } .axis .late text { text-anchor: end; }

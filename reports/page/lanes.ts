@@ -181,7 +181,9 @@ export function drawable(segments: JudgedStream["segments"], axis: Axis): Judged
   for (const segment of segments) {
     const last = joined.at(-1);
     const tiny = (one: { fromMs: number; toMs: number }): boolean => axis.at(one.toMs) - axis.at(one.fromMs) < 0.1;
-    if (last && (last.value === segment.value || (tiny(last) && tiny(segment)))) {
+    // A gap in the data stays a gap.
+    const touches = last && tiny({ fromMs: last.toMs, toMs: segment.fromMs });
+    if (touches && (last.value === segment.value || (tiny(last) && tiny(segment)))) {
       const worse = rank[segment.value] > rank[last.value] ? segment : last;
       Object.assign(last, { toMs: segment.toMs, value: worse.value, why: worse.why });
     } else {

@@ -12,8 +12,11 @@ const most = { observers: 40, targets: 12 };
 
 /** Who could reach whom, when: a row per observer, a column per target, and in each cell the whole run. */
 export function observerMap(run: JudgedRun, { all }: NonNullable<JudgedRun["observers"]>): Markup {
-  // Before the baseline, the observers were still starting.
-  const axis = timeAxis(run.phases[0]?.fromMs ?? run.run.startMs, run.run.endMs);
+  // Before the baseline the observers were still starting, and in the last phase they are removed.
+  const axis = timeAxis(
+    run.phases[0]?.fromMs ?? run.run.startMs,
+    run.phases.find(({ phase }) => phase === "done")?.fromMs ?? run.run.endMs,
+  );
   const troubleMs = ({ outages, unknownMs }: Seen): number => (longestOutage(outages)?.lengthMs ?? 0) + unknownMs;
   const worstFirst = all.toSorted((a, b) => Math.max(...b.saw.map(troubleMs)) - Math.max(...a.saw.map(troubleMs)));
   const { shown, more } = cut(worstFirst, most.observers);
