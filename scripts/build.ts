@@ -155,6 +155,8 @@ try {
       "tsconfig.build.json",
       // Checking the types is the job of `npm run typecheck`. Those that can't be declared are still reported.
       "--noCheck",
+      // With several threads, the members of a union come out in a different order from one build to the next.
+      "--singleThreaded",
       "--outDir",
       types,
       "--pretty",
