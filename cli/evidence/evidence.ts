@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import { loadFormats } from "../../reports/format.ts";
 import { dayHtml } from "../../reports/gameday/html.ts";
 import { dayInWords } from "../../reports/words/day.ts";
-import { recordWords } from "../../reports/words/evidence.ts";
+import { recordWords, verifiedInWords } from "../../reports/words/evidence.ts";
 import {
   dayFileName,
   evidenceOf,
@@ -55,7 +55,8 @@ export async function evidenceCommand({
   const isHere = (run: string): boolean =>
     [journalFileName, dayFileName].some((file) => existsSync(join(kept, run, file)));
   const known = await knownReceipts(kept, against);
-  const verify = (journal: string, name: string): Promise<VerifiedRun> => verifyRun(journal, signers, known.of(name));
+  const verify = (journal: string, name: string): Promise<VerifiedRun> =>
+    verifyRun(journal, signers, known.of(name)).then(verifiedInWords);
   const folder = await EvidenceFolder.create(out ?? `evidence-${dayOf(fromMs)}-to-${dayOf(untilMs)}`);
   try {
     const { html } = await loadFormats();

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { recordWords, verifiedText } from "../../reports/words/evidence.ts";
+import { recordWords, verifiedInWords, verifiedText } from "../../reports/words/evidence.ts";
 import { dayFileName } from "../../runner/campaigns/index.ts";
 import { count, exitCodes, ExpectedError, messageOf, type ExitCode } from "../../runner/core/index.ts";
 import {
@@ -64,7 +64,7 @@ function journalIn(folder: string): string | undefined {
 async function verifyOne(journal: string, { signers, against, json }: VerifyOptions): Promise<ExitCode> {
   const folder = resolve(statSync(journal).isDirectory() ? journal : dirname(journal));
   const known = await knownReceipts(dirname(folder), against);
-  const own = await verifyRun(journal, signers, known.of(basename(folder)));
+  const own = verifiedInWords(await verifyRun(journal, signers, known.of(basename(folder))));
   const previous = previousOf(journal);
   const before = previous && journalIn(join(dirname(folder), previous.run));
   const whyNot = previous && before && (await whyNotAsIn(previous, before));
@@ -93,7 +93,7 @@ async function verifyAll(
   for (const journal of journals) {
     const folder = basename(dirname(journal));
     try {
-      records.push({ folder, ...(await verifyRun(journal, signers, known.of(folder))) });
+      records.push({ folder, ...verifiedInWords(await verifyRun(journal, signers, known.of(folder))) });
     } catch (error) {
       // A run that crashed before its first line has nothing to verify; but one with a receipt once had more, and one
       // that must be signed may have.

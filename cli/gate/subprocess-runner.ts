@@ -1,10 +1,11 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { howToRecover } from "../../reports/words/endings.ts";
 import type { EndedRun, GateRunner, Lack, PlannedRun } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, privateFile, realClock, seeded, type Rng } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
-import { howToRecover, leftRuns } from "../../runner/recovery/index.ts";
+import { leftRuns } from "../../runner/recovery/index.ts";
 import { childEnd, exitNumber, outputOf, thisProgram } from "../terminal/processes.ts";
 import { drillWords } from "../terminal/arguments.ts";
 import { judgedJustNow } from "../report/judged-run.ts";

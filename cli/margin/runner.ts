@@ -1,4 +1,5 @@
 import { join, relative } from "node:path";
+import { obstacleInWords } from "../../reports/words/endings.ts";
 import { lacksOf, loadMargin, type MarginRunner, type MarginState } from "../../runner/campaigns/index.ts";
 import { realClock, Refused, replaceFile, seedFor } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
@@ -109,7 +110,7 @@ export function untilUndone(environment: Environment): Promise<void> {
       const [holder, { busy, left }] = [await store.read(), await lockStanding(store, realClock)];
       const reasons = busy === undefined ? left : [busy];
       if (reasons.length === 0) return;
-      if ((holder && isUnderWay(holder)) || realClock.now() > untilMs) throw new Refused(reasons);
+      if ((holder && isUnderWay(holder)) || realClock.now() > untilMs) throw new Refused(reasons.map(obstacleInWords));
       warnOnce("waiting for the watchdog to undo the run that was killed");
       await realClock.sleep(250);
     }

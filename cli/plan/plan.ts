@@ -1,4 +1,5 @@
 import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
+import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { expectationText } from "../../reports/words/slos.ts";
 import {
   count,
@@ -24,7 +25,7 @@ import {
   type Prepared,
 } from "../../runner/planning/index.ts";
 import type { World } from "../../runner/platform/index.ts";
-import { howToRecover, leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
+import { leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
@@ -70,12 +71,12 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
   const refusals = [
     ...(lock.onHold === undefined ? [] : [lock.onHold]),
-    ...(leftHere.length > 0 ? leftHere : lock.left),
+    ...(leftHere.length > 0 ? leftHere : lock.left.map(obstacleInWords)),
     ...prepared.refusals,
   ];
   const warnings = [
     ...(prepared.warnings ?? []),
-    ...(lock.busy === undefined ? [] : [`it can't be run right now: ${lock.busy}`]),
+    ...(lock.busy === undefined ? [] : [`it can't be run right now: ${obstacleInWords(lock.busy)}`]),
   ];
   const approval = await approvalState({
     scenario,

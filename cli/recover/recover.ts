@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
+import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { exitCodes, ExpectedError, messageOf, notOurs, realClock } from "../../runner/core/index.ts";
 import { differenceOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
   freeDeadLock,
-  howToRecover,
   leftBy,
   leftRuns,
   NotBegun,
@@ -68,7 +68,7 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
       const dead = (await recordsIn(stores)).filter(
         (held) => isOwn(held) && !held.record.undoing && !lives(held.record),
       );
-      return (await Promise.all(dead.map(({ record, store }) => leftBy(record, store)))).flat();
+      return (await Promise.all(dead.map(({ record, store }) => leftBy(record, store)))).flat().map(obstacleInWords);
     });
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;

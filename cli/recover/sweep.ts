@@ -1,5 +1,14 @@
 import { resolve } from "node:path";
-import { sweepWords, undoneText } from "../../reports/words/cleanup.ts";
+import {
+  stuckInWords,
+  sweepNoteInWords,
+  sweepWords,
+  titleOf,
+  undoneText,
+  type ForHuman,
+  type SweepResult,
+} from "../../reports/words/cleanup.ts";
+import { howToRecover, recoveryWords } from "../../reports/words/endings.ts";
 import { statusWords } from "../../reports/words/status.ts";
 import { exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
@@ -10,13 +19,11 @@ import {
   deleteLeftLeases,
   deleteLeftSecrets,
   findLeftKeys,
-  howToRecover,
   leftRuns,
   lockStore,
   previewSweep,
   sweep,
   takeLock,
-  titleOf,
   untaggedBy,
   type LeftLeases,
   type Lock,
@@ -55,8 +62,8 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
         const { found, ...rest } = await previewSweep(world, kinds);
         for (const { found: one, record } of found)
           say(sweepWords.wouldUndo(titleOf(one), recordText(record)), { type: "found", ...named(one), record });
-        tellOfRest(rest, say);
-        warn("dry run: nothing was changed");
+        tellOfRest({ ...rest, forHuman: rest.forHuman.map(stuckInWords) }, say);
+        warn(sweepWords.dryRun);
         return exitCodes.held;
       }
       const { lock, untagged, died } = await lockOf(environment, world, id, resolve(options.out));
@@ -69,7 +76,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
           died,
           onUndone: (found, undone) =>
             say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),
-          note: warn,
+          note: (fact) => warn(sweepNoteInWords(fact)),
         });
         const leases = tellOfLeases(await deleteLeftLeases(world, realClock.wall()), environment, say);
         const unseen = untagged.filter(
@@ -80,7 +87,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
           ...unseen.map(sweepWords.untagged),
           ...(await clearRemains(world, swept.forHuman.length + unseen.length === 0, say)),
         ];
-        conclude({ ...swept, forHuman: [...swept.forHuman, ...stuck] }, environment, say);
+        conclude({ ...swept, forHuman: [...swept.forHuman.map(stuckInWords), ...stuck] }, environment, say);
         if (environment.aws) warn(sweepWords.tagsMayBeLate(realClock.wall(), lateMs));
         for (const run of await leftRuns(options.out, environment)) warn(sweepWords.notInJournal(howToRecover(run)));
         isAllUndone = swept.forHuman.length + stuck.length === 0;
@@ -109,7 +116,15 @@ async function lockOf(
   try {
     if (others?.isAtWork) throw new Refused([others.says]);
     const held = await store.read();
-    const lock = await takeLock({ environment, store, run, folder, clock: realClock, restoring: true });
+    const lock = await takeLock({
+      environment,
+      store,
+      run,
+      folder,
+      clock: realClock,
+      words: recoveryWords,
+      restoring: true,
+    });
     return {
       lock,
       untagged: held ? untaggedBy(held) : [],
@@ -117,9 +132,7 @@ async function lockOf(
     };
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    const how =
-      "what a live run has broken is not swept; stop it first, and it will undo everything itself: firedrill stop";
-    throw new Refused([...error.reasons, how]);
+    throw new Refused([...error.reasons, sweepWords.runIsAlive]);
   }
 }
 
@@ -127,7 +140,7 @@ function tellOfLeases(
   left: LeftLeases | string,
   environment: Environment,
   say: (text: string, line: object) => void,
-): Swept["forHuman"] {
+): ForHuman[] {
   if (typeof left === "string") {
     warn(sweepWords.notSearched("Leases", left));
     return [];
@@ -159,7 +172,10 @@ function named({ things, ...found }: Swept["undone"][number]): object {
   return { ...found, things: things.map(({ type, id, namespace, name }) => ({ type, id, namespace, name })) };
 }
 
-function tellOfRest({ forHuman, elsewhere }: Omit<Swept, "undone">, say: (text: string, line: object) => void): void {
+function tellOfRest(
+  { forHuman, elsewhere }: Omit<SweepResult, "undone">,
+  say: (text: string, line: object) => void,
+): void {
   for (const one of elsewhere)
     say(sweepWords.leftAlone(one), {
       type: "elsewhere",
@@ -170,7 +186,7 @@ function tellOfRest({ forHuman, elsewhere }: Omit<Swept, "undone">, say: (text: 
   for (const one of forHuman) say(sweepWords.forHuman(one), { type: "human", ...one });
 }
 
-function conclude(swept: Swept, environment: Environment, say: (text: string, line: object) => void): void {
+function conclude(swept: SweepResult, environment: Environment, say: (text: string, line: object) => void): void {
   const { undone, forHuman, elsewhere } = swept;
   tellOfRest(swept, say);
   say(sweepWords.conclusion(swept, environment.name), {
@@ -194,7 +210,7 @@ async function clearRemains(
   world: World,
   isUndone: boolean,
   say: (text: string, line: object) => void,
-): Promise<Swept["forHuman"]> {
+): Promise<ForHuman[]> {
   const stuck = isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : [];
   const observers = await leftObservers(world);
   for (const { what, why } of observers.unseen) warn(statusWords.notSearched({ what, why }));
@@ -216,7 +232,7 @@ function tellOfSecrets(
   left: Awaited<ReturnType<typeof deleteLeftSecrets>>,
   { environment }: World,
   say: (text: string, line: object) => void,
-): Swept["forHuman"] {
+): ForHuman[] {
   if (typeof left === "string") {
     warn(sweepWords.secretsNotSearched(environment.watchdog?.job.namespace, left));
     return [];

@@ -1,3 +1,4 @@
+import { recoveryWords } from "../../reports/words/endings.ts";
 import { noticeWords } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { messageOf, realClock, type UndoRecord } from "../../runner/core/index.ts";
@@ -15,6 +16,7 @@ import {
   type LeftRun,
   type Lock,
   type RecoverInput,
+  type Remark,
 } from "../../runner/recovery/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
@@ -47,6 +49,7 @@ export async function undoRun({
 }: UndoInput): Promise<readonly string[]> {
   const kinds = await loadKinds();
   const { started, folder } = run;
+  const remark = (fact: Remark): void => note(recoveryWords.remark(fact));
   return withWorld(
     environment,
     async (world) => {
@@ -59,9 +62,10 @@ export async function undoRun({
         clock: realClock,
         restoring: true,
         undoing: true,
-        note,
+        words: recoveryWords,
+        note: remark,
       });
-      const input = { run, world, kinds, clock: realClock, by, onUndone, note };
+      const input = { run, world, kinds, clock: realClock, by, onUndone, note: remark };
       const left = [...refused];
       try {
         left.push(...(await recover(input)));

@@ -148,7 +148,7 @@ async function isUndone(secret: SharedSecret): Promise<boolean> {
 async function undoFrom(secret: SharedSecret, environment: Environment): Promise<number> {
   const entries = (await secret.read())?.entries ?? [];
   if (!entries.some(({ type }) => type === "fault.intent")) {
-    say("the harness is gone, and had broken nothing");
+    say(watchdogWords.brokeNothing);
     return exitCodes.held;
   }
   const folder = await mkdtemp(join(tmpdir(), "firedrill-watchdog-"));

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { appendFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { loadFormats } from "../../reports/format.ts";
-import { journalWords } from "../../reports/words/endings.ts";
+import { journalWords, recoveryWords } from "../../reports/words/endings.ts";
 import { noticeWords } from "../../reports/words/live.ts";
 import { inWords } from "../../reports/words/report.ts";
 import { messageOf } from "../../runner/core/index.ts";
@@ -46,6 +46,7 @@ export function thisHost(): Host {
     inWords,
     noticeWords,
     journalWords,
+    recoveryWords,
   };
 }
 

@@ -1,9 +1,10 @@
 import { join } from "node:path";
+import { howToRecover } from "../../reports/words/endings.ts";
 import { slotWords } from "../../reports/words/status.ts";
 import { findRunOf, type OpenSlot } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { howToRecover, isAlive, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
+import { isAlive, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { readRun } from "../recover/recover.ts";
 import { withWorld } from "../platform/connect.ts";

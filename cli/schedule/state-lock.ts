@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { recoveryWords } from "../../reports/words/endings.ts";
 import { Refused, type Clock } from "../../runner/core/index.ts";
 import { fileStore, takeLock, type Lock, type LockStore } from "../../runner/recovery/index.ts";
 
@@ -24,7 +25,8 @@ export async function lockState(folder: string, clock: Clock, note: (text: strin
       run: "scheduler",
       folder,
       clock,
-      note,
+      words: recoveryWords,
+      note: (fact) => note(recoveryWords.remark(fact)),
       restoring: true,
     });
   } catch (error) {

@@ -1,3 +1,4 @@
+import { recoveryWords } from "../../reports/words/endings.ts";
 import { lockWords, type LockState } from "../../reports/words/status.ts";
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { breakLock, endsAt, isOver, type LockRecord } from "../../runner/recovery/index.ts";
@@ -26,7 +27,7 @@ export async function locksCommand(options: OptionsOf<typeof status>): Promise<n
         throw new ExpectedError(`run ${run} holds no lock here; ${hint}`);
       }
       const { where } = one.store;
-      await breakLock(one.store, run, realClock);
+      await breakLock(one.store, run, realClock, recoveryWords);
       print(lockWords.broken(one.record, where));
       return exitCodes.held;
     }

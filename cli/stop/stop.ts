@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { stopWords, undoneText } from "../../reports/words/cleanup.ts";
+import { obstacleInWords } from "../../reports/words/endings.ts";
 import { ActNames } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, realClock, type ExitCode } from "../../runner/core/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
@@ -75,10 +76,12 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
     const isHere = now.host === hostname();
     const isItself = here && isHere && now.pid === record.pid;
     const dead = !lives(now);
-    if (now.left && !isItself) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
+    if (now.left && !isItself)
+      throw new ExpectedError(obstacleInWords(whyNot(now, store, realClock)), exitCodes.notUndone);
     if (dead && isItself) {
       print(stopWords.died(record.run));
-      if (!existsSync(record.folder)) throw new ExpectedError(whyNot(now, store, realClock), exitCodes.notUndone);
+      if (!existsSync(record.folder))
+        throw new ExpectedError(obstacleInWords(whyNot(now, store, realClock)), exitCodes.notUndone);
       const left = await readRun(record.folder);
       return left instanceof NotBegun ? tellNotBegun(left, [store]) : recoverRun(left, {});
     }

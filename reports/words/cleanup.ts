@@ -1,13 +1,79 @@
 // What stop, recover, the sweep and the watchdog say about a run.
-import { count } from "../../runner/core/counts.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { EntryBodies } from "../../runner/journal/index.ts";
-import type { LockRecord, Swept } from "../../runner/recovery/index.ts";
+import type { FoundFault, LockRecord, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
 import type { Undone } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { visible } from "./untrusted.ts";
 
-type ForHuman = Swept["forHuman"][number];
+export interface ForHuman {
+  readonly what: string;
+  readonly why: string;
+  /** What to do, commands included. */
+  readonly todo: string;
+}
+
+export type SweepResult = Omit<Swept, "forHuman"> & { readonly forHuman: readonly ForHuman[] };
+
+export function titleOf({ run, fault, kind }: FoundFault): string {
+  return `fault ${fault} (${kind}) of run ${run}`;
+}
+
+export function stuckInWords(stuck: Stuck): ForHuman {
+  if (stuck.code === "not-undone")
+    return { what: titleOf(stuck.found), why: "it could not be undone", todo: "follow the instructions on its line" };
+  if (stuck.code === "still-tagged")
+    return {
+      what: titleOf(stuck.found),
+      why: `it was undone, but ${stuck.things.join(", ")} still carries the ownership tags`,
+      todo: `check that it is healthy, then remove the ownership tags: ${stuck.untag.join("; ")}`,
+    };
+  if (stuck.code === "not-searched")
+    return {
+      what: stuck.what,
+      why: `could not be searched: ${stuck.why}`,
+      todo: "make it reachable or grant access (firedrill permissions), then sweep again",
+    };
+  const { thing, run, fault, untag } = stuck;
+  const journal = run && ` from its journal (firedrill recover ${quoted(run)}), with the version that ran it, or`;
+  return {
+    what: `${thing} (run ${run || "unknown"}, fault ${fault || "unknown"})`,
+    why: whyUnswept(stuck),
+    todo: `restore it${journal} by hand; then remove the ownership tags: ${untag}`,
+  };
+}
+
+function whyUnswept(stuck: Extract<Stuck, { thing: string }>): string {
+  switch (stuck.code) {
+    case "unreadable":
+      return "its ownership tags can't be read: another version of firedrill wrote them, or somebody has edited them";
+    case "unknown-kind":
+      return `this firedrill can't undo a fault of kind ${stuck.kind}: another version injected it`;
+    case "incomplete":
+      return `its ownership tags lack what this firedrill needs to undo kind ${stuck.kind}: another version wrote them, or somebody has edited them (${stuck.why})`;
+    case "denied":
+      return `undoing it would change ${stuck.what}`;
+    case "deny-unchecked":
+      return `it can't be checked against deny: ${stuck.why}`;
+    case "failed":
+      return stuck.why;
+  }
+}
+
+const utc = (ms: number): string => `${new Date(ms).toISOString().slice(11, 19)} UTC`;
+const lateTags = (lateMs: number): string => `AWS may report tags up to ${lateMs / 60_000} minutes late`;
+
+export function sweepNoteInWords(note: SweepNote): string {
+  switch (note.code) {
+    case "searched-only":
+      return `Kubernetes was searched in namespace${note.namespaces.length === 1 ? "" : "s"} ${listed(note.namespaces, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`;
+    case "tags-awaited":
+      return `nothing found yet of what run ${note.runs.join(", ")} broke: ${lateTags(note.lateMs)}, so the search continues until ${utc(note.untilMs)}`;
+    case "recorded":
+      return note.text;
+  }
+}
 
 export function undoneText(what: string, { verified, said }: Undone): string {
   return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visible(said)}`;
@@ -43,6 +109,7 @@ export const watchdogWords = {
   killing: (pid: number, silentForMs: number) =>
     `the harness (process ${pid}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`,
   secretGone: (secret: string) => `${secret} is gone: nothing is left to do`,
+  brokeNothing: "the harness is gone, and had broken nothing",
   watching: (run: string) => `watching run ${run}`,
   undoing: (run: string, ids: readonly string[]) => `the harness of run ${run} is gone; undoing ${ids.join(", ")}`,
 };
@@ -87,10 +154,11 @@ export const sweepWords = {
     `searched only ${namespaces.join(", ")} for Leases that probes may have left, as these credentials may not list them everywhere; ` +
     "where a drill names another namespace for kube-api, look for firedrill-<run>-<probe> with: kubectl -n <namespace> get leases",
   /** Finding no tags proves nothing for a run that died just now. */
-  tagsMayBeLate(nowMs: number, lateMs: number): string {
-    const utc = (ms: number): string => `${new Date(ms).toISOString().slice(11, 19)} UTC`;
-    return `AWS may report tags up to ${lateMs / 60_000} minutes late: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`;
-  },
+  tagsMayBeLate: (nowMs: number, lateMs: number) =>
+    `${lateTags(lateMs)}: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`,
+  dryRun: "dry run: nothing was changed",
+  runIsAlive:
+    "what a live run has broken is not swept; stop it first, and it will undo everything itself: firedrill stop",
   leftAlone: ({ things, run, environment }: Swept["elsewhere"][number]) =>
     `left alone: ${things.join(", ")}: run ${run} of environment ${environment}; sweep it with that environment's file`,
   forHuman: ({ what, why, todo }: ForHuman) => `A HUMAN IS NEEDED: ${what}: ${why}; ${todo}`,
@@ -99,7 +167,7 @@ export const sweepWords = {
   keysLeft: (run: string, keys: number, todo: string) =>
     `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
   moreWithKeys: (runs: number) => `${count(runs, "more run has", "more runs have")} keys in etcd`,
-  conclusion({ undone, forHuman, elsewhere }: Swept, environment: string): string {
+  conclusion({ undone, forHuman, elsewhere }: SweepResult, environment: string): string {
     const done = `undid ${count(undone.length, "fault")} of ${count(new Set(undone.map(({ run }) => run)).size, "run")}`;
     const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment} carries firedrill's ownership tags`;
     if (forHuman.length > 0) return `${undone.length > 0 ? `${done}; ` : ""}a human is needed, then sweep again`;

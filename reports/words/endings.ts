@@ -1,7 +1,10 @@
+// How a run ended, what it noted on the way, and why what it left is in the way of others.
+import { basename, dirname } from "node:path";
 import { count } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Absence, Ending, JournalWords, Trouble } from "../../runner/journal/index.ts";
 import type { NoteFact, RunFacts } from "../../runner/judging/index.ts";
+import type { LeftRun, Obstacle, RecoveryWords, Remark } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { aside, because, clauses, firstClauses } from "./sentences.ts";
 
@@ -208,6 +211,14 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `not all observers could be removed${aside(note.why)}; they end by themselves at the run's deadline`;
     case "close-error":
       return `a probe did not close cleanly: ${note.why}`;
+    case "lock-unreadable":
+      return `the lock can't be read (${note.where}): ${note.why}`;
+    case "lock-readable":
+      return `the lock can be read again (${note.where})`;
+    case "lock-stays":
+      return `the lock could not be released (${note.where}): ${note.why}; it expires within ${time(note.withinMs)}`;
+    case "watchdog-replaced":
+      return `the watchdog is gone: ${note.why}; starting a new one`;
     case "stop-condition":
       return `stop condition: ${note.because ? endingInWords(note.because) : note.reason}`;
     case "undelivered":
@@ -241,6 +252,7 @@ export const journalWords: JournalWords = {
   ending: endingInWords,
   absence: absenceInWords,
   note: (fact) => noteInWords(fact),
+  notInjected: "nothing to undo: it was not injected",
   measuring: (forMs) => `nothing is broken by firedrill: it measures for ${time(forMs)} while others work`,
   noEffect: ({ target = "it", saw = `nothing was seen of ${target}`, failure }) =>
     failure ? `${saw}, and then it could not be checked: ${failure}` : saw,
@@ -252,3 +264,60 @@ export const journalWords: JournalWords = {
     return excerpts ? `${where}: “${excerpts[0]}”, and “${excerpts[1]}” from the shadow` : where;
   },
 };
+
+export const recoverIn = (run: string, out: string): string => `firedrill recover ${quoted(run)} --out ${quoted(out)}`;
+
+/** How to undo what a run has left, in one line. */
+export function howToRecover({ folder, open, started }: LeftRun): string {
+  const faults = open.map(({ id }) => id).join(", ");
+  return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: ${recoverIn(basename(folder), dirname(folder))}`;
+}
+
+export function obstacleInWords(obstacle: Obstacle): string {
+  if (obstacle.code === "not-undone") return howToRecover(obstacle.run);
+  const { where, held } = obstacle;
+  const { run, pid, host, since, environment, folder } = held;
+  const recover = `firedrill recover ${quoted(folder)}`;
+  const inProgress = `run ${run} (process ${pid} on ${host}, since ${since}) is in progress in environment ${environment}`;
+  const broken = `what run ${run} broke in environment ${environment}`;
+  const lock = `holding the lock of environment ${environment} (${where})`;
+  switch (obstacle.code) {
+    case "in-progress":
+      return `${inProgress}; one drill at a time (${where}); end it with: firedrill stop`;
+    case "clocks-apart":
+      return `${inProgress}, and its clock and this one are ${roughTime(obstacle.byMs)} apart (${where})`;
+    case "left":
+      return `${broken} has not been undone (${where}); undo it: ${recover}`;
+    case "undoing":
+      return `${broken} is being undone by process ${pid} on ${host} (${where}); check progress: firedrill status`;
+    case "no-journal":
+      return `run ${run} died on ${host} ${lock}, and there is no way to tell from here what it left behind without its journal in ${folder}; undo it there: ${recover}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill status --env <file> --break-lock ${quoted(run)}`;
+    case "died": {
+      const died = `run ${run} died ${lock}, which expires at ${new Date(obstacle.expiresMs).toISOString()}`;
+      if (obstacle.hasFolder) return `${died}; undo what it may have left: ${recover}`;
+      if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
+      return `${died}; ${folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill status --break-lock ${quoted(run)}`;
+    }
+  }
+}
+
+export function remarkInWords(remark: Remark): string {
+  switch (remark.code) {
+    case "undo-delayed":
+      return `the run died while injecting ${remark.faults.join(", ")}: the undo starts in ${time(remark.byMs)}, since its last call may still be in flight`;
+    case "watchdog-silent":
+      return `the watchdog has sent no heartbeat for ${time(remark.forMs)}; starting a new one`;
+    case "watchdog-stays":
+      return `the watchdog could not be removed (${remark.why}): kubectl -n ${quoted(remark.namespace)} delete ${remark.objects.join(" ")}`;
+    case "watchdog-anywhere":
+      return `the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: ${remark.why}`;
+    case "watchdog-takes-over":
+      return "the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over";
+    case "nobody-takes-over":
+      return `the watchdog is gone, so nothing is trying to undo what is left: firedrill recover ${quoted(remark.folder)}`;
+    default:
+      return noteInWords(remark);
+  }
+}
+
+export const recoveryWords: RecoveryWords = { obstacle: obstacleInWords, remark: remarkInWords };

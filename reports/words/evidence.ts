@@ -1,5 +1,5 @@
 import type { Evidence, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
-import type { Receipt, VerifiedRun } from "../../runner/journal/index.ts";
+import type { Receipt, RecordFinding, VerifiedRun } from "../../runner/journal/index.ts";
 
 export function ranBy({ by }: Pick<TestedRun, "by">): string {
   if (by === null) return "not recorded";
@@ -81,6 +81,62 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
   ];
 }
 
+export function verifiedInWords(facts: VerifiedRun<RecordFinding>): VerifiedRun {
+  return { ...facts, changes: facts.changes.map(recordFinding), notes: facts.notes.map(recordFinding) };
+}
+
+function recordFinding(found: RecordFinding): string {
+  const early = "an early version of firedrill wrote";
+  switch (found.code) {
+    case "no-entry":
+      return `line ${found.line} is not an entry: it was changed or added`;
+    case "no-hash":
+      return `line ${found.line} has no hash: it was changed or added, or ${early} it`;
+    case "edited":
+      return `line ${found.line} was changed or added`;
+    case "out-of-order":
+      return `line ${found.line} is entry ${found.seq}, and entry ${found.expected} should be there: ${found.seq > found.expected ? "something was cut out before it" : "it was added or moved"}`;
+    case "cut":
+      return `it has ${found.lines} lines, and the receipt ${found.receipt.from} is for ${found.receipt.lines}: it was cut`;
+    case "not-as-receipt":
+      return `its first ${found.lines} lines are not those of the receipt ${found.receipt.from}: they were changed`;
+    case "file-elsewhere":
+      return `${found.file} is not beside the journal`;
+    case "not-a-file":
+      return `${found.file} is a link, or no file`;
+    case "file-gone":
+      return `${found.file} is gone`;
+    case "file-changed":
+      return `${found.file} was changed`;
+    case "not-as-signed":
+      return `${found.file} does not fit the first ${found.lines} lines: they were changed or cut, or the signature was changed`;
+    case "signature-missing":
+      return `nobody has signed it, and ${found.signers} says who should have`;
+    case "key-unknown":
+      return `it is signed by the key ${found.key}, which is not in ${found.signers}`;
+    case "key-expired":
+      return `${found.signers} no longer allows its key, and only the journal's own timestamps say that it was signed in time; if that key may have leaked, remove it from the file`;
+    case "added":
+      return `${found.from === found.to ? `line ${found.to} was` : `lines ${found.from} to ${found.to} were`} added after it was signed`;
+    case "added-unsigned":
+      return `${recordFinding({ ...found, code: "added" })}: nobody has signed that`;
+    case "hashed-late":
+      return `its first ${found.from - 1} lines have no hashes of their own: ${early} them, or they are copies`;
+    case "files-unhashed":
+      return `it has no hash of ${found.files.join(", ")}`;
+    case "torn":
+      return "its last line is half-written: its writer was killed, or the disk was full";
+    case "no-end":
+      return "it has no end: its writer was killed or is still running, or its end was cut off";
+    case "no-hashes":
+      return `it has no hashes: ${early} it, or somebody took them out`;
+    case "unsigned":
+      return "it is not signed: whoever can write to its folder can change it and make new hashes, or cut off its end";
+    case "owner-unchecked":
+      return "the key's owner was not checked: name the file of allowed signers with --signers";
+  }
+}
+
 /** What `verify`, `evidence` and `history` say about the record of a run. */
 export const recordWords = {
   changed: (run: string, changes: readonly string[]) =>
@@ -89,7 +145,7 @@ export const recordWords = {
   /** It may be on another machine, or have been deleted because it was old: only a person can tell. */
   missing: ({ from }: Receipt) => `it is missing, so it can't be verified; there is a receipt ${from}`,
   previousMissing: (run: string) => `the run before it, ${run}, is missing and can't be verified`,
-  previousChanged: (run: string, why: string) => `the run before it, ${run}: ${why}`,
+  previousChanged: (run: string, why: RecordFinding) => `the run before it, ${run}: ${recordFinding(why)}`,
   noReceipt: (against: string | undefined, run = "it") => `${against} has no receipt for ${run}`,
 };
 

@@ -1,4 +1,5 @@
 // What status, watch and a schedule say about runs that are under way, or that left something broken.
+import { recoverIn } from "./endings.ts";
 import type { Broken, ScheduleWords, Status } from "../../runner/campaigns/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { LeftRun, LockRecord } from "../../runner/recovery/index.ts";
@@ -84,8 +85,6 @@ export const scheduleWords: ScheduleWords = {
   ended: ({ key }, exit) => `ended: ${key}: exit code ${exit}`,
   skipped: ({ key }, why) => `skipped: ${key}: ${why}`,
 };
-
-const recoverIn = (run: string, out: string): string => `firedrill recover ${quoted(run)} --out ${quoted(out)}`;
 
 export const slotWords = {
   willBeLeftOut: (why: string) => `will be left out: ${why}`,

@@ -93,7 +93,7 @@ export class Injection {
       this.#checks.requireFreshPlan();
     } catch (error) {
       // The record is written, but nothing has been touched: it must not be undone.
-      const said = "nothing to undo: it was not injected";
+      const said = this.#input.words.notInjected;
       if (plan.undo) journal.append("fault.undone", { fault: spec.id, verified: true, said });
       throw error;
     }

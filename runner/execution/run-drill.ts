@@ -22,6 +22,7 @@ import {
   type Journal,
   type JournalWords,
   type RunBy,
+  type RunNote,
 } from "../journal/index.ts";
 import { breaksNothing, judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
 import type { Kinds } from "../kinds/index.ts";
@@ -46,7 +47,6 @@ import {
 import {
   copyTo,
   heartbeatMs,
-  howToRecover,
   leftRuns,
   lockStore,
   nodesHitBy,
@@ -54,7 +54,10 @@ import {
   startWatchdogJob,
   takeLock,
   type Lock,
+  type RecoveryWords,
+  type Remark,
 } from "../recovery/index.ts";
+import { noteFact } from "./record.ts";
 import { run, type Beyond } from "./run.ts";
 
 export interface DrillInput {
@@ -104,6 +107,7 @@ export interface Host {
   inWords(facts: RunFacts): JudgedRun;
   readonly noticeWords: NoticeWords;
   readonly journalWords: JournalWords;
+  readonly recoveryWords: RecoveryWords;
   /** Set if firedrill runs in a pod. */
   readonly ownPlace?: OwnPlace | undefined;
 }
@@ -125,7 +129,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
   const world = connect(environment, { run: id, clock: realClock, ...host });
   try {
     const unverified = await requireVerifiedTls(world, host.variables);
-    let note = input.say;
+    let note = (fact: RunNote): void => input.say(host.journalWords.note(fact));
     const folder = resolve(input.out, id);
     // Lock before taking the inventory, so that the plan is not based on what another run has broken.
     const heard = environment.watchdog ? { renewEveryMs: heartbeatMs } : {};
@@ -135,7 +139,8 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       run: id,
       folder,
       clock: realClock,
-      note: (text) => note(text),
+      words: host.recoveryWords,
+      note: (fact) => note(fact),
       ...heard,
     });
     const holding: Holding = {
@@ -145,7 +150,8 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       folder,
       isArmed: false,
       leave: () => {},
-      noteIn: (journal) => (note = journal ? (text) => journal.append("note", { text }) : () => {}),
+      noteIn: (journal) =>
+        (note = journal ? (fact) => noteFact({ journal, words: host.journalWords }, fact) : () => {}),
     };
     try {
       return await runLocked(input, holding);
@@ -176,6 +182,7 @@ interface Holding {
 async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun> {
   const { scenario, environment, id, say, host } = input;
   const { world, lock, folder } = holding;
+  const remark = (fact: Remark): void => say(host.recoveryWords.remark(fact));
   const seen = await prepareSafely(input, holding);
   const prepared = {
     ...seen,
@@ -201,7 +208,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   if (mayLeave) await lock.mayBreak(untagged);
   // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
-  const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, say) : [];
+  const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, remark) : [];
   const notifier = await notifierFor(environment, { ...host, record: (body) => journal.append("notification", body) });
   const told: Entry[] = [];
   const onEntry = (entry: Entry): void => {
@@ -217,7 +224,8 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
     watchdog,
     nodesHit,
     onEntry,
-    say,
+    words: host.journalWords,
+    say: remark,
   });
   holding.isArmed = true;
   holding.leave = leave;
@@ -243,10 +251,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   });
   // Dismiss the watchdog only if everything was verified as restored; otherwise it takes over when this run ends.
   holding.isArmed = outcome === "not-undone" && watchdog !== undefined;
-  if (holding.isArmed && lost.aborted)
-    say(`the watchdog is gone, so nothing is trying to undo what is left: firedrill recover ${quoted(folder)}`);
-  else if (holding.isArmed)
-    say("the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over");
+  if (holding.isArmed) remark(lost.aborted ? { code: "nobody-takes-over", folder } : { code: "watchdog-takes-over" });
   else await end();
   holding.noteIn(undefined);
   return conclude(input, journal, notifier, told);
@@ -256,7 +261,8 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Holding):
   const { scenario, kinds, environment, out, seed, allowProtected, approval } = input;
   await requireSigning(environment);
   const left = await leftRuns(out, environment);
-  if (left.length > 0) throw new Refused(left.map(howToRecover));
+  if (left.length > 0)
+    throw new Refused(left.map((one) => input.host.recoveryWords.obstacle({ code: "not-undone", run: one })));
   const lacking = (instancesFor: InstancesFor) =>
     notGranted({ scenario, kinds, hasWatchdog: input.watchdog !== undefined }, world, instancesFor);
   const prepared = await prepare({
@@ -280,6 +286,7 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Holding):
 function otherThanApproved({ approved, source, seed }: DrillInput, { planHash }: Prepared): string[] {
   if (approved === undefined || approved === planHash) return [];
   return [
+    // Not about a run: a refusal before one.
     `plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: firedrill plan ${quoted(source)} --seed ${seed}`,
   ];
 }
@@ -311,7 +318,8 @@ interface ArmInput {
   readonly watchdog: readonly string[] | undefined;
   readonly nodesHit: readonly string[];
   onEntry(entry: Entry): void;
-  say(line: string): void;
+  readonly words: JournalWords;
+  say(remark: Remark): void;
 }
 
 interface Armed {
@@ -325,7 +333,7 @@ interface Armed {
 }
 
 /** Opens the journal and starts the watchdog, as a Job or a local process. If this throws, no fault may be injected. */
-async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntry, say }: ArmInput): Promise<Armed> {
+async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntry, words, say }: ArmInput): Promise<Armed> {
   const job = world.environment.watchdog?.job;
   if (watchdog && job) {
     const watching = await startWatchdogJob(job, run, { world, hit: nodesHit, say });
@@ -341,6 +349,6 @@ async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntry, say 
   }
   const journal = await openJournal({ folder, clock: realClock, mask, onEntry });
   if (!watchdog) return { journal, lost: new AbortController().signal, end: async () => {}, leave: () => {} };
-  const watched = startWatchdog(watchdog, folder, (text) => journal.append("note", { text }));
+  const watched = startWatchdog(watchdog, folder, (fact) => noteFact({ journal, words }, fact));
   return { journal, lost: watched.lost, end: async () => watched.end(), leave: () => watched.leave() };
 }

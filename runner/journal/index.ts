@@ -82,4 +82,4 @@ export {
   type ShadowDifference,
   type Trouble,
 } from "./run-facts.ts";
-export { fileHash, verifyRun, type VerifiedRun } from "./verify-run.ts";
+export { fileHash, verifyRun, type RecordFinding, type VerifiedRun } from "./verify-run.ts";

@@ -57,14 +57,18 @@ export async function receiptOf(folder: string): Promise<string | undefined> {
   return `${name}.${lines}.${sha256}`;
 }
 
+/** The journal has fewer `lines` than the receipt, or other ones. */
+export interface ReceiptMisfit {
+  readonly code: "cut" | "not-as-receipt";
+  readonly lines: number;
+  readonly receipt: Receipt;
+}
+
 /** Why a journal doesn't match a receipt; undefined if it does. */
-export async function whyNotAsIn(receipt: Receipt, folder: string): Promise<string | undefined> {
+export async function whyNotAsIn(receipt: Receipt, folder: string): Promise<ReceiptMisfit | undefined> {
   const { lines, sha256 } = await hashOfLines(journalPath(folder), receipt.lines);
-  if (lines < receipt.lines)
-    return `it has ${lines} lines, and the receipt ${receipt.from} is for ${receipt.lines}: it was cut`;
-  return sha256 === receipt.sha256
-    ? undefined
-    : `its first ${lines} lines are not those of the receipt ${receipt.from}: they were changed`;
+  if (lines < receipt.lines) return { code: "cut", lines, receipt };
+  return sha256 === receipt.sha256 ? undefined : { code: "not-as-receipt", lines, receipt };
 }
 
 /** The first entry of a journal; undefined where there is none, or it can't be read. */

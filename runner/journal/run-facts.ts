@@ -98,6 +98,10 @@ export const runNotes = [
   fact("observer-replaced", "An observer was started again; what it hadn't handed over is lost", { name: text }),
   fact("observers-left", "Observers couldn't be removed", { why: text }),
   fact("close-error", "A probe didn't close cleanly", { why: text }),
+  fact("lock-unreadable", "The lock can't be read", { where: text, why: text }),
+  fact("lock-readable", "The lock can be read again", { where: text }),
+  fact("lock-stays", "The lock couldn't be released, and expires", { where: text, why: text, withinMs: number }),
+  fact("watchdog-replaced", "The watchdog is gone, and a new one is started", { why: text }),
 ] as const;
 
 export const runNoteSchema = z.discriminatedUnion("code", runNotes);
@@ -117,6 +121,8 @@ export interface JournalWords {
   /** No effect was seen on a target. `saw`: what its fault saw instead; `failure`: why the last check failed. */
   noEffect(fact: { target?: string; saw?: string; failure?: string }): string;
   difference(fact: ShadowDifference): string;
+  /** In place of an undo, for a fault that was recorded and then not injected. */
+  readonly notInjected: string;
 }
 
 /** How the answer to a request differed from the answer to its copy; each pair has the original first. */

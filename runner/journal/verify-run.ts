@@ -6,19 +6,38 @@ import { ExpectedError } from "../core/index.ts";
 import type { Entry } from "./entries.ts";
 import { lineHash, splitHash } from "./journal-file.ts";
 import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
-import { checkSignatures, whyNotAsIn, type JournalSignature, type Receipt } from "./receipts.ts";
+import { checkSignatures, whyNotAsIn, type JournalSignature, type Receipt, type ReceiptMisfit } from "./receipts.ts";
 
-export interface VerifiedRun extends Pick<JournalCheck, "run" | "lines" | "sha256"> {
-  /** Each modification, in one sentence; empty if none was detected. */
-  readonly changes: readonly string[];
+type LineMisfit =
+  | { readonly code: "no-entry" | "no-hash" | "edited" }
+  | { readonly code: "out-of-order"; readonly seq: number; readonly expected: number };
+type FileMisfit = "file-elsewhere" | "not-a-file" | "file-gone" | "file-changed";
+
+/** What is wrong with a record, or limits what it proves. `signers` is the file of allowed signers. */
+export type RecordFinding =
+  | (LineMisfit & { readonly line: number })
+  | ReceiptMisfit
+  | { readonly code: FileMisfit; readonly file: string }
+  | { readonly code: "not-as-signed"; readonly file: string; readonly lines: number }
+  | { readonly code: "signature-missing" | "key-expired"; readonly signers: string }
+  | { readonly code: "key-unknown"; readonly key: string | null; readonly signers: string }
+  | { readonly code: "added" | "added-unsigned"; readonly from: number; readonly to: number }
+  | { readonly code: "hashed-late"; readonly from: number }
+  | { readonly code: "files-unhashed"; readonly files: readonly string[] }
+  | { readonly code: "torn" | "no-end" | "no-hashes" | "unsigned" | "owner-unchecked" };
+
+/** Its findings are sentences once `reports/words` has worded them. */
+export interface VerifiedRun<Finding = string> extends Pick<JournalCheck, "run" | "lines" | "sha256"> {
+  /** Each modification; empty if none was detected. */
+  readonly changes: readonly Finding[];
   /** What the answer rests on: anybody who edits the journal can recompute its hashes. */
   readonly proof: "signature" | "hashes" | "none";
   /** The valid signature that covers the most lines; null if there is none. */
   readonly signature: JournalSignature | null;
   /** The receipts that it matches, if any. */
   readonly receipts?: readonly Pick<Receipt, "lines" | "from">[];
-  /** Caveats, one sentence each. */
-  readonly notes: readonly string[];
+  /** Caveats. */
+  readonly notes: readonly Finding[];
   /** The files that the journal names, if they are beside it. */
   readonly files: readonly string[];
 }
@@ -35,20 +54,18 @@ export async function verifyRun(
   folder: string,
   signers?: string,
   receiptsOf: (run: string | null) => readonly Receipt[] = () => [],
-): Promise<VerifiedRun> {
+): Promise<VerifiedRun<RecordFinding>> {
   const check = await checkJournal(folder);
   const signatures = await checkSignatures(folder, {
     signers,
     atMs: check.lastAt === null ? undefined : Date.parse(check.lastAt),
   });
   const signature = signatures.findLast(({ key }) => key !== null) ?? null;
-  const misfits = [
-    ...(check.misfit ? [`line ${check.misfit.line} ${check.misfit.why}`] : []),
-    ...check.files.flatMap(({ file, why }) => (why === null ? [] : [`${file} ${why}`])),
+  const misfits: RecordFinding[] = [
+    ...(check.misfit ? [check.misfit] : []),
+    ...check.files.flatMap(({ file, why }) => (why === null ? [] : [{ code: why, file }])),
     ...signatures.flatMap(({ file, lines, key }) =>
-      key === null
-        ? [`${file} does not fit the first ${lines} lines: they were changed or cut, or the signature was changed`]
-        : [],
+      key === null ? [{ code: "not-as-signed" as const, file, lines }] : [],
     ),
   ];
   const untrusted = signers === undefined ? [] : whyUntrusted(check, signature, signers);
@@ -70,51 +87,32 @@ export async function verifyRun(
   };
 }
 
-function whyUntrusted({ lines }: JournalCheck, signature: JournalSignature | null, signers: string): string[] {
-  if (!signature) return [`nobody has signed it, and ${signers} says who should have`];
-  if (signature.signer === null) return [`it is signed by the key ${signature.key}, which is not in ${signers}`];
-  return signature.lines < lines ? [`${afterSignature(signature, lines)}: nobody has signed that`] : [];
+function whyUntrusted({ lines }: JournalCheck, signature: JournalSignature | null, signers: string): RecordFinding[] {
+  if (!signature) return [{ code: "signature-missing", signers }];
+  if (signature.signer === null) return [{ code: "key-unknown", key: signature.key, signers }];
+  return signature.lines < lines ? [{ code: "added-unsigned", from: signature.lines + 1, to: lines }] : [];
 }
 
 function notesOn(
   { lines, hashedFrom, torn, ended, files }: JournalCheck,
   signature: JournalSignature | null,
   signers: string | undefined,
-): string[] {
+): RecordFinding[] {
   const unhashed = files.flatMap(({ file, hashed }) => (hashed ? [] : [file]));
-  return [
-    ...(torn ? ["its last line is half-written: its writer was killed, or the disk was full"] : []),
-    ...(ended ? [] : ["it has no end: its writer was killed or is still running, or its end was cut off"]),
-    ...(hashedFrom === null
-      ? ["it has no hashes: an early version of firedrill wrote it, or somebody took them out"]
-      : []),
-    ...(hashedFrom !== null && hashedFrom > 1
-      ? [
-          `its first ${hashedFrom - 1} lines have no hashes of their own: an early version of firedrill wrote them, or they are copies`,
-        ]
-      : []),
-    ...(unhashed.length > 0 ? [`it has no hash of ${unhashed.join(", ")}`] : []),
-    ...(signature || hashedFrom === null
-      ? []
-      : ["it is not signed: whoever can write to its folder can change it and make new hashes, or cut off its end"]),
-    ...(signature?.expired
-      ? [
-          `${signers} no longer allows its key, and only the journal's own timestamps say that it was signed in time; if that key may have leaked, remove it from the file`,
-        ]
-      : []),
-    ...(signature && signers === undefined
-      ? ["the key's owner was not checked: name the file of allowed signers with --signers"]
-      : []),
-    ...(signature && signers === undefined && signature.lines < lines ? [afterSignature(signature, lines)] : []),
-  ];
-}
-
-/** As by a recovery in an environment without a key. */
-function afterSignature(signature: JournalSignature, lines: number): string {
-  const from = signature.lines + 1;
-  return from === lines
-    ? `line ${lines} was added after it was signed`
-    : `lines ${from} to ${lines} were added after it was signed`;
+  const notes: RecordFinding[] = [];
+  if (torn) notes.push({ code: "torn" });
+  if (!ended) notes.push({ code: "no-end" });
+  if (hashedFrom === null) notes.push({ code: "no-hashes" });
+  else if (hashedFrom > 1) notes.push({ code: "hashed-late", from: hashedFrom });
+  if (unhashed.length > 0) notes.push({ code: "files-unhashed", files: unhashed });
+  if (!signature && hashedFrom !== null) notes.push({ code: "unsigned" });
+  if (signature?.expired) notes.push({ code: "key-expired", signers: signers! });
+  if (signature && signers === undefined) {
+    notes.push({ code: "owner-unchecked" });
+    // As by a recovery in an environment without a key.
+    if (signature.lines < lines) notes.push({ code: "added", from: signature.lines + 1, to: lines });
+  }
+  return notes;
 }
 
 interface JournalCheck {
@@ -125,7 +123,7 @@ interface JournalCheck {
   /** The first line that has a hash; null if none has, as in journals of early versions. */
   readonly hashedFrom: number | null;
   /** The first line that doesn't fit those before it. */
-  readonly misfit: { readonly line: number; readonly why: string } | null;
+  readonly misfit: (LineMisfit & { readonly line: number }) | null;
   /** The last line is half-written: the run was killed. */
   readonly torn: boolean;
   /** It has an entry that ends the run, or the day. */
@@ -140,7 +138,7 @@ interface JournalCheck {
 interface NamedFile {
   readonly file: string;
   /** Null if it is unchanged. */
-  readonly why: string | null;
+  readonly why: FileMisfit | null;
   /** Whether the entry has its hash; those of early versions of firedrill lack it. */
   readonly hashed: boolean;
 }
@@ -160,8 +158,9 @@ async function checkJournal(folder: string): Promise<JournalCheck> {
     if (!torn) {
       lines += 1;
       if (hashedFrom === null && splitHash(line)) hashedFrom = lines;
-      const why: string | undefined = hashedFrom === null || misfit ? undefined : whyMisfit(line, entry, last, before);
-      if (why !== undefined) misfit = { line: lines, why };
+      const why: LineMisfit | undefined =
+        hashedFrom === null || misfit ? undefined : whyMisfit(line, entry, last, before);
+      if (why !== undefined) misfit = { ...why, line: lines };
     }
     before.update(open ? line : `${line}\n`);
     if (!entry) continue;
@@ -191,27 +190,28 @@ function nameIn(entry: { readonly type: string; readonly run?: string; readonly 
 /**
  * All earlier lines are intact, so either this one was edited, or something was removed or inserted right before it.
  */
-function whyMisfit(line: string, entry: Entry | undefined, last: Entry | undefined, before: Hash): string | undefined {
-  if (!entry) return "is not an entry: it was changed or added";
+function whyMisfit(
+  line: string,
+  entry: Entry | undefined,
+  last: Entry | undefined,
+  before: Hash,
+): LineMisfit | undefined {
+  if (!entry) return { code: "no-entry" };
   const split = splitHash(line);
-  if (!split) return "has no hash: it was changed or added, or an early version of firedrill wrote it";
+  if (!split) return { code: "no-hash" };
   if (lineHash(before, split.text) === split.hash) return undefined;
   const expected = (last?.seq ?? -1) + 1;
-  if (entry.seq > expected)
-    return `is entry ${entry.seq}, and entry ${expected} should be there: something was cut out before it`;
-  if (entry.seq < expected)
-    return `is entry ${entry.seq}, and entry ${expected} should be there: it was added or moved`;
-  return "was changed or added";
+  return entry.seq === expected ? { code: "edited" } : { code: "out-of-order", seq: entry.seq, expected };
 }
 
 async function checkFile(folder: string, { file, sha256 }: Extract<Entry, { type: "history" }>): Promise<NamedFile> {
   const hashed = sha256 !== undefined;
   // A journal may come from anybody: paths outside its folder aren't treated as its files.
-  if (basename(file) !== file) return { file, hashed, why: "is not beside the journal" };
+  if (basename(file) !== file) return { file, hashed, why: "file-elsewhere" };
   const path = join(folder, file);
   const found = lstatSync(path, { throwIfNoEntry: false });
-  if (!found?.isFile()) return { file, hashed, why: found ? "is a link, or no file" : "is gone" };
-  return { file, hashed, why: hashed && (await fileHash(path)) !== sha256 ? "was changed" : null };
+  if (!found?.isFile()) return { file, hashed, why: found ? "not-a-file" : "file-gone" };
+  return { file, hashed, why: hashed && (await fileHash(path)) !== sha256 ? "file-changed" : null };
 }
 
 /** SHA-256 of a file, in hexadecimal. */

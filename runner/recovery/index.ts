@@ -15,12 +15,13 @@ export {
   takeLock,
   whyNot,
   type Lock,
+  type Obstacle,
+  type RecoveryWords,
 } from "./lock/lock.ts";
 export { brokenBy, endsAt, holdText, untaggedBy, type Hold, type LockRecord, type LockStore } from "./lock/record.ts";
 export {
   checkCluster,
   deleteLeftovers,
-  howToRecover,
   leftRuns,
   NotBegun,
   openFaults,
@@ -32,6 +33,7 @@ export {
   type LeftRun,
   type OpenFault,
   type RecoverInput,
+  type Remark,
 } from "./recover.ts";
 export {
   deleteLeftLeases,
@@ -39,8 +41,10 @@ export {
   findLeftKeys,
   previewSweep,
   sweep,
-  titleOf,
+  type FoundFault,
   type LeftLeases,
+  type Stuck,
+  type SweepNote,
   type Swept,
 } from "./sweep.ts";
 export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, untilGone, watchdogNeedsLease } from "./watchdog/job.ts";

@@ -1,17 +1,7 @@
 import { actsOf } from "../../scenarios/schema.ts";
 import { readdir, readFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
-import { quoted } from "../../scenarios/shell.ts";
-import {
-  exitCodes,
-  ExpectedError,
-  hasCode,
-  messageOf,
-  Refused,
-  time,
-  type Clock,
-  type UndoRecord,
-} from "../core/index.ts";
+import { basename, join } from "node:path";
+import { exitCodes, ExpectedError, hasCode, messageOf, Refused, type Clock, type UndoRecord } from "../core/index.ts";
 import { maxFaultDurationMs, platformKey, type Environment } from "../environment/index.ts";
 import {
   journalFileName,
@@ -23,6 +13,7 @@ import {
   type EntryBodies,
   type Journal,
   type JournalOptions,
+  type RunNote,
 } from "../journal/index.ts";
 import { needsOf, type Kinds } from "../kinds/index.ts";
 import { askAws, awsRefusals, isForbidden, isPassing, pauseAfter, type World } from "../platform/index.ts";
@@ -203,6 +194,16 @@ async function mayHaveUndo(path: string): Promise<boolean> {
   }
 }
 
+/** What people are told while a run is looked after. */
+export type Remark =
+  | RunNote
+  | { readonly code: "undo-delayed"; readonly faults: readonly string[]; readonly byMs: number }
+  | { readonly code: "watchdog-silent"; readonly forMs: number }
+  | { readonly code: "watchdog-stays"; readonly why: string; readonly namespace: string; readonly objects: string[] }
+  | { readonly code: "watchdog-anywhere"; readonly why: string }
+  | { readonly code: "watchdog-takes-over" }
+  | { readonly code: "nobody-takes-over"; readonly folder: string };
+
 export interface RecoverInput {
   readonly run: LeftRun;
   readonly world: World;
@@ -217,7 +218,7 @@ export interface RecoverInput {
     what: { readonly of: "fault" | "response" | "probe"; readonly id: string; readonly kind: string },
     undone: Undone,
   ): void;
-  note(text: string): void;
+  note(remark: Remark): void;
 }
 
 /**
@@ -241,10 +242,7 @@ export async function recover(input: RecoverInput): Promise<string[]> {
   await goingOn(input, { faults: open }, async (journal, undo) => {
     journal.append("phase", { phase: "undo" });
     const cutShort = open.filter(({ isCutShort }) => isCutShort).map(({ id }) => id);
-    if (cutShort.length > 0)
-      note(
-        `the run died while injecting ${cutShort.join(", ")}: the undo starts in ${time(arrivesWithinMs)}, since its last call may still be in flight`,
-      );
+    if (cutShort.length > 0) note({ code: "undo-delayed", faults: cutShort, byMs: arrivesWithinMs });
     // In reverse order, except for those that must be waited for. Responses come after all faults: they keep customers
     // away from what is broken.
     const responds = ({ kind }: OpenFault): boolean => kinds.faults[kind]?.responds === true;
@@ -325,6 +323,7 @@ async function goingOn(
       if (!kind)
         return {
           verified: false,
+          // Not about a run: what this version lacks.
           said: `this firedrill has no ${of} of kind ${name}; use the version that ran it: ${started.firedrill}`,
         };
       return undoFault({
@@ -393,10 +392,4 @@ export async function checkCluster(world: World): Promise<void> {
 
 class WrongCluster extends ExpectedError {
   override readonly name = "WrongCluster";
-}
-
-/** How to undo what a run has left, in one line. */
-export function howToRecover({ folder, open, started }: LeftRun): string {
-  const faults = open.map(({ id }) => id).join(", ");
-  return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;
 }

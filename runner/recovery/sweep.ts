@@ -16,8 +16,7 @@ import {
   type Undone,
 } from "../undoing/index.ts";
 import { z } from "zod";
-import { quoted } from "../../scenarios/shell.ts";
-import { listed, messageOf, type Clock, type UndoRecord } from "../core/index.ts";
+import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { Fault, Kinds } from "../kinds/index.ts";
 import { anyMember, resources, type KubernetesObject, type World } from "../platform/index.ts";
@@ -35,16 +34,30 @@ export interface FoundFault {
   readonly things: readonly SeenThing[];
 }
 
-export interface ForHuman {
-  readonly what: string;
-  readonly why: string;
-  /** What to do, commands included. */
-  readonly todo: string;
-}
+/** Why what one resource's tags describe is left as it is. `what`: the resource that `deny` protects. */
+type Unswept =
+  | { readonly code: "unreadable" }
+  | { readonly code: "unknown-kind"; readonly kind: string }
+  | { readonly code: "incomplete"; readonly kind: string; readonly why: string }
+  | { readonly code: "denied"; readonly what: string }
+  | { readonly code: "deny-unchecked" | "failed"; readonly why: string };
+
+/** What needs a human. `untag`: the commands that remove the ownership tags. */
+export type Stuck =
+  | { readonly code: "not-undone"; readonly found: FoundFault }
+  | { readonly code: "still-tagged"; readonly found: FoundFault; readonly things: string[]; readonly untag: string[] }
+  | { readonly code: "not-searched"; readonly what: string; readonly why: string }
+  | (Unswept & Readonly<Record<"thing" | "run" | "fault" | "untag", string>>);
+
+/** `untilMs` is on the wall clock. */
+export type SweepNote =
+  | { readonly code: "searched-only"; readonly namespaces: readonly string[] }
+  | { readonly code: "tags-awaited"; readonly runs: string[]; readonly lateMs: number; readonly untilMs: number }
+  | { readonly code: "recorded"; readonly text: string };
 
 export interface Swept {
   readonly undone: readonly FoundFault[];
-  readonly forHuman: readonly ForHuman[];
+  readonly forHuman: readonly Stuck[];
   /** Resources whose tags name another environment; they were left alone. */
   readonly elsewhere: readonly {
     readonly environment: string;
@@ -63,7 +76,7 @@ export interface SweepInput {
    */
   readonly died?: readonly { readonly run: string; readonly renewed: string }[];
   onUndone(found: FoundFault, undone: Undone): void;
-  note(text: string): void;
+  note(fact: SweepNote): void;
 }
 
 /** AWS is only eventually consistent: nothing new must show up for this long before the sweep is done. */
@@ -87,7 +100,7 @@ const mostTries = 3;
 export async function sweep({ world, kinds, clock, died = [], onUndone, note }: SweepInput): Promise<Swept> {
   await requireAccount(world);
   const undone = new Map<string, FoundFault>();
-  const notUndone = new Map<string, ForHuman>();
+  const notUndone = new Map<string, Stuck>();
   const tries = new Map<string, number>();
   const againMs = new Map<string, number>();
   const startMs = clock.now();
@@ -104,10 +117,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
       clock.wall() - Date.parse(note?.since ?? "") >= lateMs);
   for (;;) {
     const look = await findTaggedResources(world, () => checkCluster(world));
-    if (look.only && !hasToldWhere)
-      note(
-        `Kubernetes was searched in namespace${look.only.length === 1 ? "" : "s"} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`,
-      );
+    if (look.only && !hasToldWhere) note({ code: "searched-only", namespaces: look.only });
     hasToldWhere ||= look.only !== undefined;
     const sorted = await sortOut({ ...look, seen: look.seen.filter((thing) => !isDeleted(thing)) }, world, kinds);
     for (const { found } of sorted.found) missing.delete(found.run);
@@ -125,17 +135,12 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
         run,
         timeoutMs: undefined,
         cutShortMs: undefined,
-        note,
+        note: (text) => note({ code: "recorded", text }),
       });
       onUndone(found, result);
       againMs.set(key, clock.now() + tagsGoWithinMs);
       if (result.verified) undone.set(key, found);
-      else
-        notUndone.set(key, {
-          what: titleOf(found),
-          why: "it could not be undone",
-          todo: "follow the instructions on its line",
-        });
+      else notUndone.set(key, { code: "not-undone", found });
     }
     const nowMs = clock.now();
     if (left.length > 0) quietSinceMs = undefined;
@@ -170,18 +175,14 @@ export async function previewSweep(
   return { found, forHuman: [...strange, ...notSearched(look)], elsewhere };
 }
 
-function notSearched({ unseen }: Look): ForHuman[] {
-  return unseen.map(({ what, why }) => ({
-    what,
-    why: `could not be searched: ${why}`,
-    todo: "make it reachable or grant access (firedrill permissions), then sweep again",
-  }));
+function notSearched({ unseen }: Look): Stuck[] {
+  return unseen.map(({ what, why }) => ({ code: "not-searched", what, why }));
 }
 
 /** Tags on something that was just broken may not be visible yet. */
-function stillToCome(awaited: readonly (readonly [run: string, untilMs: number])[]): string {
-  const until = new Date(Math.max(...awaited.map(([, untilMs]) => untilMs))).toISOString().slice(11, 19);
-  return `nothing found yet of what run ${awaited.map(([run]) => run).join(", ")} broke: AWS may report tags up to ${lateMs / 60_000} minutes late, so the search continues until ${until} UTC`;
+function stillToCome(awaited: readonly (readonly [run: string, untilMs: number])[]): SweepNote {
+  const untilMs = Math.max(...awaited.map(([, until]) => until));
+  return { code: "tags-awaited", runs: awaited.map(([run]) => run), lateMs, untilMs };
 }
 
 interface Undoable {
@@ -195,7 +196,7 @@ interface Undoable {
 interface Sorted {
   /** What can be undone, last injected first. */
   readonly found: readonly Undoable[];
-  readonly strange: readonly ForHuman[];
+  readonly strange: readonly Stuck[];
   readonly elsewhere: Swept["elsewhere"];
 }
 
@@ -205,18 +206,18 @@ const namesMachines = ["instance", "volume", "security-group", "launch-template"
 async function sortOut({ seen }: Look, world: World, kinds: Kinds): Promise<Sorted> {
   const { environment } = world;
   let onAws: ReturnType<typeof deniedOnAws> | undefined;
-  const whyDenied = async (thing: SeenThing, fault: Fault): Promise<string | undefined> => {
-    if (thing.denied !== undefined) return `undoing it would change ${nameOf(thing)}, ${thing.denied}`;
+  const whyDenied = async (thing: SeenThing, fault: Fault): Promise<Unswept | undefined> => {
+    if (thing.denied !== undefined) return { code: "denied", what: `${nameOf(thing)}, ${thing.denied}` };
     if (!environment.deny || !namesMachines.includes(thing.type)) return undefined;
     try {
       const denied = (await (onAws ??= deniedOnAws(world)))(recordOf([thing], fault));
-      return denied && `undoing it would change ${denied}`;
+      return denied === undefined ? undefined : { code: "denied", what: denied };
     } catch (error) {
-      return `it can't be checked against deny: ${messageOf(error)}`;
+      return { code: "deny-unchecked", why: messageOf(error) };
     }
   };
   const found: Undoable[] = [];
-  const strange: ForHuman[] = [];
+  const strange: Stuck[] = [];
   const isElsewhere = ({ mark }: SeenThing): boolean =>
     mark.note !== undefined && mark.note.environment !== environment.name;
   const groups = Map.groupBy(
@@ -242,7 +243,8 @@ async function sortOut({ seen }: Look, world: World, kinds: Kinds): Promise<Sort
         .at(-1)!;
       found.push({ key, found: { run, drill, fault: id, kind, since, things: readable }, fault, record });
     } catch (error) {
-      for (const thing of readable) strange.push(notUnderstood(thing, messageOf(error), world));
+      for (const thing of readable)
+        strange.push(notUnderstood(thing, { code: "failed", why: messageOf(error) }, world));
     }
   }
   found.sort((a, b) => compare(b.found.since, a.found.since) || compare(b.found.run, a.found.run));
@@ -270,42 +272,26 @@ function recordOf(things: readonly SeenThing[], fault: Fault): UndoRecord {
 }
 
 /** Each resource is tried on its own: one that was edited must not keep the others broken. */
-function whyNotUnderstood(thing: SeenThing, fault: Fault | undefined): string | undefined {
+function whyNotUnderstood(thing: SeenThing, fault: Fault | undefined): Unswept | undefined {
   const { note } = thing.mark;
-  if (!note)
-    return "its ownership tags can't be read: another version of firedrill wrote them, or somebody has edited them";
-  if (!fault?.undo || !fault.fromTags)
-    return `this firedrill can't undo a fault of kind ${note.kind}: another version injected it`;
+  if (!note) return { code: "unreadable" };
+  if (!fault?.undo || !fault.fromTags) return { code: "unknown-kind", kind: note.kind };
   try {
     recordOf([thing], fault);
     return undefined;
   } catch (error) {
-    return `its ownership tags lack what this firedrill needs to undo kind ${note.kind}: another version wrote them, or somebody has edited them (${messageOf(error).replaceAll(/\s+/g, " ").slice(0, 200)})`;
+    return { code: "incomplete", kind: note.kind, why: messageOf(error).replaceAll(/\s+/g, " ").slice(0, 200) };
   }
 }
 
-function notUnderstood(thing: SeenThing, why: string, { environment }: World): ForHuman {
+function notUnderstood(thing: SeenThing, why: Unswept, { environment }: World): Stuck {
   const { run, fault } = thing.mark;
-  const journal =
-    run === "" ? "" : ` from its journal (firedrill recover ${quoted(run)}), with the version that ran it,`;
-  return {
-    what: `${nameOf(thing)} (run ${run || "unknown"}, fault ${fault || "unknown"})`,
-    why,
-    todo: `restore it${journal} or by hand; then remove the ownership tags: ${untagByHand(thing, environment)}`,
-  };
+  return { ...why, thing: nameOf(thing), run, fault, untag: untagByHand(thing, environment) };
 }
 
-function stillTagged(found: FoundFault, { environment }: World): ForHuman {
-  return {
-    what: titleOf(found),
-    why: `it was undone, but ${found.things.map(nameOf).join(", ")} still carries the ownership tags`,
-    todo: `check that it is healthy, then remove the ownership tags: ${found.things.map((thing) => untagByHand(thing, environment)).join("; ")}`,
-  };
-}
-
-/** The display name of a fault that was found. */
-export function titleOf({ run, fault, kind }: FoundFault): string {
-  return `fault ${fault} (${kind}) of run ${run}`;
+function stillTagged(found: FoundFault, { environment }: World): Stuck {
+  const untag = found.things.map((thing) => untagByHand(thing, environment));
+  return { code: "still-tagged", found, things: found.things.map(nameOf), untag };
 }
 
 interface LeftLease {

@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { makeProgram } from "../../cli/program.ts";
 import { claim, socketOf } from "../../lab/host/registry.ts";
 import { processRef } from "../../lab/procfs.ts";
+import { recoveryWords } from "../../reports/words/endings.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/index.ts";
 import { lockStore, takeLock, type Lock } from "../../runner/recovery/index.ts";
@@ -99,6 +100,7 @@ describe("a mistyped name is answered with the nearest one, and nothing else:", 
     await once(lab.listen(socketOf("practice")), "listening");
     const environment = environmentSchema.parse(staging);
     lock = await takeLock({
+      words: recoveryWords,
       environment,
       store: lockStore(environment, { variables: process.env } as never, realClock),
       run,

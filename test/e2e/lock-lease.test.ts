@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { recoveryWords } from "../../reports/words/endings.ts";
 import { realClock } from "../../runner/core/clock.ts";
 import type { KubernetesConnection } from "../../runner/platform/kubernetes/connection.ts";
 import { lockStore, takeLock, type LockStore } from "../../runner/recovery/index.ts";
@@ -38,6 +39,7 @@ describe("the lock of an environment in a Lease", () => {
     const folder = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
     const call = { resource: "leases", namespace: "default", name };
     const lock = await takeLock({
+      words: recoveryWords,
       environment: sampleEnvironment(),
       store,
       run: "run-1",
@@ -60,7 +62,14 @@ describe("the lock of an environment in a Lease", () => {
     };
     await connection.request({ ...call, verb: "create", method: "POST", path: folder, body });
     await assert.rejects(
-      takeLock({ environment: sampleEnvironment(), store, run: "run-1", folder: "/x", clock: realClock }),
+      takeLock({
+        words: recoveryWords,
+        environment: sampleEnvironment(),
+        store,
+        run: "run-1",
+        folder: "/x",
+        clock: realClock,
+      }),
       /not created by firedrill/,
     );
     await end();

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { journalWords } from "../../reports/words/endings.ts";
+import { journalWords, recoveryWords } from "../../reports/words/endings.ts";
 import type { Inventory } from "../../runner/core/inventory.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import { run } from "../../runner/execution/run.ts";
@@ -191,6 +191,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
       run: "run-1",
       folder,
       clock: process.clock,
+      words: recoveryWords,
     });
     const prepared = await prepare({ scenario, world, kinds, seed, clock: process.clock });
     changesInPlan = scene.changes();

@@ -1,3 +1,4 @@
+import { recoveryWords } from "../../reports/words/endings.ts";
 import type { Kinds } from "../../runner/kinds/kinds.ts";
 import { takeLock } from "../../runner/recovery/lock/lock.ts";
 import {
@@ -30,6 +31,7 @@ export async function undoLeft(
       run: run.started.run,
       folder,
       clock: process.clock,
+      words: recoveryWords,
       restoring: true,
       undoing: true,
     });
@@ -41,7 +43,7 @@ export async function undoLeft(
       by: `firedrill ${by}`,
       openSink: async () => scene.disk.openFor(process),
       onUndone: ({ id }, { said }) => scene.tell(`${by}: ${id}: ${said}`),
-      note: (text) => scene.tell(`${by}: ${text}`),
+      note: (fact) => scene.tell(`${by}: ${recoveryWords.remark(fact)}`),
     };
     let left: readonly string[] = ["it was not tried"];
     try {

@@ -1,23 +1,20 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
-import { quoted } from "../../../scenarios/shell.ts";
 import {
   ExpectedError,
   isProcessAlive,
   messageOf,
   readOwn,
   Refused,
-  roughTime,
   seesProcesses,
   startTimeOf,
-  time,
   type Clock,
 } from "../../core/index.ts";
 import { platformKey, type Environment } from "../../environment/index.ts";
-import { journalFileName } from "../../journal/index.ts";
+import { journalFileName, type RunNote } from "../../journal/index.ts";
 import type { World } from "../../platform/index.ts";
-import { howToRecover, leftRunIn, NotBegun, type LeftRun } from "../recover.ts";
+import { leftRunIn, NotBegun, type LeftRun, type Remark } from "../recover.ts";
 import { fileStore, lockName, machineStore } from "./file-store.ts";
 import { leaseStore } from "./lease-store.ts";
 import {
@@ -56,6 +53,21 @@ export interface Lock {
   leave(): Promise<void>;
 }
 
+/** Another run that is in the way. `where`: the place of the lock that it holds. */
+export type Obstacle =
+  | { readonly code: "not-undone"; readonly run: LeftRun }
+  | ({ readonly held: LockRecord; readonly where: string } & (
+      | { readonly code: "in-progress" | "left" | "undoing" | "no-journal" }
+      | { readonly code: "clocks-apart"; readonly byMs: number }
+      | { readonly code: "died"; readonly expiresMs: number; readonly hasFolder: boolean }
+    ));
+
+/** `reports/words` provides them. */
+export interface RecoveryWords {
+  obstacle(fact: Obstacle): string;
+  remark(fact: Remark): string;
+}
+
 export interface LockInput {
   readonly environment: Pick<Environment, "name">;
   readonly store: LockStore;
@@ -69,8 +81,9 @@ export interface LockInput {
   readonly undoing?: boolean;
   /** How often it is renewed, in milliseconds, if renewals serve as a heartbeat. */
   readonly renewEveryMs?: number;
-  /** Logs a line when the lock becomes unreadable, and when it is readable again. */
-  note?(text: string): void;
+  readonly words: RecoveryWords;
+  /** Called when the lock becomes unreadable, when it is readable again, and if it can't be released. */
+  note?(fact: RunNote): void;
 }
 
 /** Where the environment's lock is kept: what its file says, or on this machine. */
@@ -93,7 +106,7 @@ export function lockStore(
  * @throws Refused when another holds it, or the environment is on hold; ExpectedError when its state is unknown
  */
 export async function takeLock(input: LockInput): Promise<Lock> {
-  const { environment, store, run, folder, clock, restoring = false, undoing = false } = input;
+  const { environment, store, run, folder, clock, words, restoring = false, undoing = false } = input;
   const now = (): string => new Date(clock.wall()).toISOString();
   const startTime = seesProcesses() ? startTimeOf(process.pid) : undefined;
   const own: LockRecord = {
@@ -110,11 +123,11 @@ export async function takeLock(input: LockInput): Promise<Lock> {
     ...(undoing ? {} : { leavesNothing: true }),
   };
   if (!restoring) await requireNoHold(store);
-  await waitOutSkew(store, clock);
-  const harmless = restoring ? undefined : await overAndUndone(store, clock);
+  await waitOutSkew(input);
+  const harmless = restoring ? undefined : await overAndUndone(input);
   await store.change((held, others) => {
     if (held && !(restoring ? mayTake(held, run, clock) : isOver(held, clock) && held.run === harmless))
-      throw new Refused([whyNot(held, store, clock)]);
+      throw new Refused([words.obstacle(whyNot(held, store, clock))]);
     // Nobody may keep a run from undoing what it broke.
     if (others?.isAtWork && !restoring) throw new Refused([others.says]);
     const displaced = held?.run === run || held?.leavesNothing ? held.displaced : held;
@@ -139,11 +152,11 @@ export async function takeLock(input: LockInput): Promise<Lock> {
 }
 
 /** Returns the run that died holding the lock, if any. Throws Refused if it may have left something broken. */
-async function overAndUndone(store: LockStore, clock: Clock): Promise<string | undefined> {
+async function overAndUndone({ store, clock, words }: LockInput): Promise<string | undefined> {
   const held = await store.read();
   if (!held || !isOver(held, clock)) return undefined;
   const left = await leftBy(held, store);
-  if (left.length > 0) throw new Refused(left);
+  if (left.length > 0) throw new Refused(left.map(words.obstacle));
   return held.run;
 }
 
@@ -151,7 +164,7 @@ async function overAndUndone(store: LockStore, clock: Clock): Promise<string | u
  * Another machine's lock may only look expired because its clock is behind ours: as long as the lock keeps changing,
  * somebody holds it.
  */
-async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
+async function waitOutSkew({ store, clock, words }: LockInput): Promise<void> {
   const seen = await store.read();
   if (!seen || seen.host === hostname() || !isOver(seen, clock)) return;
   const untilMs = clock.now() + usualRenewalMs + 2 * store.lookEveryMs;
@@ -160,10 +173,8 @@ async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
     const again = await store.read();
     if (!again) return;
     if (again.renewed === seen.renewed) continue;
-    const behindMs = clock.wall() - Date.parse(again.renewed);
-    throw new Refused([
-      `${describe(again)}, and its clock and this one are ${roughTime(behindMs)} apart (${store.where})`,
-    ]);
+    const byMs = clock.wall() - Date.parse(again.renewed);
+    throw new Refused([words.obstacle({ code: "clocks-apart", held: again, where: store.where, byMs })]);
   }
 }
 
@@ -203,12 +214,12 @@ function keep(
       await clock.sleep(store.lookEveryMs, done.signal);
       try {
         await look();
-        if (failure !== undefined) note(`the lock can be read again (${store.where})`);
+        if (failure !== undefined) note({ code: "lock-readable", where: store.where });
         failure = undefined;
       } catch (error) {
         // The fault may be hitting whatever stores the lock: the run continues, and nobody else can take the lock
         // either.
-        if (failure === undefined) note(`the lock can't be read (${store.where}): ${messageOf(error)}`);
+        if (failure === undefined) note({ code: "lock-unreadable", where: store.where, why: messageOf(error) });
         failure = messageOf(error);
       }
     }
@@ -223,7 +234,7 @@ function keep(
     try {
       await store.change((held) => (held && isOurs(held) ? next(held) : held));
     } catch (error) {
-      note(`the lock could not be released (${store.where}): ${messageOf(error)}; it expires within ${time(lastsMs)}`);
+      note({ code: "lock-stays", where: store.where, why: messageOf(error), withinMs: lastsMs });
     }
   };
   return {
@@ -261,11 +272,11 @@ export async function askToStop(store: LockStore, by: string, clock: Clock): Pro
  * @param run the expected holder: a lock that has since passed to another run is left alone
  * @throws ExpectedError when it is not held by that run, or its process is alive on this machine
  */
-export async function breakLock(store: LockStore, run: string, clock: Clock): Promise<void> {
+export async function breakLock(store: LockStore, run: string, clock: Clock, words: RecoveryWords): Promise<void> {
   await store.change((held) => {
     if (!held) throw new ExpectedError(`nobody holds ${store.where}`);
     if (held.run !== run) throw new ExpectedError(`${store.where} is held by run ${held.run}, not by ${run}`);
-    if (isAlive(held, clock)) throw new Refused([`${describe(held)}; end it with: firedrill stop`]);
+    if (isAlive(held, clock)) throw new Refused([words.obstacle({ code: "in-progress", held, where: store.where })]);
     return held.displaced;
   });
 }
@@ -276,13 +287,10 @@ export async function freeDeadLock(store: LockStore, run: string, clock: Clock):
 }
 
 interface LockStanding {
-  /**
-   * Why nothing may be broken yet, each with a remedy: dead runs may have left something behind, wherever their
-   * journals are.
-   */
-  readonly left: readonly string[];
+  /** Why nothing may be broken yet: dead runs may have left something behind, wherever their journals are. */
+  readonly left: readonly Obstacle[];
   /** Why it can't be taken right now: somebody holds it. */
-  readonly busy?: string;
+  readonly busy?: Obstacle;
   /** Why nothing may start: the environment is on hold. */
   readonly onHold?: string;
 }
@@ -302,13 +310,13 @@ export async function lockStanding(store: LockStore, clock: Clock): Promise<Lock
     : { ...free, busy: whyNot(held, store, clock) };
 }
 
-/** What the runs behind an expired lock may have left broken, each with a remedy. */
-export async function leftBy(held: LockRecord, store: Pick<LockStore, "where">): Promise<string[]> {
+/** What the runs behind an expired lock may have left broken. */
+export async function leftBy(held: LockRecord, store: Pick<LockStore, "where">): Promise<Obstacle[]> {
   const others = held.displaced ? await leftBy(held.displaced, store) : [];
   if (held.leavesNothing) return others;
   const run = await journalOf(held);
-  if (run === undefined) return [whatItLeft(held, store), ...others];
-  return run instanceof NotBegun || run.open.length === 0 ? others : [howToRecover(run), ...others];
+  if (run === undefined) return [{ code: "no-journal", held, where: store.where }, ...others];
+  return run instanceof NotBegun || run.open.length === 0 ? others : [{ code: "not-undone", run }, ...others];
 }
 
 /** @returns undefined when it can't be read from here */
@@ -323,13 +331,6 @@ async function journalOf({ run, host, folder }: LockRecord): Promise<LeftRun | N
     if (error instanceof ExpectedError) return undefined;
     throw error;
   }
-}
-
-function whatItLeft({ run, host, folder, environment }: LockRecord, { where }: Pick<LockStore, "where">): string {
-  return (
-    `run ${run} died on ${host} holding the lock of environment ${environment} (${where}), and there is no way to tell from here what it left behind without its journal in ${folder}; ` +
-    `undo it there: firedrill recover ${quoted(folder)}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill status --env <file> --break-lock ${quoted(run)}`
-  );
 }
 
 /** After this long without a renewal, a process with that pid is assumed to be a different one. */
@@ -353,25 +354,11 @@ export function isAlive({ host, pid, startTime, renewed, left }: LockRecord, clo
   return isProcessAlive(pid, startTime);
 }
 
-/** Why it may not be taken over, and what to do. */
-export function whyNot(held: LockRecord, store: LockStore, clock: Clock): string {
-  const whose = `what run ${held.run} broke in environment ${held.environment}`;
-  if (held.left)
-    return `${whose} has not been undone (${store.where}); undo it: firedrill recover ${quoted(held.folder)}`;
-  if (held.undoing && !isOver(held, clock))
-    return `${whose} is being undone by process ${held.pid} on ${held.host} (${store.where}); check progress: firedrill status`;
-  if (held.host !== hostname() || isAlive(held, clock)) {
-    return `${describe(held)}; one drill at a time (${store.where}); end it with: firedrill stop`;
-  }
-  const died = `run ${held.run} died holding the lock of environment ${held.environment} (${store.where}), which expires at ${new Date(endsAt(held)).toISOString()}`;
+/** Why it may not be taken over. */
+export function whyNot(held: LockRecord, { where }: LockStore, clock: Clock): Obstacle {
+  if (held.left) return { code: "left", held, where };
+  if (held.undoing && !isOver(held, clock)) return { code: "undoing", held, where };
+  if (held.host !== hostname() || isAlive(held, clock)) return { code: "in-progress", held, where };
   // The journal is created before anything is broken, but it may have been deleted since.
-  if (!existsSync(held.folder)) {
-    if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
-    return `${died}; ${held.folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill status --break-lock ${quoted(held.run)}`;
-  }
-  return `${died}; undo what it may have left: firedrill recover ${quoted(held.folder)}`;
-}
-
-export function describe({ run, pid, host, since, environment }: LockRecord): string {
-  return `run ${run} (process ${pid} on ${host}, since ${since}) is in progress in environment ${environment}`;
+  return { code: "died", held, where, expiresMs: endsAt(held), hasFolder: existsSync(held.folder) };
 }

@@ -15,6 +15,7 @@ import {
 import { inCluster, occasions, type Environment, type NotifySettings } from "../../environment/index.ts";
 import { staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
 import { requestFor, resources, unlessGone, type KubernetesConnection, type World } from "../../platform/index.ts";
+import type { Remark } from "../recover.ts";
 import type { LockStore } from "../lock/record.ts";
 import { annotationOf, ownershipTagKeys } from "../../undoing/index.ts";
 import { secretPrefix, sharedSecret, type SecretName, type SharedSecret, type UndoRecords } from "./secret.ts";
@@ -33,11 +34,12 @@ export interface WatchedJob {
 export interface WatchdogJobOptions {
   readonly world: World;
   readonly hit: readonly string[];
-  /** A line for people, when it is gone or can't be removed. */
-  say(line: string): void;
+  /** Called when it is gone or can't be removed. */
+  say(remark: Remark): void;
   readonly clock?: Clock;
 }
 
+// Not about a run: bad input.
 export const watchdogNeedsLease =
   "watchdog.job needs kubernetes and lock.lease in the environment file: the Lease tells the Job that the run is alive";
 
@@ -83,9 +85,8 @@ export async function startWatchdogJob(
       for (const job of jobs) await removeJob(job, connection);
       await shared.remove();
     } catch (error) {
-      say(
-        `the watchdog could not be removed (${messageOf(error)}): kubectl -n ${quoted(secret.namespace)} delete secret/${secret.name} ${jobs.map(({ name }) => `job/${name}`).join(" ")}`,
-      );
+      const objects = [`secret/${secret.name}`, ...jobs.map(({ name }) => `job/${name}`)];
+      say({ code: "watchdog-stays", why: messageOf(error), namespace: secret.namespace, objects });
     }
   };
   const comeUp = async (): Promise<void> => {
@@ -115,7 +116,7 @@ export async function startWatchdogJob(
     throw error;
   }
   const replace = async (): Promise<void> => {
-    say(`the watchdog has sent no heartbeat for ${time(silentMs)}; starting a new one`);
+    say({ code: "watchdog-silent", forMs: silentMs });
     await removeJob(jobs.at(-1)!, connection);
     await comeUp();
   };
@@ -298,7 +299,7 @@ async function removeJob(
 export async function nodesHitBy(
   { plan, inventory }: { readonly plan: Pick<Plan, "faults">; readonly inventory: Inventory },
   world: World,
-  tell: (text: string) => void,
+  tell: (remark: Remark) => void,
 ): Promise<string[]> {
   const targets = plan.faults.flatMap((fault) =>
     fault.targets.filter(({ kind }) => kind === "node" || kind === "instance"),
@@ -311,9 +312,7 @@ export async function nodesHitBy(
     const nodes = inventory.kubernetes?.nodes ?? (await (await world.kubernetes()).nodes());
     return nodes.filter(isHit).map(({ name }) => name);
   } catch (error) {
-    tell(
-      `the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: ${messageOf(error)}`,
-    );
+    tell({ code: "watchdog-anywhere", why: messageOf(error) });
     return [];
   }
 }

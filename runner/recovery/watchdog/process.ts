@@ -3,6 +3,7 @@ import { closeSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { appendHere, ExpectedError, messageOf, privateFile, realClock, type Clock } from "../../core/index.ts";
+import type { RunNote } from "../../journal/index.ts";
 import type { LeftRun } from "../recover.ts";
 
 /** What a harness sends to its watchdog: regular heartbeats, and finally that everything is done. */
@@ -30,7 +31,7 @@ export interface Watched {
 export function startWatchdog(
   [program = "", ...words]: readonly string[],
   folder: string,
-  note: (text: string) => void,
+  note: (fact: RunNote) => void,
 ): Watched {
   const lost = new AbortController();
   let pipe: Socket | undefined;
@@ -56,7 +57,7 @@ export function startWatchdog(
     };
     child
       .on("error", (error) => gone(error.message))
-      .on("exit", (code, signal) => gone(`it exited with ${code ?? signal}`));
+      .on("exit", (code, signal) => gone(code === null ? String(signal) : `exit code ${code}`));
     pipe = child.stdin as Socket;
     pipe.on("error", (error) => gone(error.message));
     child.unref();
@@ -65,7 +66,7 @@ export function startWatchdog(
   const replace = (why: string): void => {
     try {
       if (started <= mostNew) {
-        note(`the watchdog is gone: ${why}; starting a new one`);
+        note({ code: "watchdog-replaced", why });
         start();
         return;
       }

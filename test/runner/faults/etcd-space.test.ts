@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stuckInWords } from "../../../reports/words/cleanup.ts";
 import etcdSpace from "../../../runner/faults/etcd-space.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
 import type { FaultPlan, PlannedFault } from "../../../runner/core/plan.ts";
@@ -63,7 +64,10 @@ describe("etcd-space", () => {
     const { undone, forHuman } = await one.sweep();
     assert.deepEqual(undone, []);
     assert.match(
-      forHuman.map(({ what, todo }) => `${what}; ${todo}`).join(),
+      forHuman
+        .map(stuckInWords)
+        .map(({ what, todo }) => `${what}; ${todo}`)
+        .join(),
       /^etcd-alarm 66697265[0-9a-f]{8} .* etcdctl --endpoints \S+ alarm disarm$/,
     );
     assert.equal(one.aws.etcd.outOfSpace.size, 1);

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { verifiedInWords } from "../../../reports/words/evidence.ts";
 import { createMask, realClock } from "../../../runner/core/index.ts";
 import { openJournal, parseJournal, verifyRun } from "../../../runner/journal/index.ts";
 import { signEnd, signJournal } from "../../../runner/journal/receipts.ts";
@@ -39,7 +40,7 @@ describe("verifying a run", () => {
 
   const lines = (): string[] => readFileSync(path, "utf8").trimEnd().split("\n");
   const write = (changed: readonly string[]): void => writeFileSync(path, `${changed.join("\n")}\n`);
-  const changes = async (): Promise<readonly string[]> => (await verifyRun(folder)).changes;
+  const changes = async (): Promise<readonly string[]> => (await verifyRun(folder).then(verifiedInWords)).changes;
   /** As `firedrill recover` and the watchdog do. */
   const goOn = async (): Promise<void> => {
     const last = parseJournal(readFileSync(path, "utf8"), path).at(-1)!;
@@ -50,7 +51,7 @@ describe("verifying a run", () => {
   };
 
   it("passes an unchanged journal, and says that hashes alone prove little", async () => {
-    const verified = await verifyRun(folder);
+    const verified = await verifyRun(folder).then(verifiedInWords);
     assert.deepEqual([verified.changes, verified.proof, verified.lines, verified.signature], [[], "hashes", 7, null]);
     assert.match(
       verified.notes.join(),
@@ -101,7 +102,7 @@ describe("verifying a run", () => {
 
   it("passes a run that was killed mid-line, also after its recovery", async () => {
     writeFileSync(path, readFileSync(path).subarray(0, -30));
-    const killed = await verifyRun(folder);
+    const killed = await verifyRun(folder).then(verifiedInWords);
     assert.deepEqual([killed.changes, killed.lines], [[], 6]);
     assert.match(killed.notes.join(), /half-written/);
     await goOn();
@@ -119,7 +120,7 @@ describe("verifying a run", () => {
     const entries = parseJournal(readFileSync(path, "utf8"), path).map(({ hash: _hash, ...entry }) => entry);
     writeFileSync(path, journalText([entries[0]!, entries[2]!] as Parameters<typeof journalText>[0]));
     await goOn();
-    const verified = await verifyRun(folder);
+    const verified = await verifyRun(folder).then(verifiedInWords);
     assert.deepEqual([verified.changes, verified.proof], [[], "hashes"]);
     assert.match(verified.notes.join(), /its first 2 lines have no hashes of their own/);
     write(lines().with(1, lines()[1]!.replace("two", "six")));
@@ -139,12 +140,12 @@ describe("verifying a run", () => {
 
     it("says which key signed it, and that its owner wasn't checked", async () => {
       await signJournal(folder, join(keys, "ours"));
-      const { changes: none, proof, signature, notes } = await verifyRun(folder, signers());
+      const { changes: none, proof, signature, notes } = await verifyRun(folder, signers()).then(verifiedInWords);
       assert.deepEqual(
         [none, proof, signature?.signer, signature?.lines, notes],
         [[], "signature", "drills@example.com", 7, []],
       );
-      assert.match((await verifyRun(folder)).notes.join(), /the key's owner was not checked/);
+      assert.match((await verifyRun(folder).then(verifiedInWords)).notes.join(), /the key's owner was not checked/);
     });
 
     it("says when only the run's own timestamps place it within the key's validity", async () => {
@@ -161,7 +162,7 @@ describe("verifying a run", () => {
         join(keys, "retired"),
         `drills@example.com valid-before="20200101" ${readFileSync(join(keys, "ours.pub"), "utf8")}`,
       );
-      const { signature, notes } = await verifyRun(folder, join(keys, "retired"));
+      const { signature, notes } = await verifyRun(folder, join(keys, "retired")).then(verifiedInWords);
       assert.deepEqual([signature?.signer, signature?.expired], ["drills@example.com", true]);
       assert.match(notes.join(), /retired no longer allows its key, and only the journal's own timestamps say/);
     });
@@ -185,22 +186,22 @@ describe("verifying a run", () => {
     it("keeps the signed part valid after an append, which must be signed too if signers are named", async () => {
       await signJournal(folder, join(keys, "ours"));
       await goOn();
-      const unnamed = await verifyRun(folder);
+      const unnamed = await verifyRun(folder).then(verifiedInWords);
       assert.deepEqual([unnamed.changes, unnamed.signature?.lines], [[], 7]);
       assert.match(unnamed.notes.join(), /lines 8 to 9 were added after it was signed/);
       assert.match(
-        (await verifyRun(folder, signers())).changes.join(),
+        (await verifyRun(folder, signers()).then(verifiedInWords)).changes.join(),
         /^lines 8 to 9 were added after it was signed: nobody has signed that$/,
       );
       await signJournal(folder, join(keys, "ours"));
-      assert.deepEqual((await verifyRun(folder, signers())).changes, []);
+      assert.deepEqual((await verifyRun(folder, signers()).then(verifiedInWords)).changes, []);
     });
 
     it("counts it as changed if none of the named signers signed it", async () => {
-      assert.match((await verifyRun(folder, signers())).changes.join(), /^nobody has signed it/);
+      assert.match((await verifyRun(folder, signers()).then(verifiedInWords)).changes.join(), /^nobody has signed it/);
       await signJournal(folder, join(keys, "other"));
       assert.match(
-        (await verifyRun(folder, signers())).changes.join(),
+        (await verifyRun(folder, signers()).then(verifiedInWords)).changes.join(),
         /^it is signed by the key SHA256:\S+, which is not in /,
       );
     });

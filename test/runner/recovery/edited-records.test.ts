@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { stuckInWords } from "../../../reports/words/cleanup.ts";
 import type { Fault } from "../../../runner/kinds/fault.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import deploymentScale from "../../../runner/faults/deployment-scale.ts";
@@ -44,7 +45,7 @@ describe("edited undo records", () => {
       const one = await edited(fault, from, to);
       const { undone, forHuman } = await one.sweep();
       assert.deepEqual(undone, []);
-      assert.match(forHuman[0]!.why, /somebody has edited them/);
+      assert.match(stuckInWords(forHuman[0]!).why, /somebody has edited them/);
     });
   }
 
@@ -62,7 +63,7 @@ describe("edited undo records", () => {
       const [{ aws, clock }] = await injected(fault, spec);
       const { length } = aws.changes;
       const { forHuman } = await underTest(fault, aws, denying(aws, deny as never), clock).sweep();
-      assert.match(forHuman.map(({ why }) => why).join(), says);
+      assert.match(forHuman.map((stuck) => stuckInWords(stuck).why).join(), says);
       assert.equal(aws.changes.length, length);
     });
   }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { howToRecover, remarkInWords } from "../../../reports/words/endings.ts";
 import { createMask, ExpectedError, realClock, type UndoRecord } from "../../../runner/core/index.ts";
 import { readJournal, type Journal } from "../../../runner/journal/index.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
@@ -8,7 +9,6 @@ import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import {
   deleteLeftovers,
-  howToRecover,
   leftRuns,
   NotBegun,
   readLeftRun,
@@ -48,7 +48,7 @@ describe("what a dead run left behind", () => {
       clock: realClock,
       by: "firedrill recover",
       onUndone: ({ of, id }, { verified }) => recovered.push(`${of} ${id} ${verified}`),
-      note: (text) => notes.push(text),
+      note: (fact) => notes.push(remarkInWords(fact)),
       ...more,
     });
   };

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { stuckInWords, sweepNoteInWords, titleOf, type SweepResult } from "../../../reports/words/cleanup.ts";
 import { ExpectedError } from "../../../runner/core/index.ts";
 import { loadKinds, type Fault } from "../../../runner/kinds/index.ts";
 import { discoveryPermissions, findTaggedResources, untagByHand } from "../../../runner/undoing/tagged-resources.ts";
 import { inTags, noRoomFor, ownershipOf, ownershipTagsFor } from "../../../runner/undoing/ownership-tags.ts";
-import { sweep, titleOf, type Swept } from "../../../runner/recovery/sweep.ts";
+import { sweep } from "../../../runner/recovery/sweep.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
@@ -48,16 +49,16 @@ describe("a sweep", () => {
   const swept = (
     only: Record<string, Fault> = faults,
     died: Parameters<typeof sweep>[0]["died"] = [],
-  ): Promise<Swept> =>
+  ): Promise<SweepResult> =>
     clock.until(
       sweep({
         world,
         kinds: { faults: only, probes: {} },
         clock,
         died,
-        note: (text) => void notes.push(text),
+        note: (fact) => void notes.push(sweepNoteInWords(fact)),
         onUndone: (found, { verified, said }) => lines.push(`${titleOf(found)}: ${verified} ${said}`),
-      }),
+      }).then((all) => ({ ...all, forHuman: all.forHuman.map(stuckInWords) })),
     );
 
   it("restores what several dead runs left, in reverse order, and finds nothing the second time", async () => {

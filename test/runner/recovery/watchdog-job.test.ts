@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { remarkInWords } from "../../../reports/words/endings.ts";
 import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { isOwnPod, loadKinds } from "../../../runner/kinds/index.ts";
 import { nodesHitBy, ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
@@ -124,7 +125,10 @@ describe("the nodes that a watchdog avoids", () => {
       const { kubernetes, ...machines } = one.aws.inventory();
       const plan = { faults: [{ ...(await one.plan(spec)), id: "f", kind, when: "0s" }] };
       for (const inventory of [machines, { ...machines, ...(kubernetes && { kubernetes }) }]) {
-        assert.deepEqual(await nodesHitBy({ plan, inventory }, one.aws.world(), assert.fail), nodes);
+        assert.deepEqual(
+          await nodesHitBy({ plan, inventory }, one.aws.world(), ({ code }) => assert.fail(code)),
+          nodes,
+        );
       }
     });
   }
@@ -137,7 +141,10 @@ describe("the nodes that a watchdog avoids", () => {
     };
     one.aws.kubernetes.answers.push(failure(403, "Forbidden"));
     const told: string[] = [];
-    assert.deepEqual(await nodesHitBy({ plan, inventory }, one.aws.world(), (text) => told.push(text)), []);
+    assert.deepEqual(
+      await nodesHitBy({ plan, inventory }, one.aws.world(), (fact) => told.push(remarkInWords(fact))),
+      [],
+    );
     assert.match(
       told.join(),
       /^the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: .*403/,

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { remarkInWords } from "../../../reports/words/endings.ts";
 import { startWatchdog, untilDone } from "../../../runner/recovery/watchdog/process.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { scratchFolder } from "../scratch.ts";
@@ -23,7 +24,7 @@ describe("a local watchdog", function () {
     const notes: string[] = [];
     const echo =
       "console.log(process.pid); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log(said.replaceAll('.', '')))";
-    const watched = startWatchdog(program(echo), folder, (text) => notes.push(text));
+    const watched = startWatchdog(program(echo), folder, (fact) => notes.push(remarkInWords(fact)));
     const [first] = await logged(1);
     process.kill(Number(first), "SIGKILL");
     const [, second] = await logged(2);
@@ -41,7 +42,7 @@ describe("a local watchdog", function () {
         "process.stdin.setEncoding('utf8'); let said = ''; process.stdin.on('data', (text) => (said += text)).on('end', () => console.log('heard:' + said.replaceAll('.', '')))",
       ),
       folder,
-      assert.fail,
+      ({ code }) => assert.fail(code),
     );
     watched.leave();
     assert.deepEqual(await logged(1), ["heard:"]);
@@ -49,7 +50,9 @@ describe("a local watchdog", function () {
 
   it("stops the run if it can't be replaced", async () => {
     const notes: string[] = [];
-    const { lost } = startWatchdog(program("console.log('no'); process.exit(3)"), folder, (text) => notes.push(text));
+    const { lost } = startWatchdog(program("console.log('no'); process.exit(3)"), folder, (fact) =>
+      notes.push(remarkInWords(fact)),
+    );
     if (!lost.aborted) await once(lost, "abort");
     assert.match(
       String(lost.reason),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { remarkInWords } from "../../../reports/words/endings.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { KubernetesRequest, World } from "../../../runner/platform/index.ts";
 import { startWatchdogJob } from "../../../runner/recovery/watchdog/job.ts";
@@ -48,7 +49,7 @@ function cluster() {
       startWatchdogJob(
         { namespace: "ops", image: "firedrill/firedrill", serviceAccount: "w" },
         { id: "run-1", drill: "small" },
-        { world, hit, say: (line) => said.push(line), clock },
+        { world, hit, say: (fact) => said.push(remarkInWords(fact)), clock },
       ),
     );
   return { clock, jobs, specs, at, said, start };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { verifiedInWords } from "../../../../reports/words/evidence.ts";
 import { isAnythingLeft, openDay, pauseLeftMs, progressOf, readDay } from "../../../../runner/campaigns/index.ts";
 import { createMask } from "../../../../runner/core/mask.ts";
 import { verifyRun } from "../../../../runner/journal/verify-run.ts";
@@ -78,19 +79,19 @@ describe("a game day's journal", () => {
     await write(false);
     writeFileSync(path(), readFileSync(path()).subarray(0, -20));
     await write(true);
-    const { run, lines, changes, proof } = await verifyRun(path());
+    const { run, lines, changes, proof } = await verifyRun(path()).then(verifiedInWords);
     assert.deepEqual([run, lines, changes, proof], [started.day, 4, [], "hashes"]);
     writeFileSync(path(), readFileSync(path(), "utf8").replace('"text":"one"', '"text":"no!"'));
-    assert.deepEqual((await verifyRun(path())).changes, ["line 2 was changed or added"]);
+    assert.deepEqual((await verifyRun(path()).then(verifiedInWords)).changes, ["line 2 was changed or added"]);
   });
 
   it("is unsigned if it predates hashes; new lines get them", async () => {
     writeFileSync(path(), sampleLines.join(""));
-    assert.deepEqual((await verifyRun(path())).proof, "none");
+    assert.deepEqual((await verifyRun(path()).then(verifiedInWords)).proof, "none");
     const journal = await openDay({ folder, clock: simulatedClock(), mask: createMask(), again: true });
     await journal.append("day.resumed", resumed);
     await journal.close();
-    const { changes, proof, notes } = await verifyRun(path());
+    const { changes, proof, notes } = await verifyRun(path()).then(verifiedInWords);
     assert.deepEqual([changes, proof], [[], "hashes"]);
     assert.match(notes.join(), /it has no end: .*its first \d+ lines have no hashes of their own/);
   });

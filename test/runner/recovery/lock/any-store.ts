@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { recoveryWords as words } from "../../../../reports/words/endings.ts";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import {
   askToStop,
@@ -30,7 +31,15 @@ export function shifted(aheadMs: number): Clock {
 type More = Partial<Parameters<typeof takeLock>[0]>;
 
 export function takeIn(store: LockStore, run: string, more?: More): Promise<Lock> {
-  return takeLock({ environment: sampleEnvironment(), store, run, folder: `/runs/${run}`, clock: realClock, ...more });
+  return takeLock({
+    environment: sampleEnvironment(),
+    store,
+    run,
+    folder: `/runs/${run}`,
+    clock: realClock,
+    words,
+    ...more,
+  });
 }
 
 /** The tests that every lock store must pass. */
@@ -43,7 +52,7 @@ export function describeLocks(
     let end: (() => Promise<void>) | undefined;
     const notes: string[] = [];
     const take = (run: string, more?: More): Promise<Lock> =>
-      takeIn(store, run, { note: (text) => notes.push(text), ...more });
+      takeIn(store, run, { note: (fact) => notes.push(words.remark(fact)), ...more });
     const leftBy = async (record: Partial<LockRecord>): Promise<void> => {
       const at = new Date(realClock.wall()).toISOString();
       const whole = {
@@ -146,7 +155,7 @@ export function describeLocks(
         exitCode: 3,
         message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
       });
-      assert.deepEqual((await lockStanding(store, realClock)).left, [
+      assert.deepEqual((await lockStanding(store, realClock)).left.map(words.obstacle), [
         `run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`,
       ]);
       await leftBy({
@@ -164,7 +173,7 @@ export function describeLocks(
       it(`of a dead run whose journal is ${where} is taken over only if it says that nothing was broken`, async () => {
         await leftBy({ ...record, renewed: longAgo });
         assert.match(
-          (await lockStanding(store, realClock)).left.join(),
+          (await lockStanding(store, realClock)).left.map(words.obstacle).join(),
           /^run run-1 died on \S+ holding .* no way to tell from here.* firedrill recover --sweep --env <file>; .* --break-lock run-1$/,
         );
         await leftBy({ ...record, renewed: longAgo, leavesNothing: true });
@@ -206,7 +215,7 @@ export function describeLocks(
       await take("run-1");
       const { left, busy } = await lockStanding(store, realClock);
       assert.deepEqual(left, []);
-      assert.match(busy!, /run-1 .* one drill at a time .*end it with: firedrill stop$/);
+      assert.match(words.obstacle(busy!), /run-1 .* one drill at a time .*end it with: firedrill stop$/);
       assert.equal((await store.read())!.run, "run-1");
     });
 
@@ -239,7 +248,7 @@ export function describeLocks(
     it("of a live run is never taken over, for any purpose or at any age", async () => {
       await leftBy({ pid: process.pid, renewed: longAgo });
       await assert.rejects(take("run-1", { restoring: true }), /is in progress/);
-      await assert.rejects(breakLock(store, "run-1", realClock), /is in progress/);
+      await assert.rejects(breakLock(store, "run-1", realClock, words), /is in progress/);
       await freeDeadLock(store, "run-1", realClock);
       assert.equal((await store.read())?.run, "run-1");
     });
@@ -276,10 +285,10 @@ export function describeLocks(
     });
 
     it("is broken for the named run, if that is dead", async () => {
-      await assert.rejects(breakLock(store, "run-1", realClock), /nobody holds/);
+      await assert.rejects(breakLock(store, "run-1", realClock, words), /nobody holds/);
       await leftBy({});
-      await assert.rejects(breakLock(store, "run-2", realClock), /held by run run-1, not by run-2/);
-      await breakLock(store, "run-1", realClock);
+      await assert.rejects(breakLock(store, "run-2", realClock, words), /held by run run-1, not by run-2/);
+      await breakLock(store, "run-1", realClock, words);
       assert.equal(await store.read(), undefined);
     });
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { remarkInWords } from "../../../../reports/words/endings.ts";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import { fileStore, lockStore, type LockRecord, type LockStore } from "../../../../runner/recovery/index.ts";
 import type { World } from "../../../../runner/platform/world.ts";
@@ -30,7 +31,7 @@ describe("the lock of an environment", () => {
     const notes: string[] = [];
     let aheadMs = 0;
     const clock: Clock = { ...realClock, wall: () => realClock.wall() + aheadMs };
-    const lock = await takeIn(store, "run-1", { clock, note: (text) => notes.push(text) });
+    const lock = await takeIn(store, "run-1", { clock, note: (fact) => notes.push(remarkInWords(fact)) });
     const first = (await memory.read())!.renewed;
     store.read = gone;
     await until(() => notes.length === 1);
