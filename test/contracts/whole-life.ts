@@ -26,7 +26,7 @@ import { runStarted } from "../runner/journal-builder.ts";
 import type { AnyFault } from "../runner/faults/fault-under-test.ts";
 import { memorySink } from "../runner/journals.ts";
 
-export interface LifeInput {
+interface LifeInput {
   readonly fault: AnyFault;
   /** The fault's keys in the drill, besides its kind. */
   readonly spec: Record<string, unknown>;

@@ -5,7 +5,7 @@ import { sharedKubernetesLab } from "./shared-lab.ts";
 import { expectInside } from "./inside-lab.ts";
 
 /** What a test adds to the common drill: lines of YAML, without their dashes. */
-export interface ClusterDrill {
+interface ClusterDrill {
   readonly faults: readonly string[];
   readonly probes: readonly string[];
   readonly slos: readonly string[];

@@ -16,7 +16,7 @@ require('http').createServer((_, answer) => answer.end(JSON.stringify({ write: t
   .listen(Number(process.argv[2]), function () { console.log(this.address().port); });`;
 
 /** Milliseconds, or an error code. */
-export interface DiskAnswer {
+interface DiskAnswer {
   readonly write: number | string;
   readonly fsync: number | string;
 }

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { all } from "./sample.ts";
 
-export interface Etcd {
+interface Etcd {
   /** `etcd 3.5.30` */
   readonly name: string;
   readonly program: string;

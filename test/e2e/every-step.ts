@@ -8,7 +8,7 @@ import { writeQuickDrill } from "./small-drill.ts";
 
 const preload = join(import.meta.dirname, "dies-at-step.ts");
 
-export interface EveryStep {
+interface EveryStep {
   readonly lab: string;
   /** A line of `faults:`, without its id and duration. */
   readonly fault: string;

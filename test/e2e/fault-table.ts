@@ -1,7 +1,7 @@
 import { smallDisk, type ShopAnswer } from "./shops.ts";
 
 /** A shop's latest answer, or why there was none. */
-export type Heard = ShopAnswer | string | undefined;
+type Heard = ShopAnswer | string | undefined;
 
 /** A fault that works on a machine without systemd, and how to observe it. */
 export interface Row {
@@ -48,7 +48,7 @@ export const rows: readonly Row[] = [
 ];
 
 /** A fault that needs a machine with its own kernel and systemd. */
-export interface OnOwnKernel {
+interface OnOwnKernel {
   readonly kind: string;
   readonly spec: object;
   /** A script that succeeds while the fault is in force. */

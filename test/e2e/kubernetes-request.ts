@@ -9,7 +9,7 @@ export interface ApiAnswer {
   readonly body: ReturnType<JSON["parse"]>;
 }
 
-export interface ApiRequest {
+interface ApiRequest {
   readonly method?: string;
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;

@@ -2,7 +2,7 @@ import { accountOf } from "./account.ts";
 import { RunsFolder } from "./firedrill.ts";
 import { sharedLab } from "./shared-lab.ts";
 
-export interface LabUnderTest {
+interface LabUnderTest {
   readonly lab: string;
   /** Removed after the test. */
   readonly runs: RunsFolder;

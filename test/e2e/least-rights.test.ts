@@ -17,6 +17,7 @@ import { FakeKubernetes, failure } from "../runner/faults/fake-kubernetes.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { tempFolder, put } from "../scratch.ts";
 import { worldFor } from "../world.ts";
+import { clientOf } from "../runner/faults/fake-kubernetes-client.ts";
 import { collect, expectEnded, expectExit, main } from "./firedrill.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 import { sample } from "./sample.ts";
@@ -324,7 +325,7 @@ function withPlayedContainers(world: World): World {
             ]),
           );
         }
-        return fake.client(async (_what, effect) => effect()).exec(target, options);
+        return clientOf(fake, async (_what, effect) => effect()).exec(target, options);
       };
       return { ...client, exec };
     },

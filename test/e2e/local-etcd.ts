@@ -22,7 +22,7 @@ export interface LocalEtcd {
   close(): Promise<void>;
 }
 
-export interface LocalEtcdOptions {
+interface LocalEtcdOptions {
   /** The address of a one-member cluster that replaces another. */
   readonly at?: { readonly host: string; readonly port: number };
   /** Each member at an address of its own: 127.0.0.1, 127.0.0.2, … */

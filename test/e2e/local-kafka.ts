@@ -8,13 +8,13 @@ import { int32, saslAuthenticate, SaslDoor, saslHandshake, type KafkaLogin } fro
  * librdkafka's three mock brokers, in a `kcat` process. Each is behind a proxy of ours, as they have neither TLS nor
  * SASL.
  */
-export interface MockKafka {
+interface MockKafka {
   /** The bootstrap addresses. */
   readonly brokers: readonly string[];
   close(): Promise<void>;
 }
 
-export interface KafkaAccess {
+interface KafkaAccess {
   readonly tls?: TlsOptions;
   readonly login?: KafkaLogin;
 }

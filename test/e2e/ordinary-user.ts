@@ -7,7 +7,7 @@ import { root } from "./firedrill.ts";
 
 const nobody = 65_534;
 
-export interface OrdinaryUser {
+interface OrdinaryUser {
   readonly folder: string;
   /** Runs the real command line, which must succeed. */
   run(...args: string[]): Promise<{ stdout: string }>;

@@ -16,7 +16,7 @@ import type { OwnMachine } from "./own-kernel.ts";
 export const ways = ["ssh", "ssm", "kubernetes", "local"] as const;
 export type Way = (typeof ways)[number];
 
-export interface OpenWay extends Pick<MachineWay, "run"> {
+interface OpenWay extends Pick<MachineWay, "run"> {
   /** As if the harness, its watchdog and the network had all vanished at once. */
   sever(): Promise<void>;
 }

@@ -31,7 +31,7 @@ export interface OwnMachine {
   end(): Promise<void>;
 }
 
-export interface OwnMachineOptions {
+interface OwnMachineOptions {
   /** Extra systemd units, by name. */
   readonly units?: Readonly<Record<string, string>>;
   /** Kernel modules in dependency order: `net/sched/sch_netem`. */

@@ -7,7 +7,7 @@ import { catalogueSeed, expectReasons, patienceFor, setAll, type SabotagedDrill 
 import { witnessed } from "../witness/beside-witness.ts";
 import { expectEnded, firedrill, type Ended, type RunsFolder } from "./firedrill.ts";
 
-export interface JudgedDrill {
+interface JudgedDrill {
   readonly lab: string;
   readonly runs: RunsFolder;
   readonly drill: string;

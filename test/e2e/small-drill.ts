@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { RunsFolder } from "./firedrill.ts";
 
 /** Each a line of `faults:`; the members of `eu-west-1a` are `peer-1` to `peer-3`, and so on. */
-export interface SmallDrill {
+interface SmallDrill {
   readonly faults: readonly string[];
   readonly limits?: readonly string[];
 }

@@ -3,7 +3,7 @@ import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { busyDeployment } from "./busy-deployment.ts";
 import type { LabSort } from "./shared-lab.ts";
 
-export interface UndoableFault {
+interface UndoableFault {
   readonly kind: string;
   /** A line of `faults:`, without its id and duration. */
   readonly line: string;

@@ -8,44 +8,29 @@ import { formatDuration } from "../../scenarios/duration.ts";
 import { catalogueSeed, drillsFor, patienceFor, type SabotagedDrill } from "../e2e/catalogue-drills.ts";
 import { judge } from "../judged.ts";
 import { catalogue, withParameters } from "./catalogue.ts";
-import type { DrawnCluster, DrawnDrill, DrawnPlatform } from "./life.ts";
+import { quickCluster, quickPlatform, type DrawnDrill, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
 
 const kinds = await loadKinds();
 
-/** As quick as the lab. */
-const cluster: DrawnCluster = {
-  startMs: 1_200,
-  silentMs: 4_000,
-  evictAfterMs: 3_000,
-  mayBeDown: 2,
-  enforcesPolicies: true,
-  resizes: "done",
-  restartsFrozen: false,
-};
-const platform: DrawnPlatform = {
-  membersByZone: [3, 3, 3],
-  hasLearner: false,
-  electionMs: 300,
-  bootMs: 2_000,
-  launchMs: 1_000,
-  healthCheckMs: 3_000,
-  unhealed: [],
-  deletesDisks: [],
-  late: undefined,
-  cluster: undefined,
-};
 const clusters = {
   none: undefined,
   plain: undefined,
-  kubernetes: cluster,
-  specimen: { ...cluster, hasMesh: true, hasVault: true },
-  events: { ...cluster, hasMesh: true, hasEvents: true },
+  kubernetes: quickCluster,
+  specimen: { ...quickCluster, hasMesh: true, hasVault: true },
+  events: { ...quickCluster, hasMesh: true, hasEvents: true },
 };
 
 export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>): Promise<JudgedRun> {
   const { journal, recorded, ending } = await live(
-    { seed: catalogueSeed, drill, hasWatchdog: false, accidents: [], platform: { ...platform, ...its }, weather: fair },
+    {
+      seed: catalogueSeed,
+      drill,
+      hasWatchdog: false,
+      accidents: [],
+      platform: { ...quickPlatform, ...its },
+      weather: fair,
+    },
     kinds,
   );
   assert.equal(ending.how, "ended", JSON.stringify(ending));

@@ -26,7 +26,7 @@ interface Member {
   followsSinceMs: number | undefined;
 }
 
-export interface EtcdInput {
+interface EtcdInput {
   readonly clock: SimulatedClock;
   readonly rng: Rng;
   readonly hosts: readonly string[];

@@ -5,7 +5,7 @@ import { Document, parse, visit } from "yaml";
 import type { DrawnLife } from "./life.ts";
 
 /** A life that has revealed a bug, reduced to what that needs. */
-export interface FoundLife {
+interface FoundLife {
   readonly shows: string;
   readonly life: DrawnLife;
 }

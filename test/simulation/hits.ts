@@ -19,7 +19,7 @@ export interface Breach {
 /** The ways in which calls have broken things, by id. Those that take a whole machine are in capitals. */
 type Broken = ReadonlyMap<string, ReadonlySet<string>>;
 
-export interface HitsInput {
+interface HitsInput {
   readonly platform: SimulatedPlatform;
   readonly clock: Pick<SimulatedClock, "now" | "wall">;
   readonly policy: DrawnPolicy | undefined;

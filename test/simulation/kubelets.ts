@@ -9,7 +9,7 @@ import { isReady, type PodPlace } from "./workloads.ts";
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-export interface KubeletsInput {
+interface KubeletsInput {
   readonly fake: FakeKubernetes;
   readonly drawn: DrawnCluster;
   readonly happenings: Happenings;

@@ -4,30 +4,11 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { judge } from "../judged.ts";
 import { catalogue } from "./catalogue.ts";
-import type { DrawnPlatform } from "./life.ts";
+import { quickCluster, quickPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
 
 const kinds = await loadKinds();
-const platform: DrawnPlatform = {
-  membersByZone: [3, 3, 3],
-  hasLearner: false,
-  electionMs: 300,
-  bootMs: 2_000,
-  launchMs: 1_000,
-  healthCheckMs: 3_000,
-  unhealed: [],
-  deletesDisks: [],
-  late: undefined,
-  cluster: {
-    startMs: 1_200,
-    silentMs: 4_000,
-    evictAfterMs: 3_000,
-    mayBeDown: 2,
-    enforcesPolicies: true,
-    resizes: "done",
-    restartsFrozen: false,
-  },
-};
+const platform = { ...quickPlatform, cluster: quickCluster };
 
 /** Runs a catalogue drill with only one probe, which recovers long before the targets do. */
 async function judged(name: string, probe: string, sabotage: readonly string[]): Promise<JudgedRun> {

@@ -117,3 +117,27 @@ export type Accident = Trigger &
     /** Other people end a fault of this kind before its time. */
     | { readonly what: "ended early"; readonly kind: string }
   );
+
+/** As quick as the lab. */
+export const quickCluster: DrawnCluster = {
+  startMs: 1_200,
+  silentMs: 4_000,
+  evictAfterMs: 3_000,
+  mayBeDown: 2,
+  enforcesPolicies: true,
+  resizes: "done",
+  restartsFrozen: false,
+};
+
+export const quickPlatform: DrawnPlatform = {
+  membersByZone: [3, 3, 3],
+  hasLearner: false,
+  electionMs: 300,
+  bootMs: 2_000,
+  launchMs: 1_000,
+  healthCheckMs: 3_000,
+  unhealed: [],
+  deletesDisks: [],
+  late: undefined,
+  cluster: undefined,
+};

@@ -29,7 +29,7 @@ export interface Fate {
   readonly repeats?: boolean;
 }
 
-export interface Fleet {
+interface Fleet {
   readonly fates: readonly Fate[];
   readonly faultMs: number;
   readonly slo: Partial<Slo>;
@@ -145,7 +145,7 @@ export async function liveFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Flee
   return { run: judge(entries), sent: sent.map((times) => times.map((ms) => ms - zeroMs)), exits, isRemoved };
 }
 
-export function drawFleet(seed: number): Fleet {
+function drawFleet(seed: number): Fleet {
   const { next } = seeded(seed);
   const fates = Array.from({ length: 3 }, (): Fate => {
     const diesMs = next() < 0.12 ? 3_000 * next() : undefined;

@@ -1,6 +1,7 @@
 import type { Instance } from "../../runner/core/inventory.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
-import { FakeAws, type FakeGroup, type FakeInstance } from "../runner/faults/fake-aws.ts";
+import type { FakeGroup, FakeInstance } from "../runner/faults/fake-account.ts";
+import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import { failure } from "../runner/faults/fake-kubernetes.ts";

@@ -8,7 +8,7 @@ import { judge } from "../judged.ts";
 import { catalogue } from "./catalogue.ts";
 import { drawLife } from "./draw-life.ts";
 import { violationsOf } from "./invariants.ts";
-import type { DrawnDrill, DrawnPlatform } from "./life.ts";
+import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
 import { fair, live } from "./live.ts";
 
 const kinds = await loadKinds();
@@ -16,27 +16,7 @@ const drill = catalogue.get("edge-zone-shifted")!;
 const { "load-balancer": _balancer, "people-act-after": _after, ...parameters } = drill.parameters!;
 /** As `--without-responses` leaves it. */
 const left: DrawnDrill = { ...drill, parameters, respond: [] };
-const platform: DrawnPlatform = {
-  membersByZone: [3, 3, 3],
-  hasLearner: false,
-  electionMs: 300,
-  bootMs: 2_000,
-  launchMs: 1_000,
-  healthCheckMs: 3_000,
-  unhealed: [],
-  deletesDisks: [],
-  late: undefined,
-  cluster: {
-    startMs: 1_200,
-    silentMs: 4_000,
-    evictAfterMs: 3_000,
-    mayBeDown: 2,
-    enforcesPolicies: true,
-    resizes: "done",
-    restartsFrozen: false,
-    hasMesh: true,
-  },
-};
+const platform = { ...quickPlatform, cluster: { ...quickCluster, hasMesh: true } };
 
 async function judged(its: DrawnDrill, sabotage: readonly string[] = []): Promise<JudgedRun> {
   const { journal } = await live(

@@ -14,7 +14,7 @@ import { containerOf, isRunning } from "./workloads.ts";
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-export interface TrafficInput {
+interface TrafficInput {
   readonly fake: FakeKubernetes;
   readonly clock: Clock;
   readonly rng: Rng;

@@ -1,4 +1,5 @@
-import type { FakeAws, FakeGroup, FakeInstance } from "../runner/faults/fake-aws.ts";
+import type { FakeGroup, FakeInstance } from "../runner/faults/fake-account.ts";
+import type { FakeAws } from "../runner/faults/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 
 /** A machine that is a node, or will be. */

@@ -14,7 +14,7 @@ export interface PodPlace {
   readonly node: string | undefined;
 }
 
-export interface Reconciling {
+interface Reconciling {
   readonly fake: FakeKubernetes;
   /** Those that are ready. */
   readonly nodes: readonly { readonly name: string; readonly zone: string; readonly takesPods: boolean }[];

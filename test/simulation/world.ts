@@ -81,7 +81,7 @@ function connectionFor(
   };
 }
 
-export interface WorldInput {
+interface WorldInput {
   readonly platform: SimulatedPlatform;
   readonly clock: SimulatedClock;
   readonly process: SimulatedProcess;

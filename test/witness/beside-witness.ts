@@ -56,7 +56,7 @@ export async function witnessed<T>(
   return ended;
 }
 
-export function expectTrue(report: JudgedRun, testimony: Testimony): void {
+function expectTrue(report: JudgedRun, testimony: Testimony): void {
   assert.deepEqual(contradictions(report, testimony), [], "the report says better than its witness");
 }
 

@@ -13,7 +13,7 @@ import { sampleScenario } from "../../runner/sample-scenario.ts";
 import { tempFolder } from "../../scratch.ts";
 
 /** A scripted drill: how it ends, and what happens while it runs. */
-export interface ScriptedDrill {
+interface ScriptedDrill {
   readonly look?: Partial<Look>;
   /** Polled. */
   readonly approval?: () => Pick<ApprovalState, "by" | "lacks">;

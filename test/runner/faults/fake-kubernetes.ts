@@ -1,5 +1,4 @@
-import type { ObjectRef } from "../../../runner/platform/kubernetes/api.ts";
-import { KubernetesFailure, refusal } from "../../../runner/platform/kubernetes/failure.ts";
+import { KubernetesFailure } from "../../../runner/platform/kubernetes/failure.ts";
 import {
   daemonSetOf,
   deploymentOf,
@@ -8,7 +7,6 @@ import {
   podOf,
   statefulSetOf,
 } from "../../../runner/platform/kubernetes/objects.ts";
-import type { KubernetesClient, KubernetesObject } from "../../../runner/platform/kubernetes/client.ts";
 import type { Cluster } from "../../../runner/core/inventory.ts";
 import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import { copyOf } from "../copy-of.ts";
@@ -17,7 +15,7 @@ import { FakeChaosMesh } from "./fake-chaos-mesh.ts";
 
 // Raw objects of many kinds.
 // oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
+export type Raw = any;
 
 /** Applies or fails a change. Shared with the fake AWS, so that all changes are numbered together. */
 export type Change = (what: string, effect: () => void) => Promise<void>;
@@ -179,13 +177,6 @@ export class FakeKubernetes {
     this.onChange(resource, object, true);
   }
 
-  /** As the API server deletes it. */
-  #end(pod: Raw): void {
-    if (!this.keepsPods) return this.drop("pods", pod);
-    const status = { ...pod.status, conditions: [{ type: "Ready", status: "False" }] };
-    this.put("pods", { ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-01-02T03:04:05Z" }, status });
-  }
-
   get(resource: string, name: string, namespace: string | undefined = resource === "nodes" ? undefined : "shop"): Raw {
     return this.objects.get(keyOf({ resource, namespace, name }));
   }
@@ -229,143 +220,6 @@ export class FakeKubernetes {
     };
   }
 
-  client(change: Change): KubernetesClient {
-    const answered = async <T>(work: () => T | Promise<T>): Promise<T> => {
-      const error = this.answers.shift() ?? this.down;
-      if (error) throw error;
-      return work();
-    };
-    const found = (ref: { resource: string; namespace?: string | undefined; name: string }): Raw => {
-      const object = this.objects.get(keyOf(ref));
-      if (!object) throw failure(404, "NotFound");
-      return object;
-    };
-    const same = (object: Raw, { uid, resourceVersion }: { uid?: string; resourceVersion?: string }): Raw => {
-      if (uid !== undefined && object.metadata.uid !== uid) throw failure(409, "Conflict");
-      if (resourceVersion !== undefined && object.metadata.resourceVersion !== resourceVersion)
-        throw failure(409, "Conflict");
-      return object;
-    };
-    const placeOf = ({ resource, namespace, name }: ObjectRef) => ({ resource: resource.name, namespace, name });
-    const client: Partial<KubernetesClient> = {
-      nodes: async () => answered(() => this.cluster().nodes),
-      cluster: async () => answered(() => this.cluster()),
-      clusterUid: async () => answered(() => "cluster-1"),
-      namespaces: async () => answered(() => this.cluster().namespaces),
-      find: async <T extends KubernetesObject>(ref: ObjectRef) =>
-        answered(() => {
-          this.reads.push(`get ${ref.resource.name}`);
-          return copyOf(this.objects.get(keyOf(placeOf(ref)))) as T | undefined;
-        }),
-      all: async <T extends KubernetesObject, Kept>(
-        resource: { name: string },
-        { namespace }: { namespace?: string | undefined },
-        keep: (object: T) => Kept | undefined,
-      ) =>
-        answered(() => {
-          if (resource.name !== "nodes" && this.readable && !this.readable.includes(namespace ?? ""))
-            throw failure(403, "Forbidden");
-          return [...this.objects].flatMap(([key, object]) => {
-            const kept = key.startsWith(`${resource.name} ${namespace === undefined ? "" : `${namespace}/`}`)
-              ? keep(copyOf(object) as T)
-              : undefined;
-            return kept === undefined ? [] : [kept];
-          });
-        }),
-      merge: async <T extends KubernetesObject>(ref: ObjectRef, patch: Raw, { dryRun = false } = {}) =>
-        answered(async () => {
-          same(found(placeOf(ref)), patch.metadata ?? {});
-          const wanted = mergePatch(copyOf(found(placeOf(ref))), patch);
-          if (!this.admits(wanted)) throw failure(422, "Invalid");
-          if (dryRun) return wanted as T;
-          let merged: Raw;
-          await change(`patch ${ref.resource.name} ${ref.name}`, () => {
-            merged = mergePatch(copyOf(found(placeOf(ref))), patch);
-            this.put(ref.resource.name, merged);
-          });
-          return copyOf(merged) as T;
-        }),
-      create: async <T extends KubernetesObject>(
-        resource: { name: string },
-        namespace: string | undefined,
-        object: Raw,
-      ) =>
-        answered(async () => {
-          const made = { ...copyOf(object), metadata: { ...object.metadata, namespace } };
-          if (this.objects.has(keyOf({ resource: resource.name, namespace, name: object.metadata.name })))
-            throw failure(409, "AlreadyExists");
-          await change(`create ${resource.name} ${object.metadata.name}`, () => void this.put(resource.name, made));
-          return made as T;
-        }),
-      remove: async (ref, uid) =>
-        answered(() => {
-          same(found(placeOf(ref)), { uid });
-          const object = found(placeOf(ref));
-          if (!this.admits(object)) throw failure(422, "Invalid");
-          // An object with a finalizer goes when its controller releases it.
-          const end = (): void =>
-            void (object.metadata.finalizers
-              ? this.put(ref.resource.name, {
-                  ...object,
-                  metadata: { ...object.metadata, deletionTimestamp: "2026-01-02T03:04:05Z" },
-                })
-              : this.drop(ref.resource.name, object));
-          return change(`delete ${ref.resource.name} ${ref.name}`, end);
-        }),
-      podUid: async ({ namespace, name }) =>
-        answered(() => {
-          this.reads.push("get pods");
-          return found({ resource: "pods", namespace, name }).metadata.uid as string;
-        }),
-      deletePod: async ({ namespace, name, uid }, { graceSeconds } = {}) =>
-        answered(async () => {
-          const place = { resource: "pods", namespace, name };
-          const pod = same(found(place), { uid });
-          await change(`delete pods ${name}${graceSeconds === undefined ? "" : ` grace ${graceSeconds}`}`, () =>
-            this.#end(pod),
-          );
-          this.#loseAnswer();
-        }),
-      evictPod: async ({ namespace, name, uid }, { dryRun = false } = {}) =>
-        answered(async () => {
-          const place = { resource: "pods", namespace, name };
-          const pod = same(found(place), { uid });
-          this.reads.push("create pods/eviction");
-          if (this.twoBudgets.has(name))
-            throw refusal(500, twoBudgets, { verb: "create", resource: "pods/eviction", namespace, name }, "staging");
-          const refusals = this.budgetRefusals.get(name) ?? 0;
-          this.budgetRefusals.set(name, refusals - 1);
-          if (refusals > 0 || !this.letsGo(pod)) throw failure(429, "DisruptionBudget");
-          if (dryRun) return;
-          await change(`create pods/eviction ${name}`, () => this.#end(pod));
-          this.#loseAnswer();
-        }),
-      resizePod: async (
-        { namespace, name, uid, resourceVersion },
-        container,
-        { limit, request },
-        { dryRun = false } = {},
-      ) =>
-        answered(async () => {
-          const pod: Raw = copyOf(found({ resource: "pods", namespace, name }));
-          const refusal = this.resizeRefusals.shift();
-          if (refusal) throw refusal;
-          same(pod, { uid, ...(resourceVersion === undefined ? {} : { resourceVersion }) });
-          const { resources } = pod.spec.containers.find((each: Raw) => each.name === container);
-          resources.limits.cpu = limit;
-          if (request !== undefined) resources.requests.cpu = request;
-          if (!this.admits(pod)) throw failure(422, "Invalid");
-          if (dryRun) this.reads.push("patch pods/resize");
-          else
-            await change(`patch pods/resize ${name}`, () => void this.put("pods", this.#seenByKubelet(pod, resources)));
-          return pod;
-        }),
-      exec: async ({ namespace, pod, command }) =>
-        answered(() => this.#exec(found({ resource: "pods", namespace, name: pod }), command, change)),
-    };
-    return client as KubernetesClient;
-  }
-
   #control({ metadata, spec, status }: Raw): void {
     // Only that it increases matters here.
     metadata.generation = Number(metadata.resourceVersion);
@@ -376,26 +230,6 @@ export class FakeKubernetes {
       updatedReplicas: pods,
       updatedNumberScheduled: pods,
     });
-  }
-
-  #loseAnswer(): void {
-    const loses = this.losesAnswer;
-    this.losesAnswer = false;
-    if (loses) throw failure(0, "");
-  }
-
-  #seenByKubelet(pod: Raw, resources: Raw): Raw {
-    const { status } = pod;
-    status.conditions = status.conditions.filter(({ type }: Raw) => type !== "PodResizePending");
-    if (this.resizes === "done") status.containerStatuses[0].resources = copyOf(resources);
-    else
-      status.conditions.push({
-        type: "PodResizePending",
-        status: "True",
-        reason: this.resizes,
-        message: "not on this node",
-      });
-    return pod;
   }
 
   /** Whether our policy denies all of the pod's egress or ingress. */
@@ -420,7 +254,7 @@ export class FakeKubernetes {
     return { exitCode: this.isCutOff(far ?? pod) ? 1 : 0, output: "begun" };
   }
 
-  async #exec(
+  async exec(
     pod: Raw,
     [, , script = "", , host]: readonly string[],
     change: Change,
@@ -456,21 +290,11 @@ export class FakeKubernetes {
   }
 }
 
-/** In the API server's words. */
-const twoBudgets = JSON.stringify({
-  kind: "Status",
-  apiVersion: "v1",
-  metadata: {},
-  status: "Failure",
-  message: "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
-  code: 500,
-});
-
 export function failure(status: number, reason: string): KubernetesFailure {
   return new KubernetesFailure(`said ${status} ${reason}`, { status, reason, exitCode: 4 });
 }
 
-function keyOf({
+export function keyOf({
   resource,
   namespace,
   name,
@@ -487,15 +311,4 @@ function answerDelay(annotations: Record<string, string>): void {
   const { [delayKeys.delay]: asked } = annotations;
   if (asked === undefined) delete annotations[delayKeys.inForce];
   else annotations[delayKeys.inForce] = asked;
-}
-
-/** RFC 7386. */
-function mergePatch(target: Raw, patch: Raw): Raw {
-  if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
-  const into = typeof target === "object" && target !== null ? target : {};
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null) delete into[key];
-    else into[key] = mergePatch(into[key], value);
-  }
-  return into;
 }

@@ -2,7 +2,7 @@ import { seeded, type Rng } from "../../../runner/core/rng.ts";
 import { differences, type Sample } from "../../../runner/history/statistics.ts";
 
 /** A simulated gate: how many objectives are compared, and with how many runs now and before. */
-export interface SimulatedGate {
+interface SimulatedGate {
   readonly objectives: number;
   readonly now: number;
   readonly before: number;

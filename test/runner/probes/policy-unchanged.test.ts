@@ -8,6 +8,7 @@ import policyUnchanged from "../../../runner/probes/policy-unchanged.ts";
 import { FakeKubernetes } from "../faults/fake-kubernetes.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
+import { clientOf } from "../faults/fake-kubernetes-client.ts";
 import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 import type { HitTarget } from "../../../runner/kinds/probe.ts";
 
@@ -283,7 +284,7 @@ describe("policy-unchanged", () => {
     kubernetes.put("networkpolicies", policy("wall", 5432));
     const world = {
       environment: sampleEnvironment(),
-      kubernetes: async () => kubernetes.client(async (_what, effect) => effect()),
+      kubernetes: async () => clientOf(kubernetes, async (_what, effect) => effect()),
     } as unknown as World;
     const context = sampleContext(clock, {});
     const probe = await policyUnchanged.open(

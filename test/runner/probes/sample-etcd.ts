@@ -4,7 +4,7 @@ import { Revisions } from "../revisions.ts";
 import type { SimulatedClock } from "../simulated-clock.ts";
 
 /** How one member answers, and what it gets wrong. */
-export interface SampleMood {
+interface SampleMood {
   /** `silent` applies writes but never answers; `deaf` ignores them. */
   answers: "well" | "silent" | "deaf" | "refused";
   tookMs: number;

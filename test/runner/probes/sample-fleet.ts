@@ -24,7 +24,7 @@ import type {
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 /** A member that the test scripts. */
-export interface SampleMember {
+interface SampleMember {
   name: string;
   id: string;
   learner: boolean;
@@ -43,7 +43,7 @@ export interface SampleMember {
   writeError: string | undefined;
 }
 
-export interface SampleFleet extends EtcdFleet {
+interface SampleFleet extends EtcdFleet {
   readonly all: readonly SampleMember[];
   /** Every write that arrived at a member. */
   readonly writes: { member: string; key: string }[];
@@ -121,7 +121,7 @@ export function sampleFleet(size: number, clock: SimulatedClock): SampleFleet {
   return { all, writes, deleted, stored, members, statuses, warm: async () => {}, close: async () => {} };
 }
 
-export interface SampleContext extends ProbeContext {
+interface SampleContext extends ProbeContext {
   readonly milestones: Milestone[];
   readonly notes: string[];
   readonly hits: HitTarget[];

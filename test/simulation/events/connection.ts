@@ -7,7 +7,7 @@ import type { Standing } from "./containers.ts";
 import type { EventFates } from "./fates.ts";
 import type { SimulatedStream, StoredEvent, Taken } from "./stream.ts";
 
-export interface ConnectionInput {
+interface ConnectionInput {
   readonly process: SimulatedProcess;
   readonly brokers: readonly string[];
   readonly fates: EventFates;

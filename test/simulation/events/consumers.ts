@@ -15,7 +15,7 @@ export interface Service {
   readonly everyMs: number;
 }
 
-export interface ConsumersInput {
+interface ConsumersInput {
   readonly service: Service;
   readonly group: ConsumerGroup;
   readonly containers: Containers;

@@ -9,7 +9,7 @@ import { Containers, type ContainersInput } from "./containers.ts";
 import { EventFates, type EventFate } from "./fates.ts";
 import { SimulatedStream, type StoredEvent, type Taken } from "./stream.ts";
 
-export interface EventsInput extends ContainersInput {
+interface EventsInput extends ContainersInput {
   readonly clock: Clock;
   readonly sabotage: Pick<Sabotage, "has">;
   tell(what: string): void;

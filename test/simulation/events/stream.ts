@@ -9,14 +9,14 @@ export interface StoredEvent {
 /** `lost`: the leader is gone and nobody answers, though the event may have been stored. */
 export type Taken = "stored" | "no leader" | "lost";
 
-export interface BrokerNow {
+interface BrokerNow {
   /** An id; a different disk is empty. */
   readonly disk: string;
   /** Whether it runs and is reachable. */
   readonly works: boolean;
 }
 
-export interface StreamInput {
+interface StreamInput {
   readonly name: string;
   readonly clock: Clock;
   /** The first is the initial leader. */

@@ -16,7 +16,8 @@ import type {
 } from "../../../lab/aws/state.ts";
 import type { AclRule } from "../../../runner/platform/aws/api.ts";
 import type { Activity as ToldActivity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { FakeAcl, FakeAws, FakeGroup, FakeInstance } from "../../runner/faults/fake-aws.ts";
+import type { FakeAcl, FakeGroup, FakeInstance } from "../../runner/faults/fake-account.ts";
+import type { FakeAws } from "../../runner/faults/fake-aws.ts";
 import { zones } from "../../runner/sample-platform.ts";
 
 type Told = ReturnType<FakeAws["told"]>;
@@ -25,7 +26,7 @@ export const region = "eu-west-1";
 const vpcId = "vpc-1";
 const noDate = new Date(0);
 
-export interface CloudInput {
+interface CloudInput {
   readonly accountId: string;
   /** A stable sort key. */
   sequenceOf(id: string): number;

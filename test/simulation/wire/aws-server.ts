@@ -58,7 +58,7 @@ function balancingOf({ balancers, targetGroups }: Pick<FakeAws, "balancers" | "t
   };
 }
 
-export interface AwsRequest extends Sent {
+interface AwsRequest extends Sent {
   readonly service: FormService;
   readonly name: string;
   readonly params: Params;

@@ -7,7 +7,7 @@ import type { Scenario } from "../../../../scenarios/schema.ts";
 import { runStarted } from "../../journal-builder.ts";
 import { sampleScenario } from "../../sample-scenario.ts";
 
-export interface WrittenRun {
+interface WrittenRun {
   readonly seed: number;
   readonly environment: Environment;
   readonly scenario?: Scenario;

@@ -39,13 +39,13 @@ export interface SeenSpan {
   readonly status?: { readonly code?: number; readonly message?: string };
 }
 
-export interface SeenMetric {
+interface SeenMetric {
   readonly name: string;
   readonly unit: string;
   readonly gauge?: { readonly dataPoints: readonly SeenPoint[] };
   readonly sum?: { readonly dataPoints: readonly SeenPoint[]; readonly isMonotonic: boolean };
 }
-export interface SeenPoint {
+interface SeenPoint {
   readonly asDouble?: number;
   readonly asInt?: string;
   readonly attributes: readonly KeyValue[];

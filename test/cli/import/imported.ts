@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { convert } from "../../../cli/import/import.ts";
+import { drillText } from "../../../cli/import/drill-text.ts";
+import { loadKinds } from "../../../runner/kinds/kinds.ts";
+import { loadScenario } from "../../../scenarios/load.ts";
+import type { Scenario } from "../../../scenarios/schema.ts";
+
+export const vocabulary = await loadKinds();
+
+export interface Imported {
+  readonly drills: readonly Scenario[];
+  readonly left: readonly string[];
+  readonly reasons: readonly string[];
+  readonly remarks: readonly string[];
+}
+
+/** Imports a file: its drills, loaded as by `firedrill validate`, and what was left out, with and without reasons. */
+export function imported(file: string | object): Imported {
+  const { experiments, left } = convert(typeof file === "string" ? file : JSON.stringify(file), "given.yaml");
+  const drills = experiments
+    .filter(({ faults }) => faults.length > 0)
+    .map((one) => loadScenario(drillText(one), { file: "drill.yaml", vocabulary }));
+  return {
+    drills,
+    left: left.map(({ line, path }) => `${line} ${path}`),
+    reasons: left.map(({ why }) => why),
+    remarks: experiments.flatMap(({ remarks }) => remarks),
+  };
+}
+
+/** Each fault's kind, selection and time. */
+export const faultsOf = ({ faults }: Scenario): unknown[] =>
+  faults.map(({ kind, select, at = 0, for: lasts }) => [kind, select, at, ...(lasts === undefined ? [] : [lasts])]);
+
+/** The fault that a single step becomes, without its name, or why it was left out. */
+export function only({ drills, reasons }: Imported): unknown {
+  if (drills.length === 0) return reasons[0];
+  const { id: _id, ...fault } = drills[0]!.faults[0]!;
+  return fault;
+}
+
+export const assertLeftOut = (why: unknown, says: RegExp): void => assert.match(why as string, says);
