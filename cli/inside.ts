@@ -4,7 +4,7 @@ import { entering } from "../lab/enter.ts";
 import { findProgram } from "../lab/programs.ts";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
-import { FileRefused, readText } from "../scenarios/read-file.ts";
+import { textOrEmpty } from "../scenarios/read-file.ts";
 import { userMarker, userName } from "./run/who-runs.ts";
 
 /**
@@ -30,12 +30,7 @@ async function hasEnter(file: string): Promise<boolean> {
     import("yaml"),
     import("../runner/environment/index.ts"),
   ]);
-  try {
-    return parseDocument(await readText(file, environmentLimitBytes)).has("enter");
-  } catch (error) {
-    if (error instanceof FileRefused) return false;
-    throw error;
-  }
+  return parseDocument(await textOrEmpty(file, environmentLimitBytes)).has("enter");
 }
 
 /** Returns a check for whether the entered platform's first process is gone. Always false where that can't be seen. */

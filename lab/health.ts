@@ -2,7 +2,7 @@ import { askOnce, type Answer } from "./ask-once.ts";
 import { messageOf } from "./errors.ts";
 import { clientPort, etcdRoot, members, peerPort, type Member } from "./names.ts";
 
-export interface MemberHealth {
+interface MemberHealth {
   readonly member: Member;
   readonly address: string | undefined;
   /** Serves linearizable requests: it is up, and knows a leader. */

@@ -15,7 +15,7 @@ export { LabError, type LabErrorCode } from "./errors.ts";
 export { environmentFileOf } from "./host/up.ts";
 export { members, type Member } from "./names.ts";
 
-export type { Entrance, Footprint, Healing, LabEntry, LabStatus, LabUpOptions, RunningLab, SabotageState };
+export type { LabEntry, LabStatus };
 
 /** A private lab, which ends with {@link RunningLab.end} or with the calling process, however that dies. */
 export function labForCaller(options: Partial<LabUpOptions>): Promise<RunningLab> {

@@ -11,7 +11,7 @@ import type { Lab } from "./world/lab.ts";
  * How long a new machine waits for its volume: many times what a replacement takes in this timing, so that it starts
  * empty only when the volume is not available at all.
  */
-export function bootPatience(timing: Timing): BootPatience {
+function bootPatience(timing: Timing): BootPatience {
   return timing.name === "fast" ? { deadlineMs: 15_000, retryMs: 250 } : { deadlineMs: 600_000, retryMs: 2_000 };
 }
 

@@ -38,7 +38,7 @@ export interface SabotageRegistry {
   list(): SabotageState[];
 }
 
-export interface SabotageChoice {
+interface SabotageChoice {
   readonly name: SabotageName;
   readonly amount: number | string | undefined;
 }

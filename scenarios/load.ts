@@ -24,7 +24,7 @@ export { ScenarioError } from "./problem.ts";
 export type { Problem } from "./problem.ts";
 export type { Kind, Vocabulary } from "./schema.ts";
 
-export interface LoadOptions {
+interface LoadOptions {
   readonly file: string;
   /** Parameter values; each must be declared in the drill. */
   readonly set?: Readonly<Record<string, string>>;

@@ -58,6 +58,16 @@ export async function readText(path: string, limitBytes: number): Promise<string
   return textOf(await readWhole(path, limitBytes));
 }
 
+/** {@link readText}, where a file that is missing or refused counts as empty. */
+export async function textOrEmpty(path: string, limitBytes: number): Promise<string> {
+  try {
+    return await readText(path, limitBytes);
+  } catch (error) {
+    if (error instanceof FileRefused) return "";
+    throw error;
+  }
+}
+
 /**
  * Turns each lone CR into LF: parsers don't treat it as a line break, so a comment would hide the next line.
  *

@@ -13,7 +13,7 @@ const zone = z.codec(z.string().min(1), z.custom<ZoneChoice>(), {
 });
 
 const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
-export type PickWord = (typeof pickWords)[number];
+type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
 
 export const share = z

@@ -44,7 +44,7 @@ export function pathText(path: Path): string {
     .join("");
 }
 
-export interface YamlOptions {
+interface YamlOptions {
   readonly what?: string;
   /** The text may hold secrets: no message quotes it. */
   readonly quiet?: boolean;

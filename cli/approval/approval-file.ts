@@ -16,7 +16,7 @@ const wordsSchema = z.strictObject({
   at: z.iso.datetime(),
 });
 
-export type ApprovalWords = z.output<typeof wordsSchema>;
+type ApprovalWords = z.output<typeof wordsSchema>;
 
 export interface ApprovalFile extends ApprovalWords {
   readonly hash: string;

@@ -6,7 +6,7 @@ import { drillWords, shellWords, type DrillWords } from "../terminal/arguments.t
 import { approvalPath } from "./approval-file.ts";
 import { givenApproval } from "./given-approval.ts";
 
-export interface DrillToRun {
+interface DrillToRun {
   readonly scenario: Scenario;
   readonly environment: Environment;
   /** The plan's hash; omitted when the plan is made too late for anyone to approve it. */

@@ -7,7 +7,7 @@ import { userAtHost } from "../run/who-runs.ts";
 import { approvalPath, readApprovals, type ApprovalFile } from "./approval-file.ts";
 import { keyThatSigns, ownKeys, signerOf, type Signer } from "./ssh-signature.ts";
 
-export interface ApprovalOptions {
+interface ApprovalOptions {
   readonly plan?: string | undefined;
   readonly approval?: string;
   readonly out: string;

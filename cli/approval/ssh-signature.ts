@@ -5,7 +5,7 @@ import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkSshSignature, hasCode, privateFile, signWithSsh } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
-import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { textOrEmpty } from "../../scenarios/read-file.ts";
 
 const agentDeadlineMs = 30_000;
 const limitBytes = 1024 * 1024;
@@ -27,7 +27,9 @@ const ofJournals = "firedrill";
 export async function approvalNamespace(environment: Environment): Promise<string> {
   const { signers } = approvalRule(environment) ?? {};
   const isShared =
-    environment.signingKey === undefined && signers !== undefined && !(await textIn(signers)).includes(ofApprovals);
+    environment.signingKey === undefined &&
+    signers !== undefined &&
+    !(await textOrEmpty(signers, limitBytes)).includes(ofApprovals);
   return isShared ? ofJournals : ofApprovals;
 }
 
@@ -88,21 +90,12 @@ function agentKeys(): Promise<string> {
 async function keyFilesIn(folder: string): Promise<string[]> {
   try {
     const files = await Promise.all(
-      (await readdir(folder)).map(async (name) => ({ name, text: await textIn(join(folder, name)) })),
+      (await readdir(folder)).map(async (name) => ({ name, text: await textOrEmpty(join(folder, name), limitBytes) })),
     );
     // Others, such as authorized_keys, list the keys of other people.
     return files.flatMap(({ name, text }) => (name.endsWith(".pub") || text.startsWith("-----BEGIN") ? [text] : []));
   } catch (error) {
     if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
-    throw error;
-  }
-}
-
-async function textIn(file: string): Promise<string> {
-  try {
-    return await readText(file, limitBytes);
-  } catch (error) {
-    if (error instanceof FileRefused) return "";
     throw error;
   }
 }

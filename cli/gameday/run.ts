@@ -34,7 +34,7 @@ import { drillProcesses } from "./drill-process.ts";
 import { drillsOf, scenarioOf } from "./drills.ts";
 import { namedOptions, platformOfDay } from "./platform.ts";
 
-export interface GamedayRunOptions {
+interface GamedayRunOptions {
   readonly env?: string;
   readonly lab?: string;
   readonly seed?: number;

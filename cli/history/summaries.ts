@@ -3,7 +3,7 @@ import { readOnce, type ReadOnce } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { reportOf } from "../report/judged-run.ts";
 
-export interface SummedRun {
+interface SummedRun {
   readonly summary: RunSummary;
   readonly problems: readonly string[];
   readonly hasEnded: boolean;

@@ -10,7 +10,7 @@ export interface LiveOutput {
   end(): void;
 }
 
-export interface LiveOptions {
+interface LiveOptions {
   readonly json?: boolean | undefined;
   readonly verbose?: boolean | undefined;
 }

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { environmentLimitBytes } from "../../runner/environment/index.ts";
-import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "../inside.ts";
 import { usualEnvironmentFile, type PlatformUse } from "../options.ts";
 import { comeFirst } from "../terminal/processes.ts";
@@ -44,10 +44,5 @@ export async function settlePlatform(
  */
 async function mentionsEnter(file: string | undefined): Promise<boolean> {
   if (file === undefined) return false;
-  try {
-    return /\benter\b|\\/.test(await readText(file, environmentLimitBytes));
-  } catch (error) {
-    if (error instanceof FileRefused) return false;
-    throw error;
-  }
+  return /\benter\b|\\/.test(await textOrEmpty(file, environmentLimitBytes));
 }

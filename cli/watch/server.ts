@@ -7,7 +7,7 @@ import { wallScript } from "../../reports/wall/script.ts";
 import { wallStyle } from "../../reports/wall/style.ts";
 import { ExpectedError, messageOf } from "../../runner/core/index.ts";
 
-export type WallEvent = "now" | "picture";
+type WallEvent = "now" | "picture";
 
 export interface WallServer {
   readonly port: number;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { AwsError } from "./protocol/errors.ts";
 
-export type IdPrefix = "i" | "vol" | "subnet" | "vpc" | "lt" | "r" | "sg" | "acl" | "aclassoc" | "eni" | "eni-attach";
+type IdPrefix = "i" | "vol" | "subnet" | "vpc" | "lt" | "r" | "sg" | "acl" | "aclassoc" | "eni" | "eni-attach";
 
 /** `i-0123456789abcdef0`. */
 export function newId(prefix: IdPrefix): string {

@@ -9,7 +9,7 @@ export interface BucketCall {
   readonly body: string;
 }
 
-export interface BucketAnswer {
+interface BucketAnswer {
   readonly status: number;
   readonly body: string;
 }

@@ -9,7 +9,7 @@ export function snapshot(cloud: Cloud): Json {
   return toJson(cloud.state);
 }
 
-export function toJson(value: unknown): Json {
+function toJson(value: unknown): Json {
   if (value === null || value === undefined) return null;
   if (typeof value === "string" || typeof value === "number" || typeof value === "boolean") return value;
   if (value instanceof Date) return value.toISOString();

@@ -66,7 +66,7 @@ export interface FurtherInterface {
   readonly attachment: { readonly id: string; readonly instanceId: string; readonly deviceIndex: number } | undefined;
 }
 
-export type VolumeState = "creating" | "available" | "in-use" | "deleting" | "error";
+type VolumeState = "creating" | "available" | "in-use" | "deleting" | "error";
 
 export interface Attachment {
   readonly instanceId: string;

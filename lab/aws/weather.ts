@@ -13,7 +13,7 @@ export interface Weather {
   spoil(answer: RawAnswer): RawAnswer;
 }
 
-export interface RawAnswer {
+interface RawAnswer {
   readonly status: number;
   readonly body: string;
 }

@@ -13,7 +13,7 @@ import { fetchKubeAssets, type Fetching } from "./fetch-kube-assets.ts";
 import { belongsToUs, runtimeFolder } from "./registry.ts";
 import { firstLine, runVersion } from "./requirements.ts";
 
-export interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micromamba"> {
+interface Wanted extends Pick<Fetching, "say" | "signal" | "from" | "micromamba"> {
   readonly folder?: string | undefined;
   readonly path?: string;
 }

@@ -151,7 +151,7 @@ const firstSureNats = 11;
  * @returns the version of a nats-server that may skip events; undefined for one that doesn't, or doesn't report its
  *   version
  */
-export function outdatedNats(program: string): string | undefined {
+function outdatedNats(program: string): string | undefined {
   const [, version, major, minor] = aNatsServer.says.exec(runVersion(program).stdout ?? "") ?? [];
   return Number(major) === 2 && Number(minor) < firstSureNats ? version : undefined;
 }

@@ -10,7 +10,7 @@ export interface LoadBalancer {
   close(): void;
 }
 
-export interface LoadBalancerOptions {
+interface LoadBalancerOptions {
   readonly host: string;
   readonly port: number;
   readonly targetPort: number;

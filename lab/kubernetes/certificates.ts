@@ -12,7 +12,7 @@ import {
 } from "@peculiar/x509";
 
 /** All as PEM. */
-export interface ClusterCertificates {
+interface ClusterCertificates {
   readonly ca: string;
   readonly key: string;
   readonly cert: string;

@@ -19,7 +19,7 @@ interface Claim extends KubeObject {
 const claims = defineResource<Claim>("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
 const volumes = defineResource<KubeObject & { spec: object }>("v1", "PersistentVolume", "persistentvolumes", false);
 
-export interface CloudController {
+interface CloudController {
   readonly client: Client;
   readonly timing: Pick<ClusterTiming, "cloudPeriodMs" | "collectsPods">;
   readonly isGone: (instanceId: string) => Promise<boolean>;

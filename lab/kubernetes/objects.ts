@@ -5,7 +5,7 @@ export interface ObjectReference {
   readonly namespace?: string | undefined;
 }
 
-export interface OwnerReference {
+interface OwnerReference {
   apiVersion: string;
   kind: string;
   name: string;
@@ -13,7 +13,7 @@ export interface OwnerReference {
   controller?: boolean;
 }
 
-export interface ObjectMeta {
+interface ObjectMeta {
   name: string;
   generateName?: string;
   namespace?: string;
@@ -62,7 +62,7 @@ export interface Condition {
   lastHeartbeatTime?: string | null;
 }
 
-export interface ContainerPort {
+interface ContainerPort {
   name?: string;
   containerPort: number;
   hostPort?: number;
@@ -84,7 +84,7 @@ export interface Probe {
   failureThreshold?: number;
 }
 
-export interface EnvVar {
+interface EnvVar {
   name: string;
   value?: string;
   valueFrom?: { fieldRef?: { fieldPath: string }; [source: string]: unknown };
@@ -121,7 +121,7 @@ export interface Taint {
   effect: string;
 }
 
-export interface TopologySpreadConstraint {
+interface TopologySpreadConstraint {
   maxSkew: number;
   topologyKey: string;
   whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -251,7 +251,7 @@ export interface KubeEvent extends KubeObject {
   reportingInstance?: string;
 }
 
-export interface ServicePort {
+interface ServicePort {
   name?: string;
   protocol?: string;
   port: number;

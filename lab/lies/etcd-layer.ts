@@ -10,7 +10,7 @@ import {
 } from "node:http2";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 
-export interface EtcdLayerOptions {
+interface EtcdLayerOptions {
   readonly host: string;
   readonly port: number;
   /** Where etcd listens, without TLS. */
@@ -18,12 +18,12 @@ export interface EtcdLayerOptions {
   readonly lies: EtcdLies;
 }
 
-export interface EtcdLies {
+interface EtcdLies {
   readonly staleReads: boolean;
   readonly watchGap: boolean;
 }
 
-export interface EtcdLayer {
+interface EtcdLayer {
   readonly port: number;
   close(): void;
 }

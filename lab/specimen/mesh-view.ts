@@ -42,7 +42,7 @@ async function viewOf(proxy: string): Promise<View | undefined> {
   }
 }
 
-export function parseView(metrics: string): View {
+function parseView(metrics: string): View {
   const view = new Map<string, string[]>();
   for (const [, service] of metrics.matchAll(/^rt:client:loadbalancer:size\{.*?service="([^"]+)"/gm))
     view.set(service!, []);

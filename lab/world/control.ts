@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { once } from "node:events";
 import { messageOf } from "../errors.ts";
 
-export type ControlRoute = (params: URLSearchParams) => unknown;
+type ControlRoute = (params: URLSearchParams) => unknown;
 /** Checks the request, then returns a writer that runs until it is done or the client is gone. */
 export type ControlStream = (
   params: URLSearchParams,

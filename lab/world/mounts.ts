@@ -66,7 +66,7 @@ export const paths = {
 /** The file of one of the lab's programs, as machines and pods see it. @param name below `lab/`, without its extension */
 export const labProgram = (name: string): string => `${paths.app}/lab/${name}${extname(import.meta.url)}`;
 
-export interface WorldFolders {
+interface WorldFolders {
   /** The lab's own folder outside, which must stay reachable although `/run` is replaced. */
   readonly lab: string;
   readonly runtime: string;

@@ -9,7 +9,7 @@ import { contextOf, kubeconfigFile, kubernetesAuditFolder, sshConfigFile } from 
 import type { Lab } from "./lab.ts";
 import { paths } from "./mounts.ts";
 
-export interface MemberStatus {
+interface MemberStatus {
   readonly name: string;
   readonly zone: string;
   readonly address: string | null;
@@ -49,7 +49,7 @@ export interface EtcdStatus {
   readonly auth: boolean;
 }
 
-export interface ApiServerStatus {
+interface ApiServerStatus {
   readonly version: string | null;
   readonly assets: string;
 }

@@ -9,7 +9,7 @@ import { nothing, utcOf } from "../words/times.ts";
 import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "../words/evidence.ts";
 
 /** The folder of a run or game day, relative to the page; null if its files were left out. */
-export type RunFolder = (run: string) => string | null;
+type RunFolder = (run: string) => string | null;
 
 /** The page for auditors: needs no network and no script. */
 export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {

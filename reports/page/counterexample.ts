@@ -3,6 +3,7 @@ import { truncated } from "../../runner/core/counts.ts";
 import type { JudgedCounterexample } from "../../runner/judging/index.ts";
 import { html, type Markup } from "./markup.ts";
 import { scaleLinear } from "d3-scale";
+import { rounded } from "./lanes.ts";
 
 const box = { width: 960, left: 150, right: 30, top: 70, row: 46, bar: 26, axis: 40 } as const;
 const charWidth = 6.6;
@@ -42,7 +43,7 @@ ${clients.map((client) => html`<text class="cx-faint" fill="#5a6475" x="16" y="$
 ${drawn.map((operation, index) => barOf(operation, rows.of[index]!, x, toMs + pastMs))}
 ${stuckAtMs !== null && stuckLine(Math.min(Math.max(stuckAtMs, fromMs), toMs), x, height)}
 <line class="cx-rule" stroke="#d5dae2" x1="${box.left}" x2="${box.width - box.right}" y1="${height - box.axis + 6}" y2="${height - box.axis + 6}"/>
-${x.ticks(8).map((tick) => html`<text class="cx-faint" fill="#5a6475" x="${round(x(tick))}" y="${height - box.axis + 22}" text-anchor="middle">${String(tick)}</text>`)}
+${x.ticks(8).map((tick) => html`<text class="cx-faint" fill="#5a6475" x="${rounded(x(tick))}" y="${height - box.axis + 22}" text-anchor="middle">${String(tick)}</text>`)}
 ${operations.length > most && html`<text class="cx-faint" fill="#5a6475" x="16" y="${height - 6}">and ${operations.length - most} more operations</text>`}
 </svg>`;
 }
@@ -95,11 +96,11 @@ function barOf(
   const y = box.top + row * box.row;
   // Shift a label left if it would leave the picture.
   const textX = Math.max(4, Math.min(from + 6, box.width - 8 - textWidth(text)));
-  return html`<g><title>${text}</title><rect class="cx-bar${impossible && " cx-bad"}" fill="${impossible ? "#fbdcd9" : "#dbe7fb"}" stroke="${impossible ? "#b3261e" : "#3f6fb5"}"${returnMs === null && html` stroke-dasharray="4 3"`} x="${round(from)}" y="${y}" width="${round(width)}" height="${box.bar}" rx="3"/><text x="${round(textX)}" y="${y + 17}">${cut(text, box.width - 16)}</text></g>`;
+  return html`<g><title>${text}</title><rect class="cx-bar${impossible && " cx-bad"}" fill="${impossible ? "#fbdcd9" : "#dbe7fb"}" stroke="${impossible ? "#b3261e" : "#3f6fb5"}"${returnMs === null && html` stroke-dasharray="4 3"`} x="${rounded(from)}" y="${y}" width="${rounded(width)}" height="${box.bar}" rx="3"/><text x="${rounded(textX)}" y="${y + 17}">${cut(text, box.width - 16)}</text></g>`;
 }
 
 function stuckLine(atMs: number, x: (ms: number) => number, height: number): Markup {
-  const at = round(x(atMs));
+  const at = rounded(x(atMs));
   const right = at > box.width / 2;
   return html`<line class="cx-stuck" stroke="#b3261e" stroke-width="2" x1="${at}" x2="${at}" y1="${box.top - 18}" y2="${height - box.axis}"/><text class="cx-stuck-text" fill="#b3261e" font-weight="600" x="${right ? at - 6 : at + 6}" y="${box.top - 10}" text-anchor="${right ? "end" : "start"}">it can't go on here</text>`;
 }
@@ -123,8 +124,4 @@ function wrap(text: string, width: number): string[] {
     line += line === "" ? word : ` ${word}`;
   }
   return [...lines, line].slice(0, 6);
-}
-
-function round(value: number): number {
-  return Math.round(value * 10) / 10;
 }

@@ -125,7 +125,7 @@ export interface View {
   readonly gridId: string;
 }
 
-export interface Lane {
+interface Lane {
   readonly name: Content;
   readonly detail?: Content;
   /** The detail goes next to the name, for lanes that are one line high. */

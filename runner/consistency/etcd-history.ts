@@ -1,3 +1,4 @@
+import { firstFrom } from "../core/index.ts";
 import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target } from "../platform/index.ts";
 import { Bytes, Floats, Ints, Names } from "./columns.ts";
 import {
@@ -122,7 +123,7 @@ export class EtcdHistory {
     const rank = new Int32Array(texts.length);
     for (const [place, index] of sorted.entries()) rank[index] = place;
     this.#text = sorted.map((index) => texts[index]!);
-    const hi = this.#ends.texts.map((end) => (end === toTheLast ? texts.length : firstNotBefore(this.#text!, end)));
+    const hi = this.#ends.texts.map((end) => (end === toTheLast ? texts.length : firstFrom(this.#text!, end)));
     for (let step = 0; step < this.stepLo.length; step += 1) {
       const lo = rank[this.stepLo.data[step]!]!;
       const end = this.stepHi.data[step]!;
@@ -137,7 +138,7 @@ export class EtcdHistory {
 
   /** After `close`; -1 if no operation names the key. */
   keyNumber(text: string): number {
-    const place = firstNotBefore(this.#text!, text);
+    const place = firstFrom(this.#text!, text);
     return this.#text![place] === text ? place : -1;
   }
 
@@ -391,15 +392,4 @@ function checkedHash(record: HashRecord): HashRecord {
   whole(record.at, '"at"');
   whole(record.compact, '"compact"');
   return record;
-}
-
-function firstNotBefore(sorted: readonly string[], text: string): number {
-  let lo = 0;
-  let hi = sorted.length;
-  while (lo < hi) {
-    const middle = (lo + hi) >> 1;
-    if (sorted[middle]! < text) lo = middle + 1;
-    else hi = middle;
-  }
-  return lo;
 }

@@ -32,7 +32,7 @@ interface Asked {
   readonly m?: string;
 }
 
-export interface PutRecord extends Asked {
+interface PutRecord extends Asked {
   readonly op: "put";
   readonly k: string;
   readonly v: string;
@@ -48,7 +48,7 @@ export interface GetRecord extends Asked {
   readonly at?: number;
   readonly kv?: Kv | null;
 }
-export interface RangeRecord extends Asked {
+interface RangeRecord extends Asked {
   readonly op: "range";
   readonly k: string;
   readonly end: string;
@@ -58,14 +58,14 @@ export interface RangeRecord extends Asked {
   /** There were more keys than the limit: nothing is known about those after the last. */
   readonly more?: true;
 }
-export interface DeleteRecord extends Asked {
+interface DeleteRecord extends Asked {
   readonly op: "delete";
   readonly k: string;
   readonly end?: string;
   readonly deleted?: number;
   readonly prev?: readonly Row[];
 }
-export interface TxnRecord extends Asked {
+interface TxnRecord extends Asked {
   readonly op: "txn";
   readonly compare: readonly Compare[];
   readonly success: readonly Step[];
@@ -76,7 +76,7 @@ export interface TxnRecord extends Asked {
   readonly responses?: readonly StepAnswer[];
 }
 /** `ttl` is in seconds, as granted rather than as requested. */
-export interface LeaseRecord extends Asked {
+interface LeaseRecord extends Asked {
   readonly op: "grant" | "keepalive" | "revoke";
   readonly lease: string;
   readonly ttl?: number;

@@ -105,6 +105,22 @@ export function nthSmallest(values: Float64Array, n: number): number | undefined
   return values[n];
 }
 
+/** A binary search for the first index at which `holds` is true, as it must be from there on; `length` if never. */
+export function firstWhere(length: number, holds: (index: number) => boolean): number {
+  let low = 0;
+  for (let high = length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (holds(middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** The index of the first value that isn't less than `value`; the length if there is none. */
+export function firstFrom<T extends number | string>(sorted: ArrayLike<T>, value: T): number {
+  return firstWhere(sorted.length, (index) => sorted[index]! >= value);
+}
+
 export function ascending(a: number, b: number): number {
   return a - b;
 }

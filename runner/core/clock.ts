@@ -1,4 +1,5 @@
 import { uptime } from "node:os";
+import { firstWhere } from "./answer.ts";
 
 interface TimeSources {
   /** Can't be set. On Linux it pauses while the machine sleeps. */
@@ -231,13 +232,10 @@ export function utcOf(wall: WallTime): number {
 
 /** The first full minute at which the local time is past this one; it is known to be by `afterMs`. */
 function firstPast(timeZone: string, wall: WallTime, beforeMs: number, afterMs: number): number {
-  let [low, high] = [Math.floor(beforeMs / minuteMs), Math.ceil(afterMs / minuteMs)];
-  while (high - low > 1) {
-    const middle = Math.floor((low + high) / 2);
-    if (wallTimeAt(timeZone, middle * minuteMs) > wall) high = middle;
-    else low = middle;
-  }
-  return high * minuteMs;
+  const [first, last] = [Math.floor(beforeMs / minuteMs) + 1, Math.ceil(afterMs / minuteMs)];
+  return (
+    (first + firstWhere(last - first, (later) => wallTimeAt(timeZone, (first + later) * minuteMs) > wall)) * minuteMs
+  );
 }
 
 function formatOf(timeZone: string): Intl.DateTimeFormat {

@@ -1,6 +1,6 @@
 // The report page's script embeds these functions, so this file imports nothing and exports everything.
 
-export type Rounding = "near" | "up" | "down";
+type Rounding = "near" | "up" | "down";
 
 export const nothing = "–";
 

@@ -6,6 +6,8 @@ import type * as ssh from "./ssh-signature.ts";
 
 export {
   ascending,
+  firstFrom,
+  firstWhere,
   nthSmallest,
   quantile,
   quantileInPlace,
@@ -52,7 +54,7 @@ export type {
   WatchScope,
 } from "./cluster-watch.ts";
 export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
-export { roughTime, time } from "./durations.ts";
+export { roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,
   BadSetting,

@@ -40,7 +40,7 @@ export interface Instance {
   readonly volumes: readonly InstanceVolume[];
 }
 
-export interface InstanceVolume {
+interface InstanceVolume {
   readonly id: string;
   readonly device: string;
   readonly deleteOnTermination: boolean;
@@ -124,7 +124,7 @@ export interface EtcdAlarm {
   readonly memberId: string;
 }
 
-export interface EtcdStranger {
+interface EtcdStranger {
   readonly endpoint: string;
   readonly why: string;
   /** The id of the member that should answer there, if one has that address. */

@@ -25,7 +25,7 @@ const ownWords =
   "leader endpoint node available running terminated pending ready created scheduled started gone registered etcd-write etcd-members " +
   "etcd-quorum kubernetes-api true false null";
 
-export interface SecretOptions {
+interface SecretOptions {
   /** The secret's name, for the error if it can't be masked: `etcd.password`. */
   readonly of: string;
   /** What is shown in its place; three asterisks when left out. */

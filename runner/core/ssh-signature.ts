@@ -20,7 +20,7 @@ interface How {
   readonly deadlineMs?: number;
 }
 
-export interface SignatureCheck {
+interface SignatureCheck {
   /** The fingerprint of the signing key, `SHA256:…`; null if the signature doesn't match the data. */
   readonly key: string | null;
   /** The signer according to the allowed signers file; null if it isn't listed, or there is no file. */

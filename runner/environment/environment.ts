@@ -314,3 +314,8 @@ export function reportUrl({ reportUrl: base }: Environment, run: string): string
     ? null
     : new URL(`${encodeURIComponent(run)}/report.html`, base.endsWith("/") ? base : `${base}/`).href;
 }
+
+/** The default namespace for firedrill's own objects: the first one that the environment allows, or else `default`. */
+export function ownNamespace(environment: Pick<Environment, "kubernetes"> | undefined): string {
+  return environment?.kubernetes?.namespaces?.[0] ?? "default";
+}

@@ -25,6 +25,7 @@ export {
   environmentSchema,
   inCluster,
   maxFaultDurationMs,
+  ownNamespace,
   platformIdentity,
   platformKey,
   reportUrl,

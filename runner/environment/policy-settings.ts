@@ -83,7 +83,7 @@ export const approvalSchema = z.union(
   { error: "give true, or a map with signers, signatures, validHours, drillDays and folder, all of them optional" },
 );
 
-export interface ApprovalRule {
+interface ApprovalRule {
   /** The file of allowed signers; undefined: no signature is required. */
   readonly signers: string | undefined;
   /**

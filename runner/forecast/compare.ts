@@ -112,7 +112,7 @@ function thingsText(count: number): string {
       : `${["none", "", "two", "three"][count]} things`;
 }
 
-export type FailOn = "down" | "risk" | "worse";
+type FailOn = "down" | "risk" | "worse";
 
 /** Parts that can reveal risks, but never a service that is down. */
 const risksAlone: readonly Part[] = ["subnets", "certificates"];

@@ -1,4 +1,4 @@
-import type { Bar } from "../core/index.ts";
+import { firstWhere, type Bar } from "../core/index.ts";
 
 /** The highest share of comparisons that may report a slowdown on an unchanged system; promised in docs/gate.md. */
 export const promisedErrorRate = 0.01;
@@ -270,12 +270,7 @@ function cutFor(now: number, before: number): number {
   const known = cuts.get(key);
   if (known !== undefined) return known;
   const all = now * before;
-  let [cut, tooMany] = [0, (all >> 1) + 1];
-  while (cut + 1 < tooMany) {
-    const middle = (cut + tooMany) >> 1;
-    if (tailOf(now, before, all - middle + 1) <= outside) cut = middle;
-    else tooMany = middle;
-  }
+  const cut = firstWhere(all >> 1, (index) => tailOf(now, before, all - index) > outside);
   cuts.set(key, cut);
   return cut;
 }

@@ -1,4 +1,4 @@
-import { byName, mostObserversApart, quantileInPlace, type Plan } from "../core/index.ts";
+import { byName, mostObserversApart, quantileInPlace, rounded, type Plan } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import type { InstanceLife, JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
@@ -128,14 +128,10 @@ function latencySlices(observations: ObservationColumns): JudgedStream["latency"
   for (let from = 0, to = 0; from < size; from = to) {
     const index = Math.floor(starts[from]! / sliceMs);
     while (to < size && Math.floor(starts[to]! / sliceMs) === index) to += 1;
-    const of = (q: number): number => rounded(quantileInPlace(latencies.subarray(from, to), q)!);
+    const of = (q: number): number => rounded(quantileInPlace(latencies.subarray(from, to), q)!, 2);
     slices.push({ atMs: (index + 0.5) * sliceMs, p50: of(0.5), p99: of(0.99), max: of(1) });
   }
   return slices;
-}
-
-function rounded(ms: number): number {
-  return Math.round(ms * 100) / 100;
 }
 
 /** Each leader counts from when it was first seen. */

@@ -1,4 +1,4 @@
-import { ascending, type Value } from "../core/index.ts";
+import { ascending, firstFrom, type Value } from "../core/index.ts";
 
 const chunkSize = 1_024;
 const values = ["good", "bad", "unknown"] as const satisfies readonly Value[];
@@ -150,17 +150,6 @@ export function presenceOf(observations: ObservationColumns, everyMs: number): P
     },
     next: (time) => Math.min(starts[firstFrom(starts, time)] ?? Infinity, ends[firstFrom(ends, time)] ?? Infinity),
   };
-}
-
-function firstFrom(sorted: Float64Array, value: number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const mid = (low + high) >> 1;
-    if (sorted[mid]! < value) low = mid + 1;
-    else high = mid;
-  }
-  return low;
 }
 
 export function stalledMs(blind: readonly Stall[], from: number, to: number): number {

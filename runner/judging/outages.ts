@@ -1,4 +1,4 @@
-import { mostFrequent, usualLatencies, type Bar, type UsualLatency } from "../core/index.ts";
+import { firstWhere, mostFrequent, usualLatencies, type Bar, type UsualLatency } from "../core/index.ts";
 import type { Detail } from "../journal/index.ts";
 import type { Outage } from "./judged-run.ts";
 import { ObservationColumns, presenceOf, readMs, type Observation, type Presence } from "./observations.ts";
@@ -170,13 +170,7 @@ function goodsOf({ size, end, good }: Asked): Uint32Array {
 
 /** The outages that may overlap the interval; `outages` must be sorted by time. */
 export function outagesBetween(outages: readonly Outage[], from: number, to: number): readonly Outage[] {
-  let low = 0;
-  let high = outages.length;
-  while (low < high) {
-    const mid = (low + high) >> 1;
-    if ((outages[mid]!.end?.max ?? Infinity) < from) low = mid + 1;
-    else high = mid;
-  }
+  const low = firstWhere(outages.length, (index) => (outages[index]!.end?.max ?? Infinity) >= from);
   let until = low;
   while (until < outages.length && outages[until]!.start.min <= to) until++;
   return low === until ? none : outages.slice(low, until);

@@ -63,7 +63,6 @@ export {
   leasesOfNodes,
   nodeInventoryRules,
   observerRules,
-  ownNamespace,
   reachingRules,
 } from "./rbac.ts";
 export {

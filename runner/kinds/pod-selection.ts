@@ -129,7 +129,7 @@ export function matchNodes({ nodes }: Cluster, select: Select): Node[] {
 }
 
 /** The workloads that match a selection, sorted by namespace and name, before `pick`. */
-export function matchWorkloads({ workloads }: Cluster, select: Select): Workload[] {
+function matchWorkloads({ workloads }: Cluster, select: Select): Workload[] {
   return workloads
     .filter((workload) => {
       if (select.namespace !== undefined && workload.namespace !== select.namespace) return false;

@@ -140,7 +140,7 @@ export interface Prospect {
 }
 
 /** Requests at a constant rate, too many to record one by one: each window of them is one observation. */
-export interface RequestStream {
+interface RequestStream {
   readonly name: string;
   readonly sender: Sender;
   readonly perSecond: number;

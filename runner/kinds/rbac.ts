@@ -1,4 +1,3 @@
-import type { Environment } from "../environment/index.ts";
 import type { RbacRule } from "./fault.ts";
 
 const apps = ["deployments", "statefulsets", "daemonsets", "replicasets"];
@@ -54,14 +53,9 @@ export function inNamespaces(apiGroup: string, resources: readonly string[], ver
   return { apiGroups: [apiGroup], resources, verbs, namespaced: true };
 }
 
-/** For firedrill's own objects: in the namespace that the drill names, or else in {@link ownNamespace}. */
+/** For firedrill's own objects: in the namespace that the drill names, or else in the environment's `ownNamespace`. */
 export function inOwnNamespace(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
   return { apiGroups: [apiGroup], resources, verbs, namespaced: true, own: true };
-}
-
-/** The default namespace for firedrill's own objects: the first one that the environment allows, or else `default`. */
-export function ownNamespace(environment: Pick<Environment, "kubernetes"> | undefined): string {
-  return environment?.kubernetes?.namespaces?.[0] ?? "default";
 }
 
 /** Cluster-wide, for resources that have no namespace. */

@@ -219,7 +219,7 @@ function matchesGroup({ name, roles, tags, zones }: Group, select: Select): bool
   );
 }
 
-export interface Selectable {
+interface Selectable {
   readonly name: string;
   readonly zone?: string;
   readonly zones?: readonly string[];

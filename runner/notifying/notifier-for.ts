@@ -5,7 +5,7 @@ import type { LeftRun } from "../recovery/index.ts";
 import type { NoticeWords } from "./notice.ts";
 import type { Notifier } from "./notifier.ts";
 
-export interface NotifierForOptions {
+interface NotifierForOptions {
   readonly mask: Mask;
   readonly version: string;
   readonly noticeWords: NoticeWords;

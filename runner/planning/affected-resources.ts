@@ -28,7 +28,7 @@ export interface AffectedResource {
   readonly because?: "instance" | "node" | "workload";
 }
 
-export interface AffectedResources {
+interface AffectedResources {
   readonly things: readonly AffectedResource[];
   /** Machines whose pods are unknown. */
   readonly opaque: readonly string[];

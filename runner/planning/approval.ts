@@ -13,7 +13,7 @@ export interface GivenApproval extends Approval {
   readonly cosigner?: GivenApproval;
 }
 
-export interface ToApprove {
+interface ToApprove {
   readonly scenario: Scenario;
   readonly environment: Environment;
   readonly planHash: string | undefined;

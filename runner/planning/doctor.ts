@@ -80,7 +80,7 @@ export interface Lacks extends Pick<Diagnosis, "deniedBy" | "untried"> {
   readonly says: readonly string[];
 }
 
-export interface ToRun {
+interface ToRun {
   readonly scenario: Scenario;
   readonly kinds: Kinds;
   readonly hasWatchdog: boolean;

@@ -15,13 +15,12 @@ import {
   type ObserverGroup,
   type Plan,
 } from "../core/index.ts";
-import { maskHeaders, type Environment } from "../environment/index.ts";
+import { maskHeaders, ownNamespace, type Environment } from "../environment/index.ts";
 import {
   describeSelect,
   machinesIn,
   matchInstances,
   observerRules,
-  ownNamespace,
   pickFrom,
   targetOf,
   whatIsThere,

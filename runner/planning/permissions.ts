@@ -1,13 +1,12 @@
 import { observersNeed } from "../../scenarios/observers.ts";
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
-import { wallsOf, type Environment, type EnvironmentPart } from "../environment/index.ts";
+import { ownNamespace, wallsOf, type Environment, type EnvironmentPart } from "../environment/index.ts";
 import {
   clusterRules,
   followingRules,
   jobRule,
   nodeInventoryRules,
   observerRules,
-  ownNamespace,
   reachingRules,
   type Kinds,
   type Permissions,
@@ -33,7 +32,7 @@ export const lookActions: readonly string[] = [
   "ec2:DescribeVolumes",
 ];
 
-export interface RightsOptions {
+interface RightsOptions {
   readonly environment?: Environment | undefined;
   /** Include optional ones, which a drill can do without. */
   readonly looks?: boolean;

@@ -34,7 +34,7 @@ import { notToChoose } from "./target-policy.ts";
 import { ownZone } from "./affected-resources.ts";
 import { largestDraw, machineOf, zonesLost } from "./blast-radius.ts";
 
-export interface PlanInput {
+interface PlanInput {
   readonly scenario: Scenario;
   readonly world: World;
   readonly kinds: Kinds;
@@ -140,7 +140,7 @@ export function takenAtOnce(fault: PlannedFault): readonly Target[] {
   return one ? [one] : [];
 }
 
-export interface FaultPlanInput extends Omit<PlanInput, "scenario" | "clock">, Pick<PlanContext, "again" | "lastsMs"> {
+interface FaultPlanInput extends Omit<PlanInput, "scenario" | "clock">, Pick<PlanContext, "again" | "lastsMs"> {
   readonly spec: FaultSpec;
   readonly zones: Plan["zones"];
 }

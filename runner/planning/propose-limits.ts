@@ -14,7 +14,7 @@ import { makePlan } from "./plan.ts";
  */
 const draws = 5;
 
-export interface ProposalInput {
+interface ProposalInput {
   readonly scenarios: readonly Scenario[];
   readonly world: World;
   readonly kinds: Kinds;

@@ -60,7 +60,7 @@ const watchdogRules: readonly RbacRule[] = [
 /** Lets a sweep find the Secrets that watchdogs left. */
 const sweepRule: RbacRule = { apiGroups: [""], resources: ["secrets"], verbs: ["list"], namespaced: true };
 
-export interface HarnessPlaces {
+interface HarnessPlaces {
   readonly lock?: { readonly lease?: { readonly namespace: string } | undefined } | undefined;
   readonly watchdog?: { readonly job?: { readonly namespace: string } | undefined } | undefined;
 }

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
-export interface Act {
+interface Act {
   readonly fault: string;
   readonly during: "plan" | "inject" | "undo";
 }
@@ -56,7 +56,7 @@ export function presentAct(): Act | undefined {
 }
 
 /** Passes each change on, in order; changes made before there is a listener are buffered. */
-export interface ChangeFeed {
+interface ChangeFeed {
   tell(change: Change): void;
   /** Replaces the previous listener. */
   listen(listener: (change: Change) => void): void;

@@ -1,5 +1,5 @@
 import { ExpectedError, type Clock, type Mask } from "../core/index.ts";
-import { inCluster, type Environment, type EnvironmentPart } from "../environment/index.ts";
+import { inCluster, ownNamespace, type Environment, type EnvironmentPart } from "../environment/index.ts";
 import { callPace, type AwsHooks, type AwsLink, type CallCounts } from "./aws/index.ts";
 import { changeFeed } from "./changes.ts";
 import { connectDns, lookupBy } from "./network.ts";
@@ -133,7 +133,7 @@ export function connect(
     observers: client(async () =>
       (await import("./observers/client.ts")).connectObservers(part("observers"), {
         clock,
-        namespace: environment.kubernetes?.namespaces?.[0] ?? "default",
+        namespace: ownNamespace(environment),
         kubernetes,
         machines,
       }),

@@ -13,7 +13,7 @@ export interface Patterns {
   close(): Promise<void>;
 }
 
-export interface PatternsOptions {
+interface PatternsOptions {
   readonly clock: Clock;
   /** Called once for each expression that is abandoned. */
   readonly note: (text: string) => void;

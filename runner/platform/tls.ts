@@ -12,7 +12,7 @@ import { readWhole } from "../../scenarios/read-file.ts";
 import { asBadFile, ExpectedError, messageOf } from "../core/index.ts";
 
 /** The names used in messages for the two ends of a connection and their certificates. */
-export interface TlsEnds {
+interface TlsEnds {
   /** `the member`, `the API server`. */
   readonly server: string;
   /** Where its trusted CAs are configured: `etcd.tls.ca`. */
@@ -57,10 +57,7 @@ export function whyUnusable({
   }
 }
 
-export interface TlsDial extends Pick<
-  ConnectionOptions,
-  "host" | "port" | "servername" | "ALPNProtocols" | "ca" | "key"
-> {
+interface TlsDial extends Pick<ConnectionOptions, "host" | "port" | "servername" | "ALPNProtocols" | "ca" | "key"> {
   readonly cert?: Buffer | string | undefined;
   /** The endpoint is configured without TLS. */
   readonly isPlain?: boolean;

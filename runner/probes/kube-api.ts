@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import { ExpectedError, messageOf, slackMs, type Answer } from "../core/index.ts";
-import { defineProbe, inOwnNamespace, ownNamespace, type ProbeContext } from "../kinds/index.ts";
+import { defineProbe, inOwnNamespace, type ProbeContext } from "../kinds/index.ts";
 import {
   inFewWords,
   isPassing,
@@ -12,6 +12,7 @@ import {
   type KubernetesConnection,
 } from "../platform/index.ts";
 import { annotationOf, environmentKey, ownershipTagKeys } from "../undoing/index.ts";
+import { ownNamespace } from "../environment/index.ts";
 import { requireKubernetes, requireNamespace } from "./shared/watches.ts";
 
 const openDeadlineMs = 10_000;

@@ -95,7 +95,7 @@ export function tagsOf(annotations: Labels = {}): Labels {
   );
 }
 
-export interface OwnObject<T> {
+interface OwnObject<T> {
   readonly ref: ObjectRef & { readonly uid: string };
   readonly object: T;
 }

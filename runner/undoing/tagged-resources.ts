@@ -48,7 +48,7 @@ export interface SeenThing extends Omit<TaggedResource, "left"> {
   readonly denied?: string | undefined;
 }
 
-export interface Unseen {
+interface Unseen {
   readonly what: string;
   readonly why: string;
   /** Whether looking again may help. */

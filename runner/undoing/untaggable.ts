@@ -23,7 +23,7 @@ const answersWithinMs = 3_000;
 const tagsSchema = z.record(z.string(), z.string());
 
 /** An alarm can't carry ownership tags, so they are stored in a separate key. */
-export interface SeenAlarm {
+interface SeenAlarm {
   /** The member id it was raised for, in hexadecimal. */
   readonly id: string;
   readonly tags: Readonly<Record<string, string>>;

@@ -5,7 +5,7 @@ import type { Instance, LaunchData, Subnet, Tags } from "../state.ts";
 import { launchInstance } from "./lifecycle.ts";
 import { checkGroups, vpcOf } from "./lookup.ts";
 
-export interface LaunchOptions {
+interface LaunchOptions {
   readonly subnet: Subnet;
   readonly count: number;
   readonly tags: Tags;

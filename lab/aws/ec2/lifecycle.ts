@@ -7,7 +7,7 @@ import { takeAddress } from "./addresses.ts";
 import { eraseVolumes, releaseVolumes } from "./attachments.ts";
 import { networkChanged, networkFollows } from "./enforcement.ts";
 
-export interface LaunchRequest {
+interface LaunchRequest {
   readonly subnet: Subnet;
   readonly reservationId: string;
   readonly imageId: string;

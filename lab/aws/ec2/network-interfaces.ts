@@ -12,7 +12,7 @@ import { checkGroups } from "./lookup.ts";
 const interfacesOf = (cloud: Cloud): Instance[] =>
   [...cloud.state.instances.values()].filter((instance) => instance.state !== "terminated");
 
-export function interfaceNamed(cloud: Cloud, id: string): Instance {
+function interfaceNamed(cloud: Cloud, id: string): Instance {
   const all = interfacesOf(cloud).map((instance) => ({ id: instance.interfaceId, instance }));
   return checkThere(id, all).instance;
 }

@@ -32,7 +32,7 @@ export interface DeleteOptions {
   readonly propagationPolicy?: "Foreground" | "Background" | "Orphan";
 }
 
-export type PatchType = "merge" | "json" | "strategic";
+type PatchType = "merge" | "json" | "strategic";
 
 /**
  * Every method throws ApiError for an error response, and ConnectionError for none; after the latter, a write may or

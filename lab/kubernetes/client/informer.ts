@@ -6,7 +6,7 @@ import { isGone, type WatchEvent } from "./connection.ts";
 import { keyOf, type Resource } from "./resources.ts";
 
 /** Called for each change, in the order of the server's revisions, after the store is updated. */
-export interface Handlers<T extends KubeObject> {
+interface Handlers<T extends KubeObject> {
   added?(object: T): void;
   changed?(object: T, before: T): void;
   deleted?(object: T): void;
@@ -22,7 +22,7 @@ export interface Informer<T extends KubeObject> {
   close(): void;
 }
 
-export interface InformerOptions extends Selection {
+interface InformerOptions extends Selection {
   /** Pauses before trying again, doubled each time; 200 ms to 1 s by default. */
   readonly backOff?: { readonly minMs: number; readonly maxMs: number };
   readonly watchSeconds?: () => number;
@@ -136,7 +136,7 @@ export function startInformer<T extends KubeObject>(
   };
 }
 
-export interface WorkQueueOptions {
+interface WorkQueueOptions {
   /** Works on one key; what it throws is logged, and the key is requeued. */
   readonly work: (key: string) => Promise<void>;
   readonly retryMs: number;

@@ -10,7 +10,7 @@ export interface AddressPool {
   readonly size: number;
 }
 
-export interface AddressPoolOptions {
+interface AddressPoolOptions {
   readonly ec2: QueryApi;
   readonly interfaceId: string;
   readonly initial: readonly string[];

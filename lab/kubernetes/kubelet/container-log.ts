@@ -10,7 +10,7 @@ export interface ContainerLog {
   follow(onLine: (line: LogLine) => void, onEnd: () => void): () => void;
 }
 
-export interface LogLine {
+interface LogLine {
   /** RFC 3339. */
   readonly time: string;
   readonly text: string;

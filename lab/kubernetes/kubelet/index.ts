@@ -19,7 +19,7 @@ import { createStatusWriter } from "./pod-status.ts";
 
 export type { NodeIdentity } from "./context.ts";
 
-export interface KubeletOptions {
+interface KubeletOptions {
   readonly client: Client;
   /** For leases: has a short timeout. */
   readonly impatientClient: Client;

@@ -4,13 +4,9 @@ import { defineResource, namespaces, pods, startInformer, type Client, type Info
 import type { KubeObject, LabelSelector, LabelSelectorRequirement, Namespace, Pod } from "../objects.ts";
 import type { KubeletContext } from "./context.ts";
 
-export const networkPolicies = defineResource<NetworkPolicy>(
-  "networking.k8s.io/v1",
-  "NetworkPolicy",
-  "networkpolicies",
-);
+const networkPolicies = defineResource<NetworkPolicy>("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
 
-export interface PolicyAgent {
+interface PolicyAgent {
   changed(): void;
 }
 

@@ -7,7 +7,7 @@ import { kubeletPort, leaseNamespace, type ClusterTiming } from "../names.ts";
 import type { Condition, Lease, Node } from "../objects.ts";
 import type { NodeIdentity } from "./context.ts";
 
-export interface RegistrationOptions {
+interface RegistrationOptions {
   /** Times out sooner than the lease expires. */
   readonly client: Client;
   readonly node: NodeIdentity;
@@ -15,7 +15,7 @@ export interface RegistrationOptions {
   readonly log: (line: string) => void;
 }
 
-export interface Registration {
+interface Registration {
   readonly registered: Promise<Node>;
   close(): void;
 }

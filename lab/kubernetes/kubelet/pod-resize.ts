@@ -12,7 +12,7 @@ export interface PodResize {
   conditions(): Pick<Condition, "type" | "status" | "reason" | "message">[];
 }
 
-export interface PodResizeOptions {
+interface PodResizeOptions {
   readonly first: Pod;
   readonly allocatable: Readonly<Record<string, string>>;
   readonly neighbours: () => readonly Pod[];

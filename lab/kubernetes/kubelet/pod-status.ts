@@ -39,9 +39,9 @@ export interface PodView {
   readonly resize: readonly Pick<Condition, "type" | "status" | "reason" | "message">[];
 }
 
-export const ownConditions = ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady"] as const;
+const ownConditions = ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady"] as const;
 
-export const resizeConditions = ["PodResizePending", "PodResizeInProgress"] as const;
+const resizeConditions = ["PodResizePending", "PodResizeInProgress"] as const;
 
 /**
  * @param before the last status written: unchanged conditions keep their times

@@ -10,7 +10,7 @@ export interface ResourceLimits {
   hold(container: ContainerSpec, run: string): Cgroup | undefined;
 }
 
-export interface LimitOptions {
+interface LimitOptions {
   /** Below each tree of control groups; nobody else's. What an earlier kubelet left there goes. */
   readonly folder: string;
   /** Reports that limits aren't enforced, and why; each reason once. */

@@ -11,7 +11,7 @@ import { startExec } from "./runtime/container-process.ts";
 import { findInRoot } from "./runtime/root-folder.ts";
 import { inWords } from "./spec.ts";
 
-export interface KubeletServerOptions {
+interface KubeletServerOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: { readonly key: string; readonly cert: string };

@@ -1,6 +1,6 @@
 import type { Container, Pod } from "../objects.ts";
 
-export interface VolumeMount {
+interface VolumeMount {
   name: string;
   mountPath: string;
   subPath?: string;
@@ -30,7 +30,7 @@ export interface Volume {
   persistentVolumeClaim?: { claimName: string };
 }
 
-export interface EnvFromSource {
+interface EnvFromSource {
   prefix?: string;
   configMapRef?: { name: string; optional?: boolean };
   secretRef?: { name: string; optional?: boolean };

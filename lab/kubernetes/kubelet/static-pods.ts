@@ -11,12 +11,12 @@ import type { KubeletContext } from "./context.ts";
 import { startPodWorker, type PodWorker } from "./pod-worker.ts";
 import { containersOf, graceOf, initContainersOf, volumesOf } from "./spec.ts";
 
-export interface StaticPods {
+interface StaticPods {
   running(key: string): Pod | undefined;
   keys(): string[];
 }
 
-export interface StaticPodOptions {
+interface StaticPodOptions {
   readonly context: KubeletContext;
   /** The workers of all pods of this kubelet, by uid: those of static pods are put into it. */
   readonly workers: Map<string, PodWorker>;

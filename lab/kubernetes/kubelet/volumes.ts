@@ -5,7 +5,7 @@ import { ConfigError, fieldOf, type DataSource, type PodFacts } from "./environm
 import type { Mount } from "./runtime/root-folder.ts";
 import { volumesOf, type ContainerSpec, type KeyToPath, type ProjectedSource, type Volume } from "./spec.ts";
 
-export interface VolumeSources {
+interface VolumeSources {
   readonly read: DataSource;
   /**
    * Where the node keeps what is claimed in the pod's namespace: each claim is a folder on the node's own disk, which

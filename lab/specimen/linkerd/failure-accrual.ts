@@ -7,7 +7,7 @@ export interface FailureAccrualOptions {
 export const usualFailureAccrual: FailureAccrualOptions = { failures: 5, backOff: { minMs: 5_000, maxMs: 300_000 } };
 
 /** `probation`: its pause is over, and one request decides. */
-export type EndpointState = "alive" | "dead" | "probation";
+type EndpointState = "alive" | "dead" | "probation";
 
 export interface FailureAccrual {
   state(nowMs: number): EndpointState;

@@ -22,7 +22,7 @@ export interface EventBus {
   close(): Promise<void>;
 }
 
-export interface BusOptions {
+interface BusOptions {
   readonly servers: readonly string[];
   readonly wrong: ReadonlySet<Wrong>;
   readonly log: (line: string) => void;

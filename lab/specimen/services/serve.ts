@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { NoAnswer, refused, type Answer, type Asked, type Service } from "./service.ts";
 
-export interface ServeOptions {
+interface ServeOptions {
   readonly host: string;
   /** 0: any free port. */
   readonly port: number;

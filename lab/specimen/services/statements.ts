@@ -10,7 +10,7 @@ const printMs = 200;
 const catchUpMs = 50;
 const client = { attempts: 3, timeoutMs: 500 };
 
-export interface StatementsInput {
+interface StatementsInput {
   now(): number;
   sleep(ms: number): Promise<void>;
   /** Whether the account could be read. A printer waits for that, and doesn't throw. */

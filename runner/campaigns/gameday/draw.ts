@@ -35,12 +35,12 @@ export interface PlannedDrill {
   readonly onNoGo: OnNoGo;
 }
 
-export interface PlannedPause {
+interface PlannedPause {
   readonly kind: "pause";
   readonly forMs: number;
 }
 
-export interface PlannedQuestion {
+interface PlannedQuestion {
   readonly kind: "question";
   readonly ask: string;
 }

@@ -66,7 +66,7 @@ export function watchBeyond(scenario: Scenario, hasLoad: boolean, clock: Clock):
 }
 
 /** The first SLO that is broken however well the rest of the run goes, according to the usual judge. */
-export function alreadyBroken(entries: readonly Entry[], scenario: Scenario): string | undefined {
+function alreadyBroken(entries: readonly Entry[], scenario: Scenario): string | undefined {
   const brokenIn = (all: readonly Entry[]) => judge(all).slos.filter(({ verdict }) => verdict === "broken");
   const found = brokenIn(entries);
   const [first] = found;

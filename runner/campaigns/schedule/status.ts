@@ -33,7 +33,7 @@ export interface Status {
   readonly unknown: readonly string[];
 }
 
-export interface NextSlot {
+interface NextSlot {
   readonly slot: string;
   readonly of: string;
   /** The local time in its zone. */

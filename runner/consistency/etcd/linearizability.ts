@@ -10,7 +10,7 @@ import { EtcdState, nothing, type Conflict } from "./state.ts";
  * Two operations whose revisions contradict time: `earlier` returned before `later` was called, and has a higher
  * revision.
  */
-export interface OutOfTime {
+interface OutOfTime {
   readonly earlier: number;
   readonly later: number;
 }

@@ -1,3 +1,4 @@
+import { firstFrom, firstWhere } from "../../core/index.ts";
 import { Ints, orderBy } from "../columns.ts";
 import { branches, kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { FindingBasis } from "../facts.ts";
@@ -132,24 +133,14 @@ function basesOf(history: EtcdHistory, calls: readonly number[]): number[] {
       history.kind.data[item] === kindOf.keepalive
     )
       continue;
-    const after = firstAbove(sorted, history.ret.data[item]!);
+    const returned = history.ret.data[item]!;
+    const after = firstWhere(sorted.length, (index) => sorted[index]! > returned);
     if (after < best.length && history.revision.data[item]! > best[after]!) best[after] = history.revision.data[item]!;
   }
   for (let index = 1; index < best.length; index += 1)
     if (best[index - 1]! > best[index]!) best[index] = best[index - 1]!;
   // Simultaneous calls are adjacent, and share the value of the first.
-  return calls.map((call) => best[firstAbove(sorted, call, true)]!);
-}
-
-function firstAbove(sorted: Float64Array, value: number, orEqual = false): number {
-  let lo = 0;
-  let hi = sorted.length;
-  while (lo < hi) {
-    const middle = (lo + hi) >> 1;
-    if (sorted[middle]! > value || (orEqual && sorted[middle] === value)) hi = middle;
-    else lo = middle + 1;
-  }
-  return lo;
+  return calls.map((call) => best[firstFrom(sorted, call)]!);
 }
 
 function describe(

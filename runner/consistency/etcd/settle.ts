@@ -1,3 +1,4 @@
+import { firstFrom } from "../../core/index.ts";
 import { kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { FindingBasis } from "../facts.ts";
 
@@ -146,23 +147,12 @@ export class FreeRevisions {
 
   /** The first free revision that isn't before this one. */
   atOrAfter(revision: number): number {
-    const place = this.#place(revision);
+    const place = firstFrom(this.#occupied, revision);
     return this.#occupied[place] === revision ? this.#runs()[place]! + 1 : revision;
   }
 
   isOccupied(revision: number): boolean {
-    return revision <= emptyStore || this.#occupied[this.#place(revision)] === revision;
-  }
-
-  #place(revision: number): number {
-    let lo = 0;
-    let hi = this.#occupied.length;
-    while (lo < hi) {
-      const middle = (lo + hi) >> 1;
-      if (this.#occupied[middle]! < revision) lo = middle + 1;
-      else hi = middle;
-    }
-    return lo;
+    return revision <= emptyStore || this.#occupied[firstFrom(this.#occupied, revision)] === revision;
   }
 
   #runs(): Float64Array {

@@ -3,9 +3,9 @@ import { kindOf, branches, steps, targets, type EtcdHistory } from "../etcd-hist
 /**
  * Negative for a placeholder: the revision of an operation that was inserted between others, and isn't known yet.
  */
-export type Revision = number;
+type Revision = number;
 
-export type ConflictKind =
+type ConflictKind =
   | "row"
   | "absent"
   | "outside"

@@ -1,3 +1,4 @@
+import { firstWhere } from "../../core/index.ts";
 import {
   short,
   type Budget,
@@ -92,16 +93,11 @@ export function findFirstWrong(
   verdict: "broken" | "unknown",
   budget: Budget,
 ): number {
-  let lo = 0;
-  let hi = answers.length - 1;
-  while (lo < hi) {
-    const middle = (lo + hi) >> 1;
-    const some = until(operations, answers[middle]!.returnMs);
+  return firstWhere(answers.length - 1, (index) => {
+    const some = until(operations, answers[index]!.returnMs);
     const found = linearize(some, fresh, soon(some, budget)).verdict;
-    if (found === "broken" || found === verdict) hi = middle;
-    else lo = middle + 1;
-  }
-  return lo;
+    return found === "broken" || found === verdict;
+  });
 }
 
 /** A few times the budget checks that a search needs when it hardly ever backtracks. */

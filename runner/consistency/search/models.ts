@@ -1,3 +1,4 @@
+import { firstFrom } from "../../core/index.ts";
 import type { PlainOperation, Value } from "./history.ts";
 
 /** Which appends produced the texts that were read. */
@@ -219,12 +220,6 @@ export class KeyModel {
   }
 
   #isBeginning(text: string): boolean {
-    let lo = 0;
-    for (let hi = this.#inOrder.length; lo < hi;) {
-      const middle = (lo + hi) >> 1;
-      if (this.#inOrder[middle]! < text) lo = middle + 1;
-      else hi = middle;
-    }
-    return this.#inOrder[lo]?.startsWith(text) ?? false;
+    return this.#inOrder[firstFrom(this.#inOrder, text)]?.startsWith(text) ?? false;
   }
 }

@@ -13,7 +13,7 @@ import type { Attempt } from "./cluster.ts";
 const askedAtOnce = 8;
 const crossZone = "load_balancing.cross_zone.enabled";
 
-export interface Balanced extends Omit<SeenTargetGroup, "targets"> {
+interface Balanced extends Omit<SeenTargetGroup, "targets"> {
   readonly targetType: string;
   readonly targets?: readonly RegisteredTarget[];
 }

@@ -3,7 +3,7 @@ import { listedMachines, membersThere, withRoles, type World } from "../../platf
 import type { Snapshot } from "../snapshot.ts";
 import type { Attempt } from "./cluster.ts";
 
-export interface MachineParts extends Pick<Snapshot, "machines" | "groups" | "subnets"> {
+interface MachineParts extends Pick<Snapshot, "machines" | "groups" | "subnets"> {
   /** The running instances, among which etcd members are looked up. */
   readonly instances: readonly Instance[];
 }

@@ -1,6 +1,6 @@
 import { inflateSync } from "node:zlib";
 import { build, encodeIntoCompressedBase64, type JsHistogram } from "hdr-histogram-js";
-import { ExpectedError, messageOf, type Bar, type LatencySummary } from "../../core/index.ts";
+import { ExpectedError, messageOf, rounded, type Bar, type LatencySummary } from "../../core/index.ts";
 import { failedIn, failuresOf, spacingOf, type Compared, type RequestWindow } from "../../platform/index.ts";
 import type { JudgedLoad, JudgedStream, LatencySlice, RequestSlice } from "../judged-run.ts";
 import type { History, LoadHistory, RequestHistory } from "../run-history.ts";
@@ -80,7 +80,7 @@ export class Latencies {
   /** Rounded to a hundredth of a millisecond; null if empty. */
   summary(): LatencySummary | null {
     if (this.count === 0) return null;
-    const at = (q: number): number => Math.round(this.quantile(q).max * 100) / 100;
+    const at = (q: number): number => rounded(this.quantile(q).max, 2);
     return { p50: at(0.5), p99: at(0.99), "p99.9": at(0.999), max: at(1) };
   }
 
@@ -218,17 +218,13 @@ function sliceOf(windows: readonly RequestWindow[], latencies: Latencies): Reque
   const fromMs = windows[0]!.fromMs;
   const forMs = windows.at(-1)!.toMs - fromMs;
   return {
-    atMs: rounded(fromMs + forMs / 2),
-    forMs: rounded(forMs),
+    atMs: rounded(fromMs + forMs / 2, 1),
+    forMs: rounded(forMs, 1),
     ok: windows.reduce((total, { ok }) => total + ok, 0),
     failed: failuresOf(windows),
     unknown: windows.reduce((total, { unknown }) => total + unknown, 0),
     buckets: latencies.buckets(),
   };
-}
-
-function rounded(ms: number): number {
-  return Math.round(ms * 10) / 10;
 }
 
 export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "name" | "segments" | "outages"> {

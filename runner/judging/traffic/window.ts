@@ -1,4 +1,4 @@
-import type { Bar, Value } from "../../core/index.ts";
+import { rounded, type Bar, type Value } from "../../core/index.ts";
 import type { RawHole, RawRequests } from "../../journal/index.ts";
 import {
   failuresOf,
@@ -128,7 +128,7 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
     ok,
     ...(bad && { failed, bad: rawHole(bad, at) }),
     ...(unsure && { unknown, unsure: rawHole(unsure, at) }),
-    ...(lateMs > 0 ? { late: Math.round(lateMs * 100) / 100 } : {}),
+    ...(lateMs > 0 ? { late: rounded(lateMs, 2) } : {}),
     ...(latencies === undefined ? {} : { hdr: latencies }),
     ...(good && { good: [at(good.firstMs), at(good.lastMs), at(good.answeredMs), ...rawSent(good, at)] }),
   };

@@ -10,7 +10,7 @@ import { TracerProvider, type ReadableSpan, type SpanProcessor } from "@opentele
 import { sendMetrics, sendSpans, type OtlpReceiver } from "./otlp-send.ts";
 import type { Figure, SpanOf } from "./telemetry-data.ts";
 
-export interface OtlpInput {
+interface OtlpInput {
   readonly trace: SpanOf;
   readonly figures: readonly Figure[];
   readonly version: string;

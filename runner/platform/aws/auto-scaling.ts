@@ -17,7 +17,7 @@ export interface Activity {
   readonly endedAtMs: number | undefined;
 }
 
-export interface FailedRefresh {
+interface FailedRefresh {
   readonly id: string;
   /** `Failed`, `RollbackInProgress`, `RollbackSuccessful` or `RollbackFailed`. */
   readonly status: string;

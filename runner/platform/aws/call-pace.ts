@@ -6,7 +6,7 @@ export interface CallCounts {
   mostInASecond(): number;
 }
 
-export interface CallPace extends CallCounts {
+interface CallPace extends CallCounts {
   /** Resolves when the call may be made; it counts from then on. */
   turn(action: string): Promise<void>;
 }

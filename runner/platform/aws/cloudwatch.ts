@@ -7,7 +7,7 @@ import { openDescribed, listOf } from "./described-service.ts";
 import type { Point, TimeRange } from "../monitoring/index.ts";
 import { QueryRefused } from "../network.ts";
 
-export interface CloudWatchMetric {
+interface CloudWatchMetric {
   readonly namespace: string;
   readonly name: string;
   readonly dimensions: Readonly<Record<string, string>>;

@@ -1,4 +1,4 @@
-import { FileRefused, readText } from "../../../scenarios/read-file.ts";
+import { textOrEmpty } from "../../../scenarios/read-file.ts";
 import { ExpectedError } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { Variables } from "../proxy.ts";
@@ -8,7 +8,7 @@ import { serviceIds } from "./api.ts";
 export type Settings = Readonly<Record<string, string | undefined>>;
 
 /** The AWS config and credentials files, merged; the credentials file takes precedence. */
-export type AwsFiles = Readonly<Record<"profile" | "sso-session" | "services", ReadonlyMap<string, Settings>>>;
+type AwsFiles = Readonly<Record<"profile" | "sso-session" | "services", ReadonlyMap<string, Settings>>>;
 
 const limitBytes = 4 * 1024 * 1024;
 
@@ -31,7 +31,8 @@ export async function readAwsFiles(): Promise<AwsFiles> {
   ]);
   const inFull = (path: string): string => path.replace(/^~(?=\/)/, getHomeDir());
   const [config, credentials] = await Promise.all(
-    [configPath, credentialsPath].map(async (path) => textIn(inFull(path))),
+    // An unreadable file counts as empty, as it does for the AWS CLI.
+    [configPath, credentialsPath].map((path) => textOrEmpty(inFull(path), limitBytes)),
   );
   const files = {
     profile: new Map<string, Settings>(),
@@ -63,16 +64,6 @@ export function* sourcesOf(
   for (let name: string | undefined = first; name && !seen.has(name); name = profiles.get(name)?.["source_profile"]) {
     seen.add(name);
     yield { name, settings: profiles.get(name) };
-  }
-}
-
-/** A missing or unreadable file counts as empty, as it does for the AWS CLI. */
-async function textIn(path: string): Promise<string> {
-  try {
-    return await readText(path, limitBytes);
-  } catch (error) {
-    if (error instanceof FileRefused) return "";
-    throw error;
   }
 }
 

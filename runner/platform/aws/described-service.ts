@@ -4,7 +4,7 @@ import { serviceIds, type AwsService } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
 import { openService, type AwsHooks } from "./sdk.ts";
 
-export interface ServiceDescription {
+interface ServiceDescription {
   readonly name: AwsService;
   readonly protocol: "json1.0" | "json1.1" | "restJson" | "restXml" | "query";
   /** As in `protocolSettings` of the service's own client. */

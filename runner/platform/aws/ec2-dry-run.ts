@@ -11,7 +11,7 @@ import { questionsAbout, takeBack, unmarkedQuestion, type Examples, type Launch 
 export type DryRun = "allowed" | "denied" | "unknown" | "ignored" | LacksAnother;
 
 /** The call itself is allowed, but something it involves is not, such as tagging what it creates. */
-export interface LacksAnother {
+interface LacksAnother {
   /** Such as `ec2:CreateTags`. */
   readonly lacks: string;
   /** For `iam:PassRole`. */

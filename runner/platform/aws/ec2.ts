@@ -12,7 +12,7 @@ export type Ec2Client = ReturnType<typeof ec2On>;
 /** An instance before the environment's roles are known. */
 export type Ec2Instance = Omit<Instance, "roles" | "group">;
 
-export interface TaggedThing {
+interface TaggedThing {
   readonly id: string;
   /** As EC2 calls it: `network-acl`. */
   readonly type: string;
@@ -28,7 +28,7 @@ export interface LaunchTemplate {
   readonly tags: Tags;
 }
 
-export interface LaunchBasics {
+interface LaunchBasics {
   readonly image: string | undefined;
   readonly instanceType: string | undefined;
   /** Name or ARN of the instance profile. */

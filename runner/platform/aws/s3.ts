@@ -10,7 +10,7 @@ export interface BucketAccess {
   readonly publicAccessBlock: Readonly<Record<string, boolean>> | undefined;
 }
 
-export interface S3Client {
+interface S3Client {
   /** @throws an error with the code `NoSuchBucket` if there is no such bucket */
   access(bucket: string, signal?: AbortSignal): Promise<BucketAccess>;
   close(): void;

@@ -34,7 +34,7 @@ export interface AwsCommand<Output = object> {
   resolveMiddleware(...args: never[]): (args: never) => Promise<{ readonly output: Output }>;
 }
 
-export interface SdkClient {
+interface SdkClient {
   send(command: never, options?: { abortSignal?: AbortSignal | undefined }): Promise<unknown>;
   destroy(): void;
   readonly middlewareStack: {

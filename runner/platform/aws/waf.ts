@@ -11,7 +11,7 @@ export interface WebAcl {
   readonly id: string;
 }
 
-export interface WebAclRule {
+interface WebAclRule {
   readonly name: string;
   /** Our tags, decoded from its labels: a rule can't have tags. */
   readonly tags: Tags;

@@ -15,7 +15,7 @@ export interface ZonalShift {
   readonly endsAt: string;
 }
 
-export interface NewZonalShift extends Pick<ZonalShift, "resource" | "awayFrom" | "comment"> {
+interface NewZonalShift extends Pick<ZonalShift, "resource" | "awayFrom" | "comment"> {
   /** From 1 to 4320, which is three days. */
   readonly minutes: number;
 }

@@ -37,7 +37,7 @@ export interface Asked {
 }
 
 /** The intended cluster, as reported by all of its members that answer. */
-export interface Membership {
+interface Membership {
   /** Hexadecimal; empty if no member reports it. */
   readonly clusterId: string;
   readonly listed: readonly EtcdListed[];

@@ -68,7 +68,7 @@ const handOver = {
   },
 };
 
-export interface Library {
+interface Library {
   call<T>(timeoutMs: number, extra: CallOptions, work: EtcdCall<T>): Promise<T>;
   close(): void;
 }

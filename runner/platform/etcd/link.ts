@@ -5,7 +5,7 @@ import type { EtcdSelf } from "./data.ts";
 import { EtcdFailure, failureOf, TlsFailure } from "./failure.ts";
 import type { EtcdCall } from "./library.ts";
 
-export interface EtcdLinkInput {
+interface EtcdLinkInput {
   readonly endpoint: URL;
   readonly dial: EtcdDialler;
   readonly dns: DnsClient;

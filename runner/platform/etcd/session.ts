@@ -12,7 +12,7 @@ export interface TlsFiles {
   readonly key: Buffer | undefined;
 }
 
-export interface GrpcSessionInput {
+interface GrpcSessionInput {
   readonly endpoint: URL;
   /** Where to dial: one of the endpoint's addresses. */
   readonly address: string;
@@ -27,7 +27,7 @@ export interface GrpcSessionInput {
  * takes twice the CPU time for them. It also redials silently, where a probe has to notice that the connection broke;
  * this never redials.
  */
-export interface GrpcSession {
+interface GrpcSession {
   /**
    * @param path such as `/etcdserverpb.KV/Put`
    * @param message without gRPC's prefix

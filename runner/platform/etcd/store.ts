@@ -16,7 +16,7 @@ export interface Answered {
   readonly r: number;
 }
 
-export interface TxnAnswer extends Answered {
+interface TxnAnswer extends Answered {
   readonly succeeded: boolean;
   readonly responses: readonly StepAnswer[];
 }
@@ -68,7 +68,7 @@ export interface WatchListener {
   ended(why: string): void;
 }
 
-export interface StoreInput {
+interface StoreInput {
   readonly prefix: string;
   readonly link: EtcdLink;
   readonly clock: Clock;

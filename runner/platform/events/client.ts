@@ -3,7 +3,7 @@ import type { EventSettings } from "../../environment/index.ts";
 import type { AwsLink } from "../aws/index.ts";
 import type { EventLog } from "./event-log.ts";
 
-export interface EventsOptions {
+interface EventsOptions {
   /** The client name shown in the brokers' logs. */
   readonly name: string;
   readonly mask: Mask;

@@ -23,7 +23,7 @@ export interface KeptTopic {
   readonly silence?: string;
 }
 
-export interface Broker {
+interface Broker {
   /** As {@link KeptTopic.inSync} names it. */
   readonly name: string;
   /** Names and addresses that its machine or pod may be known by, the most specific first. */

@@ -15,7 +15,7 @@ const forgottenMs = 60_000;
 const deletionsTried = 8;
 const notFound = 404;
 
-export interface ReadInput {
+interface ReadInput {
   readonly manager: JetStreamManager;
   readonly topic: string;
   readonly stream: string;

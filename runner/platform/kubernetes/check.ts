@@ -3,7 +3,7 @@ import type { CallOptions, KubernetesConnection } from "./connection.ts";
 import { listAll } from "./list.ts";
 import { resources } from "./api.ts";
 
-export interface ObjectVersion {
+interface ObjectVersion {
   readonly uid: string;
   readonly version: string;
 }

@@ -19,7 +19,7 @@ export interface PodRef {
   readonly uid: string;
 }
 
-export interface EndOptions extends CallOptions {
+interface EndOptions extends CallOptions {
   /** Overrides the pod's own terminationGracePeriodSeconds. */
   readonly graceSeconds?: number | undefined;
 }

@@ -16,7 +16,7 @@ import { pemLimitBytes } from "../tls.ts";
 
 export type KubernetesEnvironment = NonNullable<Environment["kubernetes"]>;
 
-export interface KubeconfigOptions {
+interface KubeconfigOptions {
   readonly mask: Mask;
   readonly clock: Clock;
   /** This process's variables: for plugins, proxies, and the in-cluster API server address. */

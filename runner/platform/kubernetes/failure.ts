@@ -11,7 +11,7 @@ export interface KubernetesCall {
   readonly name?: string | undefined;
 }
 
-export interface KubernetesStatus {
+interface KubernetesStatus {
   readonly message?: string;
   readonly reason?: string;
   readonly details?: {

@@ -25,7 +25,7 @@ export interface PodsClient {
   hasProxy(namespace: string): Promise<boolean>;
 }
 
-export interface PodsOptions {
+interface PodsOptions {
   readonly clock: Clock;
   readonly userAgent: string;
   kubernetes(): Promise<{ readonly connection: Pick<KubernetesConnection, "request" | "stream"> }>;

@@ -9,7 +9,7 @@ const keyLimitBytes = 256 * 1024;
 /** Names of an exec plugin's variables, and of settings of old auth providers, that hold secrets. */
 const secretName = /secret|token|pass|key|credential/i;
 
-export interface HiddenCredentials {
+interface HiddenCredentials {
   readonly context: string;
   readonly mask: Mask;
   readonly plugin: CredentialPlugin | undefined;

@@ -15,7 +15,7 @@ import { queryOf, requestFor, resources } from "./api.ts";
 
 export type KubernetesApi = Pick<KubernetesConnection, "request" | "stream">;
 
-export interface WatchInput<T> {
+interface WatchInput<T> {
   readonly api: KubernetesApi;
   readonly clock: Clock;
   readonly scope: WatchScope;

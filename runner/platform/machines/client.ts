@@ -24,7 +24,7 @@ interface Options {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface MachineSighting {
+interface MachineSighting {
   readonly took: boolean;
   /** It is active, whether or not its effect is visible right now. */
   readonly inForce: boolean;

@@ -25,7 +25,7 @@ import {
 import { lastLines } from "./shell.ts";
 import type { Variables } from "../proxy.ts";
 
-export interface OwnCommand {
+interface OwnCommand {
   readonly words: readonly string[];
   readonly folder: string;
   readonly timeoutMs: number;

@@ -7,7 +7,7 @@ import type { Sample } from "./query.ts";
 import { QueryRefused } from "../network.ts";
 import http from "../node-http.ts";
 
-export interface PrometheusClient {
+interface PrometheusClient {
   /**
    * Asks for the value of a PromQL expression at this moment (`/api/v1/query`).
    *

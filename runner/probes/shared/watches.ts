@@ -19,7 +19,7 @@ import {
   type Turn,
 } from "../../kinds/index.ts";
 
-export interface WatchedStreamInput {
+interface WatchedStreamInput {
   readonly name: string;
   readonly clock: Clock;
   readonly timeoutMs: number;

@@ -25,7 +25,7 @@ export interface BalancerNode {
   close(): void;
 }
 
-export interface BalancerNodeOptions {
+interface BalancerNodeOptions {
   readonly host: string;
   readonly onHealth: () => void;
 }

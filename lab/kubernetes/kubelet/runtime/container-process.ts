@@ -5,7 +5,7 @@ import type { Readable } from "node:stream";
 import { childrenOf, familyOf, kill } from "../../../procfs.ts";
 import { programPath, type Root } from "./root-folder.ts";
 
-export interface ProcessSpec {
+interface ProcessSpec {
   readonly root: Root;
   /** The file of the pod's network namespace; undefined for the node's own. */
   readonly network: string | undefined;

@@ -17,7 +17,7 @@ export interface Mount {
   readonly readOnly: boolean;
 }
 
-export interface RootSpec {
+interface RootSpec {
   readonly folder: string;
   readonly hosts: string;
   readonly hostname: string;

@@ -124,7 +124,7 @@ export function seenPartitioned(plan: FaultPlan, context: ObserveContext): Promi
 /**
  * Rebooting machines, which EC2 reports as running throughout: nothing listens on the client port until etcd is back.
  */
-export function seenRestarting(plan: FaultPlan, context: ObserveContext): Promise<Sighting[]> {
+function seenRestarting(plan: FaultPlan, context: ObserveContext): Promise<Sighting[]> {
   return seenBy(plan, context, ({ name, member, led, isOpen, statuses }) => {
     if (isOpen === undefined) return led ? replaced(name, statuses, member) : undefined;
     return {

@@ -38,7 +38,7 @@ export const suspensionRecord = z.strictObject({
   groups: z.array(left.extend({ name: z.string() })),
   marks: tagsRecord,
 });
-export type SuspensionRecord = z.output<typeof suspensionRecord>;
+type SuspensionRecord = z.output<typeof suspensionRecord>;
 
 export const suspensionPermissions = [
   "autoscaling:DescribeAutoScalingGroups",

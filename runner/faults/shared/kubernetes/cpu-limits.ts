@@ -32,7 +32,7 @@ export function limitInForce({ status }: V1Pod, container: string): string | und
   return status?.containerStatuses?.find(({ name }) => name === container)?.resources?.limits?.["cpu"];
 }
 
-export type Lowering = { readonly original: CpuAmounts; readonly to: CpuAmounts } | { readonly refused: string };
+type Lowering = { readonly original: CpuAmounts; readonly to: CpuAmounts } | { readonly refused: string };
 
 /**
  * Works out a lower CPU limit. The request stays the same unless it would exceed the limit or change the pod's QoS
@@ -98,7 +98,7 @@ function isGuaranteed({ spec }: V1Pod, changed?: string, cpu?: CpuAmounts): bool
  *
  * @param generation of the pod after the request; conditions for earlier generations are ignored
  */
-export function resizeObstacle(
+function resizeObstacle(
   { status }: V1Pod,
   generation: number | undefined,
 ): { readonly final: boolean; readonly text: string } | undefined {

@@ -17,7 +17,7 @@ export const evictionRules = [inNamespaces("", ["pods"], ["get"]), inNamespaces(
 /** Retries back off to the interval that `kubectl drain` uses, since a node may have a hundred pods. */
 const againAfterMs = { first: 500, most: 5_000 };
 
-export interface BudgetsSay {
+interface BudgetsSay {
   readonly objections: readonly string[];
   /** Appended to the plan's sentence; empty if all pods can be evicted. */
   readonly says: string;
@@ -57,7 +57,7 @@ export async function askBudgets(pods: readonly Pod[], world: World): Promise<Bu
   };
 }
 
-export interface EvictionOptions {
+interface EvictionOptions {
   readonly graceSeconds?: number | undefined;
   readonly withinMs: number;
 }

@@ -33,7 +33,7 @@ export interface ScriptPlace {
 }
 
 /** A fault that changes something on machines, which restore themselves when its time is up. */
-export interface MachineFault<P extends object, S extends object> extends Pick<
+interface MachineFault<P extends object, S extends object> extends Pick<
   Fault<P>,
   "summary" | "description" | "notes" | "undoneBy" | "example"
 > {

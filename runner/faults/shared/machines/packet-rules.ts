@@ -59,7 +59,7 @@ case $from in *:*) family=ip6 ;; *) family=ip ;; esac`;
  * `default_lines` prints the devices of the default routes; `lines_to` reads addresses and prints the devices that lead
  * to them.
  */
-export const findsLines = `lines_to() { sed 's/^/route get /' | ip -o -force -batch - 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | grep -vx lo | sort -u; }
+const findsLines = `lines_to() { sed 's/^/route get /' | ip -o -force -batch - 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | grep -vx lo | sort -u; }
 default_lines() { { ip -o route show default; ip -o -6 route show default; } 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | sort -u; }`;
 
 export const checksDefaultRoute = (instead: string): string => `

@@ -25,7 +25,7 @@ take_back() { [ ! -e offered ] || sed '1!G;h;$!d' offered | while read -r at; do
 /** Shell arithmetic only has integers. */
 export const perMille = (ratio: number): number => Math.round(ratio * 1_000);
 
-export interface Lowered {
+interface Lowered {
   readonly process: ProcessRef;
   readonly controller: "cpu" | "memory";
   /** The file of a group that holds its limit. */

@@ -32,7 +32,7 @@ export function processText({ port, unit, name, container }: ProcessRef): string
 }
 
 /** `etcd.service`, `what listens on port 2379` */
-export function processWords({ port, unit, name, container }: ProcessRef): string {
+function processWords({ port, unit, name, container }: ProcessRef): string {
   return port === undefined ? (unit ?? name ?? `container ${container}`) : `what listens on port ${port}`;
 }
 

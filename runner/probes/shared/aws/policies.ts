@@ -5,7 +5,7 @@ type GroupRules = Awaited<ReturnType<Ec2Client["groupRules"]>>[number];
 type RouteTable = Awaited<ReturnType<Ec2Client["routeTables"]>>[number];
 
 /** A snapshot of everything that decides which packets reach the selected machines. */
-export interface PacketPolicies {
+interface PacketPolicies {
   readonly machines: readonly { readonly name: string; readonly subnet: string; readonly groups: readonly string[] }[];
   readonly vpcs: readonly string[];
   /** For the whole VPCs: a machine may be replaced in another subnet. */

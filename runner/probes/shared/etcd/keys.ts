@@ -11,7 +11,7 @@ const cleanTries = 4;
  * A key prefix in etcd for everything that a probe writes. It is deleted when the probe closes, or when the run is
  * recovered.
  */
-export interface OwnFolder {
+interface OwnFolder {
   readonly prefix: string;
   /** Deletes the keys if possible, and records whether that worked. */
   clean(): Promise<void>;

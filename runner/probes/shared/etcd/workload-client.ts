@@ -2,7 +2,7 @@ import type { OperationRecord } from "../../../consistency/index.ts";
 import { messageOf, slackMs, withDeadline, type Clock, type Rng } from "../../../core/index.ts";
 import { EtcdFailure, type Compare, type EtcdStore, type Kv, type Step } from "../../../platform/index.ts";
 
-export interface ClientInput extends Omit<AskInput, "request"> {
+interface ClientInput extends Omit<AskInput, "request"> {
   readonly chooser: Chooser;
   readonly firstRevision: number;
   record(record: OperationRecord): void;

@@ -2,7 +2,7 @@ import type { WatchRecord } from "../../../consistency/index.ts";
 import type { Clock } from "../../../core/index.ts";
 import { EtcdFailure, type EtcdStore } from "../../../platform/index.ts";
 
-export interface MemberWatchInput {
+interface MemberWatchInput {
   readonly member: string;
   readonly store: EtcdStore;
   /** The first revision that the watch must deliver. */

@@ -13,7 +13,7 @@ import { MemberWatch } from "./workload-watch.ts";
 /** The most writes that are timed before the workload starts; at any rate, this takes less than a second. */
 const samplesAlone = 18;
 
-export interface WorkloadInput {
+interface WorkloadInput {
   readonly fleet: EtcdFleet;
   /** The prefix of its keys, which must be unused. */
   readonly prefix: string;

@@ -5,7 +5,7 @@ import type { Sender } from "../../../platform/index.ts";
 import { Standings } from "./standing.ts";
 import { matchingNodes, requireKubernetes } from "../watches.ts";
 
-export interface NodeSender {
+interface NodeSender {
   readonly name: string;
   readonly sender: Sender;
 }

@@ -20,7 +20,7 @@ export type Standing = "killed" | "away" | "answers" | "silent" | "unknown" | "r
 /** A heartbeat this soon after a fault may have been sent before it. */
 const underWayMs = 2_000;
 
-export type StandingContext = Pick<ProbeContext, "clock" | "hit" | "heartbeats" | "answers">;
+type StandingContext = Pick<ProbeContext, "clock" | "hit" | "heartbeats" | "answers">;
 
 interface Hit {
   readonly target: HitTarget;
