@@ -23,6 +23,7 @@ import { timelines } from "./page/timeline.ts";
 import { waterfalls } from "./page/waterfall.ts";
 import { notesBesides } from "./words/events.ts";
 import { utcOf, zeroOf } from "./words/times.ts";
+import { plainWords } from "./words/verdicts.ts";
 
 export default defineFormat({
   summary:
@@ -46,10 +47,7 @@ ${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objective
 ${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${
   run.waterfall.length > 0 &&
-  section("recovery", "Recovery of each target", [
-    html`<p class="faint">Each bar runs from the step before to this one; the whiskers are the interval in which it happened.</p>`,
-    waterfalls(run),
-  ])
+  section("recovery", "Recovery of each target", [html`<p class="faint">${plainWords.bars}</p>`, waterfalls(run)])
 }
 ${section("events", "Events", eventTable(run))}
 ${run.measured ? section("work", "What was measured", workSection(run, run.measured)) : section("faults", "What was broken", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
@@ -62,7 +60,7 @@ ${section("environment", "The environment", settings(run.environment))}
 </div>
 ${section("again", "Run it again", [
   html`<pre class="command"><code>${run.run.command}</code></pre>`,
-  html`<details><summary>the drill as it was run</summary>${settings(run.scenario)}</details>`,
+  html`<details><summary>the drill as run</summary>${settings(run.scenario)}</details>`,
 ])}
 </main>
 <footer>firedrill ${name(run.run.firedrillVersion)} · <code>${run.run.id}</code></footer>

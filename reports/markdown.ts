@@ -23,12 +23,13 @@ import {
 } from "./words/recoveries.ts";
 import {
   alarmWords,
-  runLine,
   effectInWords,
   exitMeaning,
   openFaults,
+  plainWords,
   recoverCommand,
   responsibility,
+  runLine,
   signs,
   tally,
 } from "./words/verdicts.ts";
@@ -61,7 +62,7 @@ const wholeBytes = 59_000;
 
 /** As many sections as fit; if some don't, a note on that and the command to run it again. */
 function fitted(all: readonly string[]): readonly string[] {
-  const closing = ["… and the rest, which is too long to show here, is in report.json.", ...all.slice(-2)];
+  const closing = [plainWords.tooLong, ...all.slice(-2)];
   let sizeBytes = Buffer.byteLength(closing.join("\n\n"));
   const tooMuch = all.findIndex((section) => (sizeBytes += Buffer.byteLength(section) + 2) > wholeBytes);
   if (tooMuch === -1 || tooMuch >= all.length - 2) return all;
@@ -149,7 +150,7 @@ function objectives(run: JudgedRun): string {
 }
 
 function work(run: JudgedRun, measured: MeasuredWork): string {
-  const says = workInWords(measured, measured.of === "command" ? code(measured.says) : escaped(measured.says));
+  const says = workInWords(measured, measured.of === "command" ? code(measured.says) : escaped(measured.says)).join("");
   const outages = outagesByStep(run).map(({ atMs, stream, lasted, why, after }) => [
     moment(atMs),
     code(stream),
@@ -158,12 +159,12 @@ function work(run: JudgedRun, measured: MeasuredWork): string {
     after === undefined ? nothing : code(after),
   ]);
   return outages.length === 0
-    ? [says, "No outage was seen."].join("\n\n")
+    ? [says, plainWords.noOutage].join("\n\n")
     : `${says}\n\n${table(["from", "what was down", "for", "reason", "after this line of output"], outages, mostBytes.faults)}`;
 }
 
 function faults(run: JudgedRun): string {
-  if (run.faults.length === 0) return "Nothing: no fault was injected.";
+  if (run.faults.length === 0) return plainWords.nothingBroken;
   const rows = run.faults.map((fault) => [
     fault.injectedMs === null ? "not injected" : moment(fault.injectedMs),
     code(fault.id),
@@ -177,7 +178,7 @@ function faults(run: JudgedRun): string {
 
 function responses(run: JudgedRun, { given, leftOut }: JudgedResponses): string {
   const lines = [
-    ...(leftOut ? ["The responses of this drill were left out."] : []),
+    ...(leftOut ? [plainWords.noResponses] : []),
     ...worthInWords(run).map((text) => escaped(text, mostCharacters.sentence)),
     ...given.map(
       (one) =>

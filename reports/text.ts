@@ -17,6 +17,7 @@ import {
   alarmWords,
   effectInWords,
   openFaults,
+  plainWords,
   reasonOf,
   recoverCommand,
   responsibility,
@@ -79,7 +80,7 @@ function work(run: JudgedRun, style: Style): string[] {
   const says = `${run.measured.of === "command" ? "The command" : "The measurement"} ${endOfWork(run.measured)}`;
   return [
     style.strong(visible(says)),
-    ...(rows.length > 0 ? indented(rows, style) : ["  no outage was seen"]),
+    ...(rows.length > 0 ? indented(rows, style) : [`  ${plainWords.noOutage}`]),
     ...rest(more, "time"),
   ];
 }
@@ -106,7 +107,7 @@ function responses(run: JudgedRun, style: Style): string[] {
   ]);
   const worth = worthInWords(run);
   return [
-    style.strong(run.responses.leftOut ? "Responses were left out" : "Responses"),
+    style.strong(run.responses.leftOut ? plainWords.noResponses : "Responses"),
     ...indented(given, style),
     ...sentences(worth, style),
   ];

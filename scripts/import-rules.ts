@@ -89,9 +89,27 @@ const WORDLESS = [
   "cli/gameday/",
 ];
 
-/** Where runs are judged or presented. Holds and forecasts are about a platform, and `command.ts` is help. */
-const PRESENTS_RUNS =
-  /^(?!.*\/(?:command|hold)\.ts$)(?:reports\/(?!words\/|forecast\/)|runner\/(?:judging|notifying|history|campaigns)\/|cli\/(?:during|evidence|gameday|gate|history|live|recover|report|run|schedule|status|stop|watch)\/)/;
+/** Where in runner/, reports/ and cli/ sentences may be made; nowhere else. */
+const HAS_SENTENCES = [
+  /^reports\/words\//,
+  // The reasons that a fault, its undo, a probe or a client gives about the platform.
+  /^runner\/(?:faults|undoing|probes|platform|kinds)\//,
+  // Before a run: what is wrong with the input, what would be hit, what would break, and whether that is allowed.
+  /^runner\/(?:core|environment|planning|forecast)\/|^reports\/forecast\//,
+  /^cli\/(?:approval|drills|forecast|permissions|plan|platform|trust)\//,
+  // The state of the platform.
+  /\/(?:hold|health)\.ts$/,
+  // Commands that run nothing.
+  /^cli\/(?:emit|import|init|lab|reference)\//,
+  // Help, and what is wrong with a command line or a file.
+  /^cli\/(?:\w+|terminal\/.*|.*\/command|watch\/server)\.ts$|\/read-journal\.ts$/,
+  // Prompts, and the styles and scripts of pages.
+  /^cli\/gameday\/people\.ts$|^reports\/(?:page\/document|wall\/script|wall\/style)\.ts$/,
+];
+
+/** Errors, the answer to a second Ctrl-C, names, and how schemas, formats and metrics describe themselves. */
+const OWN_WORDS =
+  /^(?:throw .*|new (?:\w*Error|Refused|BadRecord|DeadlineExceeded)|super|interruptSignal|fact|oneOf|family|[\w.]*describe|(?:description|summary|name):)$/;
 
 /** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
 const BEFORE_ALL = "runner/core/own-folder.js";
@@ -139,14 +157,11 @@ export function checkImports(files: SourceFile[], dependencies: string[]): Viola
   return [...violations, ...findCycles(files)];
 }
 
-/** Errors may be worded where they are thrown; anything else says why it is not about a run, in a comment above it. */
+/** Any other sentence says why it is not about a run, in a comment above it. */
 function straySentences({ path, sentences }: SourceFile): Violation[] {
-  if (!PRESENTS_RUNS.test(path)) return [];
+  if (!/^(?:runner|reports|cli)\//.test(path) || HAS_SENTENCES.some((place) => place.test(path))) return [];
   return sentences
-    .filter(
-      ({ calls, quotesError }) =>
-        !quotesError && !calls.some((call) => /^(?:new \w*(?:Error|Refused)|super)$/.test(call)),
-    )
+    .filter(({ calls, quotesError }) => !quotesError && !calls.some((call) => OWN_WORDS.test(call)))
     .filter(({ lineAbove }) => !lineAbove.includes("// Not about a run: "))
     .map(({ text, line }) => ({
       file: path,

@@ -1,8 +1,8 @@
-/** A template literal that makes a sentence of words and values. */
+/** A string, a template literal, or strings and values joined by `+`, that makes a sentence. */
 export interface Sentence {
   /** With `…` for each value. */
   text: string;
-  /** What is being called around it, outermost first: `print`, `new ExpectedError`. */
+  /** What is being called around it, outermost first: `print`, `new ExpectedError`; last, the key that it is for. */
   calls: string[];
   /** One of its values is the message of an error. */
   quotesError?: true;
@@ -13,21 +13,34 @@ export interface Sentence {
 
 // A slash begins a regular expression where a value is expected.
 const CODE =
-  /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?<=(?:[(,=:[!&|?>]|return)\s*)\/(?:\\.|\[(?:\\.|[^\]\\])*\]|[^/\\\n])+\/|(?<![\w.])(?<call>(?:new )?[\w.]*)\(|[(){}`]/g;
+  /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?<=(?:[(,=:[!&|?>]|return)\s*)\/(?:\\.|\[(?:\\.|[^\]\\])*\]|[^/\\\n])+\/|(?<![\w.])(?<call>(?:throw )?(?:new )?[\w.]*)\(|[(){}`]/g;
+const QUOTED = /"(?:\\.|[^"\\])*"/g;
+const JOINED = new RegExp(String.raw`(?:\s*\+\s*(?:${QUOTED.source}|[\w.]+(?:\([^()]*\))?))*`, "y");
 const TEXT = /(?<words>(?:\\.|\$(?!\{)|[^`\\$])*)(?<end>`|\$\{)/sy;
 
-/** Lists the template literals of a TypeScript module that are sentences. */
+/** Lists the sentences of a TypeScript module. */
 export function readSentences(source: string): Sentence[] {
   const found: Sentence[] = [];
   const open: (string | Sentence)[] = [];
   const [code, text] = [new RegExp(CODE), new RegExp(TEXT)];
+  const at = (index: number): Sentence => {
+    const before = source.slice(0, index).split("\n");
+    const key = /\w+:(?=\s*$)/.exec(source.slice(Math.max(0, index - 40), index)) ?? [];
+    const calls = [...open.filter((one) => typeof one === "string"), ...key];
+    return { text: "", calls, line: before.length, lineAbove: before.at(-2) ?? "" };
+  };
   for (let match; (match = code.exec(source));) {
     const [token] = match;
     let template: Sentence | undefined;
-    if (token === "`") {
-      const calls = open.filter((one) => typeof one === "string");
-      const before = source.slice(0, match.index).split("\n");
-      template = { text: "", calls, line: before.length, lineAbove: before.at(-2) ?? "" };
+    if (token === "`") template = at(match.index);
+    else if (token.startsWith('"')) {
+      JOINED.lastIndex = code.lastIndex;
+      const all = token + JOINED.exec(source)![0];
+      code.lastIndex = JOINED.lastIndex;
+      const parts = all.match(new RegExp(String.raw`${QUOTED.source}|[\w.]+(?:\(.*?\))?`, "g"))!;
+      const said = parts.map((part) => (part.startsWith('"') ? part.slice(1, -1) : "…")).join("");
+      const whole = /\+\s*$/.test(source.slice(Math.max(0, match.index - 20), match.index)) ? `…${said}` : said;
+      if (isSentence(whole)) found.push({ ...at(match.index), text: whole });
     } else if (token === ")" || token === "}") {
       const closed = open.pop();
       if (typeof closed === "object") template = closed;
@@ -44,19 +57,22 @@ export function readSentences(source: string): Sentence[] {
   return found;
 }
 
-const VERB =
-  /^(?:is|are|was|were|has|have|had|does|did|will|would|may|could|\w+n't|held|left|took|said|broke|\w{2,}ed)$/i;
+const FINITE = /^(?:is|are|was|were|has|have|had|does|did|will|would|may|could|\w+n't)$/i;
+const VERB = /^(?:held|left|took|said|broke|\w{2,}ed)$/i;
+/** Such as `What was broken` and `Findings that are open`. */
+const HEADING = /^\W*(?:what|who|how|\w+ (?:that|who)) [^.;:]*$/i;
 const SUBJECT = /\b(?:run|fault|drill|slot|gate|game day) …/i;
 
-/** Three words with a verb among them, or about a run by name. A label, such as `and … more, in report.json`, is not. */
+/**
+ * Three words with a verb among them, or about a run by name. A heading is not, nor a label, such as `and … more, in
+ * report.json` or `first request served`.
+ */
 function isSentence(text: string): boolean {
   return text.split(/<\/?(?!b>|code>)[a-z][^>]*>|\n/).some((part) => {
     const words = part.match(/(?<=^|[\s(])[A-Za-z][a-z']*(?=$|[\s,;).…]|: )/g) ?? [];
-    return (
-      part.includes("…") &&
-      !part.includes(" · ") &&
-      words.length >= 3 &&
-      (words.some((word) => VERB.test(word)) || SUBJECT.test(part))
-    );
+    const isFixed = !part.includes("…");
+    if (words.length < 3 || part.includes(" · ") || (isFixed && HEADING.test(part))) return false;
+    const mayBeLabel = isFixed && words.length < 7 && !part.endsWith(".");
+    return SUBJECT.test(part) || words.some((word) => FINITE.test(word) || (!mayBeLabel && VERB.test(word)));
   });
 }

@@ -60,6 +60,7 @@ export function scenarioFor(
   const drill = {
     name: name ?? usualName(work),
     title: "command" in work ? `While running: ${work.command}` : "While others worked",
+    // Not about a run: a drill.
     why: "Changes ship every day, and each has a cost. This shows what was down, and for how long.",
     probes: watched,
     // Short, so as not to hold up the work.

@@ -264,7 +264,6 @@ async function askGo(input: AskGoInput): Promise<boolean | undefined> {
     return true;
   }
   conversation.say(
-    // Not about a run: how to answer.
     `${keysText(["go", "no-go", ...input.keys])}\nWith a reason: n: the dashboards are red. For others: Sam: go`,
   );
   const answers: Answer[] = [];
@@ -319,7 +318,6 @@ async function nextAnswer(
     const meant = nearestKey(name.who);
     if (meant !== undefined) {
       conversation.say(
-        // Not about a run: bad input.
         `“${name.who}” is not a key here, but looks like “${meant}”. For a person of that name: ${name.who}: go`,
       );
       continue;

@@ -65,6 +65,7 @@ export async function gamedayRunCommand(file: string | undefined, options: Gamed
   const interrupt = new AbortController();
   const isInterrupted = (how: string): void => {
     if (!interrupt.signal.aborted)
+      // Not about a run: the answer to Ctrl-C.
       conversation.say("The day is being ended; a drill that is under way is undone first …");
     interrupt.abort(new Error(dayReasons.interruptedBy(how)));
   };

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { statusWords } from "../../reports/words/status.ts";
 import type { Filter, ListedCampaign, ListedRun, Listing } from "../../runner/history/index.ts";
 import { ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { journalFileName, partsOfRunName, runStamp } from "../../runner/journal/index.ts";
@@ -47,7 +48,7 @@ export async function readEach<T>(
     if (!existsSync(join(out, folder, journalFileName))) {
       const campaign = readCampaign(out, folder);
       if (campaign) campaigns.push(campaign);
-      else odd.push({ folder, why: "it has no journal: it is not a firedrill run, or was refused before it began" });
+      else odd.push({ folder, why: statusWords.noJournal });
       continue;
     }
     if (!wanted(folder)) continue;
@@ -65,19 +66,13 @@ export async function readEach<T>(
 function readCampaign(out: string, folder: string): ListedCampaign | undefined {
   const has = (file: string): boolean => existsSync(join(out, folder, file));
   const page = has("report.html") ? "report.html" : null;
-  if (has("day.ndjson"))
-    return {
-      kind: "game day",
-      folder,
-      says: page ? "the minutes are in its report" : "under way, or killed before its report was written",
-      page,
-    };
-  if (/^\d{8}T\d{6}Z-margin-[0-9a-f]{4}$/.test(folder))
-    return { kind: "margin", folder, says: page ? "the edge is in its report" : "under way, or killed", page };
+  const says = page ? "see its report" : statusWords.unfinished;
+  if (has("day.ndjson")) return { kind: "game day", folder, says, page };
+  if (/^\d{8}T\d{6}Z-margin-[0-9a-f]{4}$/.test(folder)) return { kind: "margin", folder, says, page };
   if (has("gate.json")) return { kind: "gate", folder, says: saysGate(out, folder), page };
   // A gate writes its record at its end.
   return /^\d{8}T\d{6}Z-gate-[0-9a-f]{4}$/.test(folder)
-    ? { kind: "gate", folder, says: "under way, or killed", page }
+    ? { kind: "gate", folder, says: statusWords.unfinished, page }
     : undefined;
 }
 

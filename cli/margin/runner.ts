@@ -1,5 +1,6 @@
 import { join, relative } from "node:path";
 import { obstacleInWords } from "../../reports/words/endings.ts";
+import { marginWords } from "../../reports/words/margin.ts";
 import { lacksOf, loadMargin, type MarginRunner, type MarginState } from "../../runner/campaigns/index.ts";
 import { realClock, Refused, replaceFile, seedFor } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
@@ -111,7 +112,7 @@ export function untilUndone(environment: Environment): Promise<void> {
       const reasons = busy === undefined ? left : [busy];
       if (reasons.length === 0) return;
       if ((holder && isUnderWay(holder)) || realClock.now() > untilMs) throw new Refused(reasons.map(obstacleInWords));
-      warnOnce("waiting for the watchdog to undo the run that was killed");
+      warnOnce(marginWords.waiting);
       await realClock.sleep(250);
     }
   });

@@ -93,7 +93,7 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     )
       break;
   }
-  if (exits.length === 0) return { skipped: "the scheduler was stopped before any of the slot's drills began" };
+  if (exits.length === 0) return { skipped: slotWords.stopped };
   return { exit: mostSevere(exits, exitCodes.notUndone) };
 }
 

@@ -32,9 +32,8 @@ export async function lockState(folder: string, clock: Clock, note: (text: strin
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     const held = await store.read();
-    const who = held ? `process ${held.pid} on ${held.host}, since ${held.since}` : "it has since exited";
     throw new Refused([
-      `another scheduler is using the state in ${folder} (${who}); stop it first (SIGTERM), or give another --state`,
+      `another scheduler is using the state in ${folder} (${held ? `process ${held.pid} on ${held.host}, since ${held.since}` : "it has since exited"}); stop it first (SIGTERM), or give another --state`,
     ]);
   }
 }

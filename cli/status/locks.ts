@@ -33,7 +33,7 @@ export async function locksCommand(options: OptionsOf<typeof status>): Promise<n
     }
     if (options.json)
       printJson(held.map(({ store, record }) => ({ ...record, where: store.where, state: stateOf(record) })));
-    else if (held.length === 0) print("no environment is locked");
+    else if (held.length === 0) print(lockWords.none);
     else
       for (const { store, record } of held) print(lockWords.held(record, store.where, stateOf(record), endsAt(record)));
     return exitCodes.held;

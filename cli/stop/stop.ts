@@ -32,7 +32,7 @@ export async function stopCommand(options: OptionsOf<typeof declared>): Promise<
         meant(
           options.run,
           all.map(({ record }) => record.run),
-        ) ?? "firedrill status --locks shows those that are";
+        ) ?? "firedrill status --locks lists the current locks";
       throw new ExpectedError(`run ${options.run} is not under way here; ${hint}`);
     }
     if (held.length === 0) {

@@ -83,7 +83,7 @@ async function onPage(
   const token = randomBytes(16).toString("hex");
   const stop = (): string => {
     const run = wall.run();
-    if (run === undefined) return "not stopped: no run has begun";
+    if (run === undefined) return wallWords.notBegun;
     const asked = wall;
     const [node, ...program] = thisProgram();
     const child = spawn(node!, [...program, "stop", "--run", run, ...platformWords(options)], {

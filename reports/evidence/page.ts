@@ -6,7 +6,8 @@ import { cell, figures, html, name, plainTable, rowHead, type Content, type Mark
 import { badge } from "../page/verdict.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { approvedBy, caveats, drillFileOf, ranBy, recordOf, stateWords } from "../words/evidence.ts";
+import { approvedBy, caveats, drillFileOf, evidenceWords, ranBy, recordOf, stateWords } from "../words/evidence.ts";
+import { alarmWords } from "../words/verdicts.ts";
 
 /** The folder of a run or game day, relative to the page; null if its files were left out. */
 type RunFolder = (run: string) => string | null;
@@ -27,24 +28,24 @@ export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {
       "Digital operational resilience tests",
       html`${
         leftBroken.length > 0 &&
-        html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">Something may still be broken</h2>
+        html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">${alarmWords.title}</h2>
 <ul>${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>firedrill recover ${quoted(run)}</code></li>`)}</ul></section>`
       }
 <header class="top"><p class="kind">firedrill <span>evidence</span></p>
 <h1>Digital operational resilience tests</h1>
 <p class="when">${day(from)} to ${day(until)}</p>
-<p class="why">${environments.length === 0 ? "No test was run in this time." : html`In scope: ${name(listed(environments))}`}</p></header>
+<p class="why">${environments.length === 0 ? evidenceWords.none : html`In scope: ${name(listed(environments))}`}</p></header>
 <main>
 <dl class="figures">
 ${figure("tests run", runs.length, count(coverage.length, "drill"))}
-${figure("held", howMany(runs, "held"), "every objective was met")}
-${figure("broken", howMany(runs, "broken"), "an objective was missed")}
+${figure("held", howMany(runs, "held"), evidenceWords.held)}
+${figure("broken", howMany(runs, "broken"), evidenceWords.broken)}
 ${figure("no answer", howMany(runs, "inconclusive"), "to be repeated")}
 ${figure("open findings", open.length, `${addressed.length} addressed`)}
 </dl>
 ${notes.length > 0 && section("limits", "Read this first", html`<ul class="differences">${notes.map((note) => html`<li>${note}</li>`)}</ul>`)}
 ${section("open", "Findings that are open", open.length === 0 ? html`<p>None.</p>` : findingTable(open, folderOf, evidence))}
-${section("addressed", "Findings that were addressed", addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">The same drill, on the same platform, held when it was run again.</p>`, findingTable(addressed, folderOf, evidence)])}
+${section("addressed", "Findings that were addressed", addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">${evidenceWords.addressed}</p>`, findingTable(addressed, folderOf, evidence)])}
 ${section("coverage", "What is tested, and when it last ran", coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
 ${section("tests", "All tests", runs.length === 0 ? html`<p>None.</p>` : runTable(runs, folderOf))}
 ${days.length > 0 && section("days", "Game days", dayTable(days, folderOf))}
@@ -106,7 +107,7 @@ function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
     runs.map(
       (run) => html`<tr role="row">
 ${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
-${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">Its record was changed: this proves nothing</small>`}`)}
+${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">${evidenceWords.changed}</small>`}`)}
 ${cell(run.faults.length === 0 ? "nothing" : run.faults.map(({ says }) => html`<p>${name(says)}</p>`))}
 ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
 ${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash.replace(/(-[0-9a-f]{16})[0-9a-f]+$/, "$1…")}</code></small>`])}

@@ -22,7 +22,7 @@ import {
 } from "../words/day.ts";
 import { cut } from "../words/sentences.ts";
 import { nothing } from "../words/times.ts";
-import { alarmWords } from "../words/verdicts.ts";
+import { alarmWords, plainWords } from "../words/verdicts.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostMoments = 2_000;
@@ -51,7 +51,7 @@ ${unattended && html`<p class="odd">${nobodyAsked("--yes")}</p>`}
 <p class="exit">exit code <b>${day.exitCode}</b> <span>${dayExit(day)}</span></p></div>
 </section>
 ${section("drills", "Drills", drills(day))}
-${section("timeline", "Minutes", [html`<p class="faint">All times are UTC.</p>`, timeline(day)])}
+${section("timeline", "Minutes", [html`<p class="faint">${plainWords.utc}</p>`, timeline(day)])}
 ${day.drills.map(objectives)}
 ${section("findings", "Findings", blanks(["finding"]))}
 ${section("actions", "Action items", blanks(["what", "who", "by when"]))}

@@ -22,7 +22,7 @@ import {
 } from "../words/day.ts";
 import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/untrusted.ts";
 import { nothing } from "../words/times.ts";
-import { alarmWords, signs } from "../words/verdicts.ts";
+import { alarmWords, plainWords, signs } from "../words/verdicts.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
@@ -132,7 +132,7 @@ function timeline(day: JudgedDay): string {
   );
   const { shown, more } = fitting(lines, mostBytes.timeline);
   return [
-    "All times are UTC.",
+    plainWords.utc,
     "",
     ...shown,
     ...(more === 0 ? [] : [`- … and ${count(more, "more line")}, in day.ndjson`]),

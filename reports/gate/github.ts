@@ -13,6 +13,7 @@ import {
   wordOf,
 } from "../words/gate.ts";
 import { trackedName } from "../words/slos.ts";
+import { plainWords } from "../words/verdicts.ts";
 
 /** GitHub's limit per step. */
 const mostAnnotations = 10;
@@ -23,7 +24,7 @@ export function annotations(result: GateResult): string[] {
   const lines = new Set([
     ...result.runs.flatMap(ofRun),
     ...slowerOnes(result),
-    ...result.notWhole.map((line) => command("error", undefined, "the environment is not healthy", line)),
+    ...result.notWhole.map((line) => command("error", undefined, plainWords.unhealthy, line)),
   ]);
   return [...lines].slice(0, mostAnnotations);
 }
@@ -100,7 +101,7 @@ export function stepSummary(result: GateResult): string {
     gateLine(result, code),
     table(["", "drill", "round", "took", "why", "report"], rows),
     ...(notWhole.length > 0
-      ? [`### The environment is not healthy`, notWhole.map((line) => `- ${whole(line)}`).join("\n")]
+      ? [`### ${plainWords.unhealthy}`, notWhole.map((line) => `- ${whole(line)}`).join("\n")]
       : []),
     ...(comparison
       ? [

@@ -15,6 +15,7 @@ import {
   whyOf,
   wordOf,
 } from "../words/gate.ts";
+import { plainWords } from "../words/verdicts.ts";
 
 /** Longer reasons are in the reports. */
 const widest = 100;
@@ -87,7 +88,7 @@ function lacking({ notWhole }: GateResult, style: Style): string[] {
   return notWhole.length === 0
     ? []
     : [
-        style.broken("The environment is not healthy"),
+        style.broken(plainWords.unhealthy),
         ...indentedTable({ rows: notWhole.map((line) => [visible(line)]) }, style.columns),
       ];
 }

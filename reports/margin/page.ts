@@ -13,6 +13,7 @@ import {
   chartNote,
   failureText,
   firstBroken,
+  marginWords,
   missOf,
   outcomeOf,
   probesNote,
@@ -54,8 +55,8 @@ export function marginPage(margin: Margin): string {
 <h1>${name(title)}</h1>
 <p class="when">${name(drill)} in ${name(environment)} · <code>${range.name}</code> from ${text(range.from)} to ${text(allowed.upTo)} · ${utcOf(startedAt).slice(0, 16).replaceAll("-", "\u2011")} UTC</p></header>
 <main>
-${needsHuman && html`<section class="alarm" role="alert"><h2>Something is still broken</h2><p>${name(ending!)}</p></section>`}
-<section class="hero margin ${lookOf(margin)}"><h2>${figures(headline.replace(/\.$/, ""))}</h2>
+${needsHuman && html`<section class="alarm" role="alert"><h2>${marginWords.stillBroken}</h2><p>${name(ending!)}</p></section>`}
+<section class="hero margin ${lookOf(margin)}"><h2>${figures(headline)}</h2>
 ${beyond !== null && html`<p class="headline">${figures(beyond)}</p>`}
 <p class="exit">${figures(margin.certainty)} ${!needsHuman && ending !== null && name(ending)}</p></section>
 <dl class="figures">${keyFigures(margin).map(([called, value, detail]) => html`<div><dt>${called}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`)}</dl>
@@ -88,8 +89,8 @@ function keyFigures(margin: Margin): (readonly [called: string, value: string, d
   return [
     ["holds up to", text(holdsUpTo), ofPeak(holdsUpTo)],
     ["breaks from", text(breaksFrom), ofPeak(breaksFrom)],
-    ["stays down at", text(down?.value ?? null), down ? "after the fault is gone" : "no run did"],
-    ...(backAt ? [["comes back at", backAt, "as the load is lowered"] as const] : []),
+    ["stays down at", text(down?.value ?? null), down ? "after the fault" : "not found"],
+    ...(backAt ? [["comes back at", backAt, "with less load"] as const] : []),
     ...(proposal ? [["forecast", text(proposal.breaksFrom), missOf(margin) ?? "not settled"] as const] : []),
     ["runs", String(trials.length), `${held} held · ${roughTime(margin.tookMs)}`],
   ];
@@ -188,7 +189,7 @@ ${peak !== null && html`<line class="peak" x1="${x(peak)}" x2="${x(peak)}" y1="$
 function gaveOut(margin: Margin): Markup {
   const trial = firstBroken(margin);
   return section("gave-out", "What gave out first", [
-    html`<p>${figures(margin.gaveOut ?? "No run broke.")}</p>`,
+    html`<p>${figures(margin.gaveOut ?? marginWords.noneBroke)}</p>`,
     trial &&
       html`<ol class="notes">${trial.gaveOut.map(
         (one) =>

@@ -102,7 +102,7 @@ function barOf(
 function stuckLine(atMs: number, x: (ms: number) => number, height: number): Markup {
   const at = rounded(x(atMs));
   const right = at > box.width / 2;
-  return html`<line class="cx-stuck" stroke="#b3261e" stroke-width="2" x1="${at}" x2="${at}" y1="${box.top - 18}" y2="${height - box.axis}"/><text class="cx-stuck-text" fill="#b3261e" font-weight="600" x="${right ? at - 6 : at + 6}" y="${box.top - 10}" text-anchor="${right ? "end" : "start"}">it can't go on here</text>`;
+  return html`<line class="cx-stuck" stroke="#b3261e" stroke-width="2" x1="${at}" x2="${at}" y1="${box.top - 18}" y2="${height - box.axis}"/><text class="cx-stuck-text" fill="#b3261e" font-weight="600" x="${right ? at - 6 : at + 6}" y="${box.top - 10}" text-anchor="${right ? "end" : "start"}">stuck here</text>`;
 }
 
 function textWidth(text: string): number {

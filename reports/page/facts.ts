@@ -13,13 +13,13 @@ import type {
 import {
   callOf,
   cutEvents,
-  endOfWork,
   eventKinds,
   eventsOf,
   notesBesides,
   outagesByStep,
   outputOf,
   purposeOf,
+  workInWords,
   type RunEvent,
 } from "../words/events.ts";
 import { consistencyInWords, counterexamples } from "../words/findings.ts";
@@ -41,6 +41,7 @@ import {
   effectInWords,
   longestOutage,
   outagesInWords,
+  plainWords,
   responsibility,
 } from "../words/verdicts.ts";
 import { timeLink } from "./browser/time.ts";
@@ -66,20 +67,20 @@ export function faultCards(run: JudgedRun): Markup {
   return html`${blastRadius(run)}
 ${
   run.faults.length === 0
-    ? html`<p>Nothing: no fault was injected.</p>`
+    ? html`<p>${plainWords.nothingBroken}</p>`
     : html`<div class="cards">${run.faults.map(faultCard)}</div>`
 }`;
 }
 
 export function responseCards(run: JudgedRun, { given, leftOut }: JudgedResponses): Markup {
-  return html`${leftOut && html`<p>The responses of this drill were left out.</p>`}
+  return html`${leftOut && html`<p>${plainWords.noResponses}</p>`}
 ${worthInWords(run).map((text) => html`<p>${name(text)}</p>`)}
 ${given.map((one) => html`<p><b>${name(one.id)}</b> ${name(inForceInWords(one))}.</p>`)}
 ${given.length > 0 && html`<div class="cards">${given.map(faultCard)}</div>`}`;
 }
 
 function blastRadius(run: JudgedRun): Markup {
-  if (run.plan === null) return html`<p>There is no plan in the journal.</p>`;
+  if (run.plan === null) return html`<p>${plainWords.noPlan}</p>`;
   return html`<p>${name(blastInWords(run.plan))}</p>`;
 }
 
@@ -121,7 +122,7 @@ function undo(fault: JudgedFault): Content {
     const said = html`${moment(fault.undone.atMs)}: ${name(fault.undone.said)}`;
     return fault.undone.verified ? html`verified, ${said}` : html`<b class="bad">not verified</b>, ${said}`;
   }
-  return fault.open ? html`<b class="bad">may still be in place</b>` : "nothing to undo";
+  return fault.open ? html`<b class="bad">${plainWords.stillInPlace}</b>` : "nothing to undo";
 }
 
 export function probeTable(run: JudgedRun): Markup {
@@ -141,7 +142,7 @@ export function probeTable(run: JudgedRun): Markup {
       : [];
     return [...ofTotal, ...probe.streams.map((stream) => ({ of: stream, called: streamName(probe, stream) }))];
   });
-  if (rows.length === 0) return html`<p>No probe answered.</p>`;
+  if (rows.length === 0) return html`<p>${plainWords.noAnswer}</p>`;
   const { shown, more } = cut(rows, most.streams);
   return html`<div class="scroll" tabindex="0" role="region" aria-label="probes"><table class="plain">
 ${tableHead([["stream"], ["good", "num"], ["bad", "num"], ["unknown", "num"], ["outages", "num"], ["longest outage"], ["reasons"]])}
@@ -215,7 +216,7 @@ ${pair("drill", html`<code>${run.run.drill}</code>${tags.length > 0 && html` <sp
 ${pair("started", utcOf(run.run.startedAt))}
 ${pair(run.measured ? "start of the work" : "first fault", run.run.firstFaultAt === null ? "none" : utcOf(run.run.firstFaultAt))}
 ${pair("ended", html`${utcOf(run.run.endedAt)}, ${time(run.run.endMs - run.run.startMs)} after the start`)}
-${pair("outcome", html`${outcome ?? "none: the run did not end"}${outcomeReason !== "" && html`: ${name(outcomeReason)}`}`)}
+${pair("outcome", html`${outcome ?? plainWords.noEnd}${outcomeReason !== "" && html`: ${name(outcomeReason)}`}`)}
 ${responsibility(run).map(({ what, says }) => pair(what, name(says)))}${pair("seed", String(run.run.seed))}
 ${Object.entries(run.plan?.zones ?? {}).map(([parameter, zone]) => pair(parameter, name(zone)))}
 ${
@@ -307,11 +308,10 @@ export function workSection(run: JudgedRun, work: MeasuredWork): Markup {
   const outages = cut(outagesByStep(run), most.outages);
   const output = cut(outputOf(run), most.lines);
   const at = (atMs: number): Markup => html`<a href="${timeLink(atMs)}">${moment(atMs)}</a>`;
-  return html`<p>${work.of === "command" ? html`<code>${work.says}</code> ${endOfWork(work)}.` : `${work.says}; it ${endOfWork(work)}.`}
-firedrill itself broke nothing.</p>
+  return html`<p>${workInWords(work, work.of === "command" ? html`<code>${work.says}</code>` : work.says)}</p>
 ${
   outages.shown.length === 0
-    ? html`<p>No outage was seen.</p>`
+    ? html`<p>${plainWords.noOutage}</p>`
     : html`<div class="scroll" tabindex="0" role="region" aria-label="what was down"><table class="plain">
 ${tableHead([["from"], ["what was down"], ["for"], ["reason"], ...(output.shown.length > 0 ? [["after this line"] as const] : [])])}
 <tbody>${outages.shown.map(

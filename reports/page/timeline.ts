@@ -5,7 +5,7 @@ import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/even
 import { chartWords, totalRequests } from "../words/requests.ts";
 import { cut, firstLabel, targetsByZone } from "../words/sentences.ts";
 import { clock, moment, zeroOf } from "../words/times.ts";
-import { longestOutage, streamInWords } from "../words/verdicts.ts";
+import { longestOutage, plainWords, streamInWords } from "../words/verdicts.ts";
 import {
   anchorAt,
   axisOf,
@@ -175,7 +175,7 @@ export function faultInWords(fault: JudgedFault): string {
     injectedMs === null ? "not injected" : `injected at ${moment(injectedMs)}`,
     error !== null && `failed: ${error}`,
     undone && `${undone.verified ? "undone" : "undo not verified"} at ${moment(undone.atMs)}: ${undone.said}`,
-    fault.open && "may still be in place",
+    fault.open && plainWords.stillInPlace,
   ]
     .filter(Boolean)
     .join("; ");
@@ -199,7 +199,7 @@ function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): 
   const words = [
     `${fault.id}: ${fault.kind}${fault.targets.length > 0 ? ` × ${fault.targets.length}` : ""}`,
     fault.injectedMs === null && "not injected",
-    fault.open && "may still be in place",
+    fault.open && plainWords.stillInPlace,
   ];
   return html`<g class="fault ${look}"><title>${hint}</title>
 ${endMs > startMs && block(axis, { fromMs: startMs, toMs: endMs, look: `fault-span ${look}`, hint }, y - 8, 16)}

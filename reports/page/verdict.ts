@@ -6,13 +6,14 @@ import { notBack, recoveryName } from "../words/recoveries.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
 import {
   alarmWords,
-  usedInWords,
   exitMeaning,
   openFaults,
+  plainWords,
   reasonOf,
   recoverCommand,
   scoreText,
   tally,
+  usedInWords,
 } from "../words/verdicts.ts";
 import { section } from "./document.ts";
 import { percent } from "./lanes.ts";
@@ -66,8 +67,7 @@ function keyFigures(run: JudgedRun): Figure[] {
 
 function held(run: JudgedRun): Figure {
   const count = run.slos.filter((slo) => slo.verdict === "held").length;
-  const detail =
-    run.slos.length === 0 ? "the run has none" : count === run.slos.length ? "every one of them" : tally(run);
+  const detail = count > 0 && count === run.slos.length ? "every one of them" : tally(run);
   return { name: "objectives held", value: `${count} of ${run.slos.length}`, detail };
 }
 
@@ -81,7 +81,7 @@ function hit(run: JudgedRun): Figure {
   const injected = run.faults.filter((fault) => fault.injectedMs !== null);
   const targets = new Set(injected.flatMap((fault) => fault.targets.map((target) => target.id)));
   const zones = run.plan?.blastRadius.zonesLost ?? [];
-  if (injected.length === 0) return { name: "hit", value: "nothing", detail: "no fault was injected" };
+  if (injected.length === 0) return { name: "hit", value: "nothing", detail: plainWords.noFault };
   const isAll = injected.every((fault) => fault.targets.every(({ zone }) => zones.includes(zone)));
   const detail =
     zones.length > 0
@@ -102,7 +102,7 @@ function lastBack(run: JudgedRun): Figure | null {
     };
   }
   const last = expected.reduce((left, right) => (middle(right.whole!) > middle(left.whole!) ? right : left));
-  if (last.whole!.max === 0) return { name: "lost for a time", value: "none", detail: "no target was seen to be down" };
+  if (last.whole!.max === 0) return { name: "lost for a time", value: "none", detail: plainWords.noTargetDown };
   const { figure: value, error } = measuredParts(last.whole!);
   return {
     name: "slowest to come back",
@@ -133,9 +133,9 @@ export function surprises(run: JudgedRun): Markup | null {
 }
 
 export function objectives(run: JudgedRun): Markup {
-  if (run.slos.length === 0) return html`<p>No objective was judged.</p>`;
+  if (run.slos.length === 0) return html`<p>${plainWords.noSlo}</p>`;
   return html`<table class="slos" role="table">
-${tableHead([["verdict"], ["objective"], ["measured"], ["used of what is allowed", "chart"]])}
+${tableHead([["verdict"], ["objective"], ["measured"], ["share of the limit", "chart"]])}
 <tbody role="rowgroup">${run.slos.map(sloRow)}</tbody></table>`;
 }
 

@@ -4,7 +4,7 @@ import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";
 import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
 import { badge } from "../page/verdict.ts";
-import { scoreText } from "../words/verdicts.ts";
+import { plainWords, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
 
@@ -24,7 +24,7 @@ export function indexPage(listing: Listing, trends: ReadonlyMap<string, string> 
 <h1>${count(runs.length, "run")}</h1>
 ${newest !== undefined && html`<p class="when">the newest began ${utcOf(newest)}</p>`}</header>
 <main>
-${areas.length > 0 && section("areas", "Score by area", [html`<p class="faint">What the worst SLO of the worst drill left of its limit, by the newest run of each drill. What is not known counts as not known.</p>`, areaTable(listing)])}
+${areas.length > 0 && section("areas", "Score by area", [html`<p class="faint">${plainWords.areas}</p>`, areaTable(listing)])}
 ${section("runs", "Runs", runs.length === 0 ? html`<p>None.</p>` : [filter(runs), runTable(runs, trends)])}
 ${campaigns.length > 0 && section("campaigns", "Gates and game days", campaignTable(campaigns))}
 ${odd.length > 0 && section("odd", "Not listed", html`<ul class="notes">${odd.map(({ folder, why }) => html`<li><code>${folder}</code><span>${name(why)}</span></li>`)}</ul>`)}
@@ -90,7 +90,7 @@ ${cell(utcOf(startedAt).slice(0, 16), "num left")}
 ${cell(figures(time(tookMs)), "num left")}
 ${cell(figures(backAfter(summary)), "num left")}
 ${cell(isRunning ? nothing : figures(scoreText(score.value)), "num left")}
-${cell([isRunning ? "only its beginning is known" : figures(headline), problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
+${cell([isRunning ? plainWords.onlyBegun : figures(headline), problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
 ${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : nothing)}
 </tr>`;
 }

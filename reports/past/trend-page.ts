@@ -9,6 +9,7 @@ import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../
 import { badge } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
+import { plainWords } from "../words/verdicts.ts";
 
 const box = { width: 900, height: 200, left: 70, right: 20, top: 12, bottom: 26 } as const;
 
@@ -21,7 +22,7 @@ export function trendPage({ drill, series, leftOut }: Trend): string {
 <h1>${name(drill)}</h1>
 ${leftOut > 0 && html`<p class="when">${trendWords.leftOut(leftOut)}</p>`}</header>
 <main>
-${series.length === 0 && html`<p>No run measured a time.</p>`}
+${series.length === 0 && html`<p>${plainWords.noTimes}</p>`}
 ${series.map((one, index) => section(`series-${index}`, `${one.name} (${one.of})`, [chart(one), html`<details><summary>${count(one.points.length, "run")} as a table</summary>${tableOf(one)}</details>`]))}
 </main>`,
     ).text

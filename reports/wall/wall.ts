@@ -6,6 +6,7 @@ import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
 import { faultsOver } from "../words/live.ts";
 import { cut } from "../words/sentences.ts";
+import { wallWords } from "../words/status.ts";
 
 /** Times are on the run's clock, in milliseconds. */
 export interface WallState {
@@ -53,7 +54,7 @@ ${over > 0 && html`<p class="faint">${faultsOver(over)}</p>`}</div>
 <div class="now-part"><h2>Not back yet</h2>
 ${
   state.missing.length === 0
-    ? html`<p class="quiet">${state.faults.length === 0 ? "nothing was hit" : "nothing: all are back"}</p>`
+    ? html`<p class="quiet">${wallWords.noneDown(state.faults.length)}</p>`
     : html`<ul class="hits">${shown.map(
         ({ name: who, last, waitsFor }) =>
           html`<li><b>${name(who)}</b> <span>${waitsFor === undefined ? name(last) : html`next: ${name(waitsFor)}`}</span></li>`,

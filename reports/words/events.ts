@@ -228,8 +228,8 @@ export function purposeOf({ fault, during }: JudgedChange): string {
 }
 
 /** @param called the work's description, in the markup of a format */
-export function workInWords(work: MeasuredWork, called: string): string {
-  return `${called} ${work.of === "command" ? "" : "It "}${endOfWork(work)}. firedrill itself broke nothing.`;
+export function workInWords<T>(work: MeasuredWork, called: T): [T, string] {
+  return [called, `${work.of === "command" ? "" : "; it"} ${endOfWork(work)}. firedrill itself broke nothing.`];
 }
 
 export function failureOfWork({ exitCode }: MeasuredWork): string {

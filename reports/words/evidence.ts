@@ -42,6 +42,14 @@ export const stateWords: Readonly<Record<WeaknessFound["state"], string>> = {
   "drill changed": "open: only a changed drill has held since",
 };
 
+export const evidenceWords = {
+  none: "No test was run in this time.",
+  held: "every objective was met",
+  broken: "an objective was missed",
+  addressed: "The same drill, on the same platform, held when it was run again.",
+  changed: "Its record was changed: this proves nothing",
+};
+
 /** What a reader must know before relying on the rest. */
 export function caveats({ runs, days, findings }: Evidence): string[] {
   const changedDays = days.filter(({ record }) => record.changes.length > 0).length;

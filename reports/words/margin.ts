@@ -198,15 +198,21 @@ function gaveOutOf(facts: MarginFacts): string | null {
     .join(" ");
 }
 
-function proposalText(question: Question): string {
+export const marginWords = {
+  stillBroken: "Something is still broken",
+  noneBroke: "No run broke.",
+  waiting: "waiting for the watchdog to undo the run that was killed",
+};
+
+function proposalText(question: Question, tense: "is" | "was" = "was"): string {
   const { proposal, loads } = question;
   if (!proposal)
     return `the forecast proposes no edge: ${loads.length > 0 ? "a plan can't tell how much load a service takes" : "the plan expects no SLO to break in this range"}`;
   const { basis } = proposal;
   const interval = intervalText(question, proposal);
   return basis.code === "plan"
-    ? `the forecast was that it ${interval}${aside(`“${basis.slo}”: ${basis.says}`)}`
-    : `the forecast was that it ${interval}, as in ${basis.margin}`;
+    ? `the forecast ${tense} that it ${interval}${aside(`“${basis.slo}”: ${basis.says}`)}`
+    : `the forecast ${tense} that it ${interval}, as in ${basis.margin}`;
 }
 
 /** How far the forecast was off, in a few words; undefined where that can't be said. */
@@ -279,7 +285,7 @@ export function introOf(question: Question, mostRuns: number, plan: string): str
   return [
     `${drill} will run up to ${count(mostRuns, "time")} in ${environment}, with ${range.name} between ${text(range.from)} and ${text(allowed.upTo)}. Some runs are meant to break it.`,
     ...refusedText(question),
-    sentence(proposalText(question).replace("forecast was", "forecast is")),
+    sentence(proposalText(question, "is")),
     "",
     `The plan at ${text(allowed.upTo)}:`,
     plan,

@@ -7,6 +7,8 @@ import { quoted } from "../../scenarios/shell.ts";
 import { signs } from "./verdicts.ts";
 
 export const statusWords = {
+  noJournal: "it has no journal: it is not a firedrill run, or was refused before it began",
+  unfinished: "under way, or killed before its report was written",
   notUndone: ({ started, open }: Pick<LeftRun, "started" | "open">) =>
     `run ${started.run} has left ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")} not undone`,
   diedWithLock: ({ run, environment }: LockRecord, where: string) =>
@@ -34,6 +36,7 @@ export const statusWords = {
 export type LockState = "under way" | "died" | "over";
 
 export const lockWords = {
+  none: "no environment is locked",
   /** @param endsAtMs when it expires, on the wall clock */
   held(record: LockRecord, where: string, state: LockState, endsAtMs: number): string {
     const end = (): string => new Date(endsAtMs).toISOString();
@@ -56,6 +59,8 @@ export const lockWords = {
 const andNext = (next: string | null | undefined): string => (next == null ? "" : `; next: ${next}`);
 
 export const wallWords = {
+  noneDown: (faults: number) => (faults === 0 ? "nothing was hit" : "nothing: all are back"),
+  notBegun: "not stopped: no run has begun",
   silent: (quietMs: number) =>
     `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.`,
   gate: ({ suite, done, all, next }: { suite: string; done: number; all: number; next: string | null }) =>
@@ -69,6 +74,11 @@ export const scheduleWords: ScheduleWords = {
     count === 1
       ? `missed: ${last.key}: ${why}`
       : `missed: ${count} slots of ${last.of}, from ${first.wall} to ${last.wall} in ${last.timeZone}: ${why}`,
+  whyMissed: {
+    down: "no scheduler was running",
+    overtaken: "a later one was due by then",
+    late: "its time passed between two checks of the clock",
+  },
   busyWith: ({ key }) => `slot ${key} was under way`,
   whyInterrupted: ({ begun }) =>
     begun
@@ -87,6 +97,7 @@ export const scheduleWords: ScheduleWords = {
 };
 
 export const slotWords = {
+  stopped: "the scheduler was stopped before any of the slot's drills began",
   willBeLeftOut: (why: string) => `will be left out: ${why}`,
   refused: (drill: string, why: string) => `drill ${drill}: ${why}`,
   restLeftOut: (slot: string, why: string) => `the rest of slot ${slot} is left out: ${why}`,

@@ -172,6 +172,27 @@ export const alarmWords = {
   byHand: <T>(command: T) => ["Run ", command, ", then check by hand."],
 };
 
+/** What the formats say where there is nothing to show, and their captions. */
+export const plainWords = {
+  noFault: "no fault was injected",
+  nothingBroken: "Nothing: no fault was injected.",
+  noOutage: "No outage was seen.",
+  noTargetDown: "no target was seen to be down",
+  noSlo: "No objective was judged.",
+  noPlan: "There is no plan in the journal.",
+  noAnswer: "No probe answered.",
+  noEnd: "none: the run did not end",
+  onlyBegun: "only its beginning is known",
+  noTimes: "No run measured a time.",
+  noResponses: "The responses of this drill were left out.",
+  stillInPlace: "may still be in place",
+  tooLong: "… and the rest, which is too long to show here, is in report.json.",
+  bars: "Each bar runs from the step before to this one; the whiskers are the interval in which it happened.",
+  areas: "The margin left by the worst SLO of the worst drill, in the newest run of each. Unknown if any of them is.",
+  utc: "All times are UTC.",
+  unhealthy: "The environment is not healthy",
+};
+
 export function usedInWords(used: number): string {
   return Number.isFinite(used) ? `${Math.round(used * 100)} % of what is allowed was used` : "far over what is allowed";
 }

@@ -55,8 +55,7 @@ function lacksOfGroups(inventory: Inventory): Lack[] {
     const standing = unitsOf(membersThere(group, inventory));
     return [
       ...(standing < group.desired
-        ? // Not about a run: the state of the platform.
-          [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
+        ? [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
         : []),
       ...(group.suspended.length > 0
         ? [{ what, why: `has ${group.suspended.toSorted().join(", ")} suspended`, mayBeMeant: true }]
@@ -79,7 +78,6 @@ function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
       .filter(({ ready, desired }) => ready < desired)
       .map(({ namespace, ref, ready, desired }) => ({
         what: `${ref} in ${namespace}`,
-        // Not about a run: the state of the platform.
         why: `has ${ready} of ${desired} pods ready`,
         mayBeMeant: true,
       })),

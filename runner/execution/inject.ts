@@ -30,6 +30,7 @@ const lookEveryMs = 50;
 /** A refusal may be temporary, as when members learn of a new leader at different times: retry before giving up. */
 const replan = { tries: 6, everyMs: 300 };
 const stalled =
+  // Not about a run: a refusal.
   "firedrill itself stalled after it had looked at the platform, and what it was about to hit may have changed; run it again";
 
 export interface InjectorInput extends InjectionInput {
@@ -284,6 +285,7 @@ export class Injector {
         .filter((thing) => marks.has(thing))
         .map(
           (thing) =>
+            // Not about a run: a refusal.
             `fault ${other.spec.id} has changed ${thing} and is not undone yet; let ${id} begin after that, or select something else`,
         ),
     );

@@ -220,6 +220,7 @@ export interface TrendPoint extends SummedTime {
 const sizes = { newest: 5, before: 20 } as const;
 
 /** The one series that doesn't belong to an SLO. */
+// Not about a run: a name in baselines.
 const wholeAgain = "the last target is healthy again";
 
 /** A drill's SLO times and total recovery time over its runs, given in any order. Pure. */

@@ -159,6 +159,7 @@ export async function keptReceipts(out: string, variables: NodeJS.ProcessEnv): P
   for (const { receipt, folder, platform } of await readKept(variables)) {
     if (dirname(folder) !== within) continue;
     const before = platform === undefined ? (found.get(basename(folder)) ?? []) : [];
+    // Not about a run: where a receipt is from.
     found.set(basename(folder), [...before, ...receiptsIn(receipt, "that this machine has kept")]);
   }
   return found;

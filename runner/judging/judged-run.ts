@@ -185,7 +185,9 @@ const fault = part({
   },
   words: {},
 });
+// Not about a run: a schema.
 const ofEffect = "Whether it was seen, from outside, to take effect";
+// Not about a run: a schema.
 const ofOver = "Somebody else ended it before it was undone";
 const faultFacts = fault.facts.extend({ effect: effect.facts.extend({ over: over.facts.optional() }).optional() });
 const faultReport = fault.report.extend({

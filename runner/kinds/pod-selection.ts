@@ -45,7 +45,7 @@ export function pickWorkloads(
   const select = spec.select ?? {};
   const candidates = narrow(matchWorkloads(clusterOf(inventory, spec.id), select)).map((one) => ({ ...one, zone: "" }));
   const picked = pickFrom(candidates, select.pick ?? "all", rng);
-  requireOnCluster(picked, spec, what, inventory);
+  requireOnCluster(picked, spec, what, inventory, "workloads");
   return picked;
 }
 
@@ -68,6 +68,7 @@ export function requireOnCluster<T>(
   { id, select }: Pick<FaultSpec, "id" | "select">,
   what: string,
   { kubernetes }: Inventory,
+  among: "pods" | "workloads" = "pods",
 ): void {
   const asked = select?.namespace;
   if (found.length === 0 && asked !== undefined && kubernetes) {
@@ -81,7 +82,7 @@ export function requireOnCluster<T>(
         `fault ${id}: namespace ${asked} is terminating: no ${what} in it can be hit, and nothing would come back`,
       );
   }
-  const all = (/\bpod\b/.test(what) ? kubernetes?.pods.filter((pod) => !isOwnPod(pod)) : kubernetes?.workloads) ?? [];
+  const all = (among === "pods" ? kubernetes?.pods.filter((pod) => !isOwnPod(pod)) : kubernetes?.workloads) ?? [];
   const near = all.filter(({ namespace }) => namespace === asked);
   requireTargets(found, select, id, what, near.length > 0 ? near : all);
 }

@@ -34,7 +34,7 @@ describe("firedrill margin", () => {
     );
     assert.equal(Math.max(...[...stdout.matchAll(/^run \d+ at (\d+)/gm)].map(([, rate]) => Number(rate))), 100);
     assert.match(stdout, /No edge between 20\/s and 100\/s: it holds throughout, and small allows no more/);
-    assert.match((await service.expect(0, "history")).stdout, /margin.*the edge is in its report/);
+    assert.match((await service.expect(0, "history")).stdout, /margin.*see its report/);
   });
 
   it("undoes a long fault as soon as an SLO is broken, and leaves a drill that repeats the run", async () => {

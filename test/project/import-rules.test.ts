@@ -26,16 +26,21 @@ describe("the import-direction check", () => {
       "// Not about a run: bad input.",
       "warn(`the suite has ${names}`);",
       "const page = html`<p>${name} was replaced in time</p>`;",
+      'note("the watchdog is gone", "What was broken", "first request served");',
+      'note("fault " + fault.id + " ended early");',
+      'throw wrong("it is not JSON");',
     ].join("\n");
     const found = (path: string) =>
       check({ [path]: source }).map((line) => /:(\d+) only .*"(.*)" there/.exec(line)?.slice(1));
-    for (const path of ["cli/stop/a.ts", "runner/campaigns/a.ts", "reports/page/a.ts"])
+    for (const path of ["cli/stop/a.ts", "cli/new/a.ts", "runner/recovery/a.ts", "reports/page/a.ts"])
       assert.deepEqual(found(path), [
         ["1", "; its report is in …"],
         ["1", "run … has ended…"],
         ["8", "<p>… was replaced in time</p>"],
+        ["9", "the watchdog is gone"],
+        ["10", "fault … ended early"],
       ]);
-    assert.deepEqual(found("reports/words/a.ts"), []);
+    for (const path of ["reports/words/a.ts", "runner/faults/a.ts"]) assert.deepEqual(found(path), []);
   });
 
   const forbidden: [what: string, path: string, source: string, message: RegExp][] = [

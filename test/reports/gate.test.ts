@@ -196,7 +196,7 @@ describe("a gate on GitHub", () => {
         ),
       ),
     );
-    assert.ok(lines.some((line) => line.startsWith("::error title=the environment is not healthy::group peer-3")));
+    assert.ok(lines.some((line) => line.startsWith("::error title=The environment is not healthy::group peer-3")));
   });
 
   it("annotates repeated runs once, and within GitHub's limit", () => {

@@ -55,7 +55,8 @@ export function drawDrills(draw: Draw, candidates: readonly Candidate[], rng: Rn
   if (fit.length < pick) {
     const there =
       fit.length === 0
-        ? "there is none"
+        ? // Not about a run: bad input.
+          "there is none"
         : `there ${fit.length === 1 ? "is" : "are"} only ${fit.map(({ drill }) => drill).join(", ")}`;
     throw new ExpectedError(
       `the draw "${drawText(draw)}" finds too few drills that this environment can run: ${there}`,

@@ -16,6 +16,7 @@ export type SlotEnd = { readonly exit: number } | { readonly skipped: string; re
 /** What a scheduler prints and records about its slots. */
 export interface ScheduleWords {
   missed(slots: { readonly first: Slot; readonly last: Slot; readonly count: number }, why: string): string;
+  readonly whyMissed: Readonly<Record<"down" | "overtaken" | "late", string>>;
   busyWith(slot: Slot): string;
   whyInterrupted(open: OpenSlot): string;
   interrupted(open: OpenSlot, why: string, todo: string): string;
@@ -59,7 +60,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
   // With slots closer together than its drills take, something would always be due.
   const mayRun = ({ of }: Slot): boolean => !once || !ran.has(of);
   await start(input);
-  let missedBecause = "no scheduler was running";
+  let missedBecause = words.whyMissed.down;
   while (!stop.aborted) {
     const stepped = step();
     if (stepped) {
@@ -71,11 +72,11 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
     const nowMs = clock.wall();
     const { missed, due, next } = decide(recurring, stateOf(state.records), nowMs);
     for (const { first, last, count, overtaken } of missed) {
-      const why = overtaken ? "a later one was due by then" : missedBecause;
+      const why = overtaken ? words.whyMissed.overtaken : missedBecause;
       await state.append({ type: "missed", ...dueOf(last), count, first: timeOf(first.atMs), why });
       note(words.missed({ first, last, count }, why));
     }
-    missedBecause = "its time passed between two checks of the clock";
+    missedBecause = words.whyMissed.late;
     const slot = due.find(mayRun);
     if (slot) {
       ran.add(slot.of);

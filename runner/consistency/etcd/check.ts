@@ -69,6 +69,7 @@ function judgeMembers({ hashes }: EtcdHistory): Finding {
       client: one.m,
       callMs: one.t,
       returnMs: one.t,
+      // Not about a run: a line of a history.
       text: `HashKV at revision ${one.at} is ${one.hash}`,
       impossible: one === other,
       line: 0,

@@ -49,6 +49,7 @@ export function textOf(history: EtcdHistory, item: number): string {
   for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1)
     compares.push(compareText(history, compare));
   const came =
+    // Not about a run: a line of a history.
     outcome !== outcomes.ok ? "" : history.succeeded.data[item] === 1 ? ", which held" : ", which did not hold";
   return `transaction [${compares.length === 0 ? "" : `if ${compares.join(" and ")}${came}: `}${parts.join(", ")}]${end}`;
 }

@@ -189,6 +189,7 @@ export function figuresOf(run: JudgedRun): Figure[] {
     },
     {
       name: "firedrill.slo.used",
+      // Not about a run: help.
       of: "the part of what an SLO allows that was used: above 1 it is broken",
       unit: "1",
       kind: "gauge",
@@ -200,6 +201,7 @@ export function figuresOf(run: JudgedRun): Figure[] {
     },
     {
       name: "firedrill.recovery",
+      // Not about a run: help.
       of: "from a fault until what it hit was healthy again",
       unit: "s",
       kind: "gauge",

@@ -127,8 +127,7 @@ export class PlaceChoice {
   /** @returns why this place could not be checked, worded the same each time */
   failed({ id, name }: Place, error: unknown): string {
     this.#failedAt.set(id, (this.#failures += 1));
-    const why = messageOf(error);
-    return why.includes(name) ? why : `${name} can't be checked: ${why}`;
+    return `${name} can't be checked: ${messageOf(error)}`;
   }
 }
 

@@ -280,12 +280,13 @@ function tellOf(path: string, found: NotOurs | undefined, clock: Clock): OthersL
   if (!found) return undefined;
   const agoMs = clock.wall() - found.changedMs;
   const isAtWork = agoMs < lastsMs;
-  const which = `${path} ${found.why}`;
-  const renewed = `last renewed at ${new Date(found.changedMs).toISOString()}`;
+  // Not about a run: another user's file.
+  const which = `${path} ${found.why}, last renewed at ${new Date(found.changedMs).toISOString()}`;
+  // Not about a run: another user's file.
+  if (!isAtWork) return { isAtWork, says: `${which}: it is ignored, and blocks nobody` };
   return {
     isAtWork,
-    says: isAtWork
-      ? `${which}, ${renewed}: they seem to be running a drill on this platform; wait for it to end or, if they are not, set your own lock in the environment file: lock: { file: … }`
-      : `${which}, ${renewed}: it is ignored, and blocks nobody`,
+    // Not about a run: another user's file.
+    says: `${which}: they seem to be running a drill on this platform; wait for it to end or, if they are not, set your own lock in the environment file: lock: { file: … }`,
   };
 }

@@ -141,6 +141,7 @@ export function holdText({ reason, by, since }: Hold): string {
 export async function whyOnHold(store: LockStore): Promise<string | undefined> {
   const hold = await store.readHold();
   return (
+    // Not about a run: a hold.
     hold && `the environment is on hold: ${holdText(hold)}; no drill starts until you run: firedrill stop --release`
   );
 }

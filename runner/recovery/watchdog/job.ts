@@ -39,8 +39,8 @@ export interface WatchdogJobOptions {
   readonly clock?: Clock;
 }
 
-// Not about a run: bad input.
 export const watchdogNeedsLease =
+  // Not about a run: bad input.
   "watchdog.job needs kubernetes and lock.lease in the environment file: the Lease tells the Job that the run is alive";
 
 const comesUpWithinMs = 90_000;
