@@ -2,7 +2,23 @@ import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { marginPage } from "../../reports/margin/page.ts";
 import { eventInWords, introOf, marginInWords, marginText, resumedText } from "../../reports/words/margin.ts";
-import { loadMargin, type MarginState, type PlanAt, type Question, type Range } from "../../runner/campaigns/index.ts";
+import {
+  allowedOf,
+  concludeMargin,
+  driveMargin,
+  extraMsOf,
+  marginsWith,
+  parseRange,
+  parseValue,
+  proposalOf,
+  trialOf,
+  valuesIn,
+  writeState,
+  type MarginState,
+  type PlanAt,
+  type Question,
+  type Range,
+} from "../../runner/campaigns/index.ts";
 import { ExpectedError, hashOf, randomSeed, realClock, Refused, replaceFile } from "../../runner/core/index.ts";
 import { approvalRule, platformKey, type Environment } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
@@ -24,7 +40,6 @@ import { lifted, raised, variedDrill, type VariedDrill } from "./varied-drill.ts
 
 type MarginOptions = OptionsOf<typeof declared>;
 
-const engine = await loadMargin();
 const usualRuns = 12;
 /** After this long, the platform may no longer be the one that the earlier runs measured. */
 const continuesForMs = 24 * 3_600_000;
@@ -38,8 +53,8 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
   const { out, vary, runs: mostRuns = usualRuns } = options;
   if (vary === undefined)
     throw new ExpectedError("say what to vary, such as --vary probes.requests.rate=100/s..5000/s");
-  const range = engine.parseRange(vary);
-  const peak = options.peak === undefined ? null : engine.parseValue("--peak", options.peak, range);
+  const range = parseRange(vary);
+  const peak = options.peak === undefined ? null : parseValue("--peak", options.peak, range);
   const withinMs = options.within === undefined ? undefined : givenDuration("--within", options.within);
   const kinds = await loadKinds();
   const drill = await variedDrill(source, range, kinds, options.set);
@@ -52,7 +67,7 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
   const say = options.json ? warn : print;
 
   const key = hashOf([drill.read.text, options.set, range, ownLab() ? "lab" : platformKey(environment)]);
-  const before = await engine.marginsWith(out, key);
+  const before = await marginsWith(out, key);
   let state = (options.fresh ? undefined : await continued(before[0], environment, out)) ?? newState(key, options);
   if (state.trials.length > 0) say(resumedText(state));
 
@@ -70,7 +85,7 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
     allowed: { upTo: values.at(-1)!, refusals },
     peak,
     proposal:
-      (await engine.proposalOf(values, planAt)) ??
+      (await proposalOf(values, planAt)) ??
       (earlier ? { ...earlier.found!, basis: { code: "earlier", margin: earlier.margin } } : null),
   };
   const highest = await planAt(question.allowed.upTo);
@@ -83,11 +98,11 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
   const [startMs, spentMs] = [realClock.now(), state.tookMs];
   const keep = (change: Partial<MarginState>): void => {
     state = { ...state, ...change, tookMs: spentMs + realClock.now() - startMs };
-    engine.writeState(out, state);
+    writeState(out, state);
   };
   await writing(out, () => keep({}), "; specify where to keep runs with --out");
   const folder = resolve(out, state.margin);
-  const driven = await engine.driveMargin({
+  const driven = await driveMargin({
     values,
     isLoad: drill.loads.length > 0,
     proposal: question.proposal,
@@ -117,7 +132,7 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
   const goesOn = stopped.code === "interrupted" || stopped.code === "no-run";
   keep({ running: null, found: goesOn ? null : { holdsUpTo, breaksFrom } });
 
-  const result = marginInWords(engine.concludeMargin(question, driven, state.tookMs));
+  const result = marginInWords(concludeMargin(question, driven, state.tookMs));
   const [page, record] = [join(folder, "report.html"), join(folder, "margin.json")];
   if (options.json) printJson(result);
   else print(`\n${marginText(result, terminalColumns(process.stdout))}\n\n${page}\n${record}`);
@@ -151,7 +166,7 @@ async function continued(
   if (!last.running) return last;
   await untilUndone(environment);
   const judged = await judgedRun(join(out, last.running.run));
-  const killed = judged ? [engine.trialOf(judged, last.running.value, false)] : [];
+  const killed = judged ? [trialOf(judged, last.running.value, false)] : [];
   return { ...last, trials: [...last.trials, ...killed], running: null };
 }
 
@@ -165,7 +180,7 @@ async function planRange(
     const plans = new Map<number, ReturnType<PlanAt>>();
     return (value) => {
       const { scenario } = drill.at(value, limits);
-      const input = { ...where, scenario, allowProtected: undefined, extraMs: engine.extraMsOf(scenario) };
+      const input = { ...where, scenario, allowProtected: undefined, extraMs: extraMsOf(scenario) };
       const planned =
         plans.get(value) ??
         lookOnly(input, async (prepared) => ({
@@ -179,11 +194,11 @@ async function planRange(
   };
   const asWritten = planner(undefined);
   const radiusAt = async (value: number) => (await asWritten(value)).prepared.plan.blastRadius;
-  const all = engine.valuesIn(range);
+  const all = valuesIn(range);
   if (!drill.isInFault || isDeepStrictEqual(await radiusAt(range.to), await radiusAt(range.from)))
-    return { ...(await engine.allowedOf(all, asWritten)), limits: undefined, planAt: asWritten };
+    return { ...(await allowedOf(all, asWritten)), limits: undefined, planAt: asWritten };
   const unlimited = planner(lifted(drill.at(range.from).scenario.limits, where.environment));
-  const allowed = await engine.allowedOf(all, unlimited);
+  const allowed = await allowedOf(all, unlimited);
   const upTo = allowed.values.at(-1)!;
   const limits = raised(drill.at(upTo).scenario.limits, (await unlimited(upTo)).prepared.plan);
   return { ...allowed, limits, planAt: planner(limits) };

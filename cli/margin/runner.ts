@@ -1,7 +1,7 @@
 import { join, relative } from "node:path";
 import { obstacleInWords } from "../../reports/words/endings.ts";
 import { marginWords } from "../../reports/words/margin.ts";
-import { lacksOf, loadMargin, type MarginRunner, type MarginState } from "../../runner/campaigns/index.ts";
+import { lacksOf, watchBeyond, type MarginRunner, type MarginState } from "../../runner/campaigns/index.ts";
 import { realClock, Refused, replaceFile, seedFor } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { runDrill } from "../../runner/execution/index.ts";
@@ -56,7 +56,7 @@ export function marginRunner({ drillAt, kinds, environment, out, folder, platfor
       const hasLoad =
         scenario.load !== undefined ||
         Object.values(scenario.probes).some((spec) => kinds.probes[spec.kind]?.traffic?.(spec));
-      const beyond = (await loadMargin()).watchBeyond(scenario, hasLoad, realClock);
+      const beyond = watchBeyond(scenario, hasLoad, realClock);
       const judged = await runDrill({
         scenario,
         source: file,

@@ -1,5 +1,5 @@
 import { stringify } from "yaml";
-import { loadMargin, type Range } from "../../runner/campaigns/index.ts";
+import { written, type Range } from "../../runner/campaigns/index.ts";
 import { ExpectedError, type Plan } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
@@ -35,7 +35,6 @@ export async function variedDrill(
   kinds: Kinds,
   set: readonly string[],
 ): Promise<VariedDrill> {
-  const { written } = await loadMargin();
   const { name, unit } = range;
   const read = await findDrill(source);
   const { value: original } = readYaml(read.text, { quiet: true });

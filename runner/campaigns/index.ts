@@ -66,11 +66,16 @@ export { drillsOf, type Recurring, type Slot, type SlotDrill } from "./schedule/
 export { openStateFile, readRecords, type StateFile } from "./schedule/state-file.ts";
 export { stateOf, type OpenSlot } from "./schedule/state.ts";
 export { lastRun, nextSlots, type Breaking, type Broken, type LastRun, type Status } from "./schedule/status.ts";
-export type { MarginEvent, MarginFacts, MarginRunner, MarginStop, Question } from "./margin/drive.ts";
-export type { PlanAt, Planned, Proposal } from "./margin/propose.ts";
-export type { Range, Unit } from "./margin/range.ts";
-export type { MarginState } from "./margin/state.ts";
-export type { Trial } from "./margin/trial.ts";
-
-/** The search for a drill's edge. */
-export const loadMargin = (): Promise<typeof import("./margin/margin.ts")> => import("./margin/margin.ts");
+export { extraMsOf, watchBeyond } from "./margin/beyond.ts";
+export {
+  concludeMargin,
+  driveMargin,
+  type MarginEvent,
+  type MarginFacts,
+  type MarginRunner,
+  type Question,
+} from "./margin/drive.ts";
+export { allowedOf, proposalOf, type PlanAt, type Planned } from "./margin/propose.ts";
+export { parseRange, parseValue, valuesIn, written, type Range, type Unit } from "./margin/range.ts";
+export { marginsWith, writeState, type MarginState } from "./margin/state.ts";
+export { trialOf, type Trial } from "./margin/trial.ts";

@@ -84,6 +84,11 @@ for (const { name, program } of someEtcds)
       return answers;
     }
 
+    const watchQuorum = (election: number) =>
+      watch("quorum", (context) => etcdQuorum.open({ kind: "etcd-quorum", election }, context), 50);
+    const watchMembers = () =>
+      watch("members", (context) => etcdMembers.open({ kind: "etcd-members", behind: 50 }, context), 100);
+
     const until = (what: string, holds: () => boolean | Promise<boolean>) => eventually(what, holds, waitMs);
 
     /** Waits until each stream's newest answers have this value, and returns the newest reason. */
@@ -116,21 +121,13 @@ for (const { name, program } of someEtcds)
     });
 
     it("they see a follower die and come back, while writes go on", async () => {
-      const quorum = await watch(
-        "quorum",
-        (context) => etcdQuorum.open({ kind: "etcd-quorum", election: 0 }, context),
-        50,
-      );
+      const quorum = await watchQuorum(0);
       const writes = await watch(
         "writes",
         (context) => etcdWrite.open({ kind: "etcd-write", via: "any", hedge: 200 }, context),
         20,
       );
-      const members = await watch(
-        "members",
-        (context) => etcdMembers.open({ kind: "etcd-members", behind: 50 }, context),
-        100,
-      );
+      const members = await watchMembers();
       await untilSteadily(members, "good");
       const follower = ((await leaderIndex()) + 1) % 3;
       const { name } = fleet.members[follower]!;
@@ -148,11 +145,7 @@ for (const { name, program } of someEtcds)
     });
 
     it("they see the leader die and another elected, in a later term", async () => {
-      const quorum = await watch(
-        "quorum",
-        (context) => etcdQuorum.open({ kind: "etcd-quorum", election: 0 }, context),
-        50,
-      );
+      const quorum = await watchQuorum(0);
       await untilSteadily(quorum, "good");
       const leader = await leaderIndex();
       await etcd.kill(leader);
@@ -173,11 +166,7 @@ for (const { name, program } of someEtcds)
     });
 
     it("they see quorum lost and regained", async () => {
-      const quorum = await watch(
-        "quorum",
-        (context) => etcdQuorum.open({ kind: "etcd-quorum", election: 60_000 }, context),
-        50,
-      );
+      const quorum = await watchQuorum(60_000);
       const each = await watch(
         "each",
         (context) => etcdWrite.open({ kind: "etcd-write", via: "each", hedge: 200 }, context),
@@ -196,16 +185,8 @@ for (const { name, program } of someEtcds)
     });
 
     it("a hung member neither delays the answer nor counts as healthy", async () => {
-      const quorum = await watch(
-        "quorum",
-        (context) => etcdQuorum.open({ kind: "etcd-quorum", election: 0 }, context),
-        50,
-      );
-      const members = await watch(
-        "members",
-        (context) => etcdMembers.open({ kind: "etcd-members", behind: 50 }, context),
-        100,
-      );
+      const quorum = await watchQuorum(0);
+      const members = await watchMembers();
       await untilSteadily(members, "good");
       const follower = ((await leaderIndex()) + 1) % 3;
       await etcd.pause(follower);

@@ -3,6 +3,7 @@ import type { Rng } from "../../runner/core/rng.ts";
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import { chaosKinds, chaosResource } from "../../runner/platform/kubernetes/api.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { Raw } from "../raw.ts";
 import { addNode, fill } from "./cluster-objects.ts";
 import { isOfEarlierRun } from "./earlier-run.ts";
 import { SimulatedEvents } from "./events/event-log.ts";
@@ -16,10 +17,6 @@ import { SimulatedTraffic } from "./traffic.ts";
 import { note, type Truth } from "./truth.ts";
 import type { Machine } from "./workers.ts";
 import { isReady, isRunning, reconcile } from "./workloads.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
 
 export interface ClusterInput {
   readonly fake: FakeKubernetes;

@@ -1,12 +1,9 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import type { Raw } from "../raw.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import type { DrawnLimits, DrawnPolicy, Marks } from "./policy.ts";
 import { isReady } from "./workloads.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
 
 /** What may be hit, how much, and when: each is a separate invariant. */
 export type Rule = "hitsOnlyWhatItMay" | "keepsTheLimits" | "keepsTheHours";

@@ -1,13 +1,10 @@
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { Raw } from "../raw.ts";
 import type { Happenings } from "./happenings.ts";
 import type { DrawnCluster } from "./life.ts";
 import type { Sabotage } from "./sabotage.ts";
 import { isReady, type PodPlace } from "./workloads.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
 
 interface KubeletsInput {
   readonly fake: FakeKubernetes;

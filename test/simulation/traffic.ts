@@ -5,14 +5,11 @@ import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { HttpClient } from "../../runner/platform/http/client.ts";
 import type { Outcome } from "../../runner/platform/http/request.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { Raw } from "../raw.ts";
 import { note, type Truth } from "./truth.ts";
 import type { SimulatedProcess } from "./process.ts";
 import type { Sabotage } from "./sabotage.ts";
 import { containerOf, isRunning } from "./workloads.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
 
 interface TrafficInput {
   readonly fake: FakeKubernetes;

@@ -1,9 +1,6 @@
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import { zones } from "../runner/sample-platform.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
+import type { Raw } from "../raw.ts";
 
 export interface PodPlace {
   readonly name: string;

@@ -1,6 +1,4 @@
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
+import type { Raw } from "../../raw.ts";
 
 /** Kinds whose targets are containers: their records have a third part. */
 const ofContainers = new Set(["IOChaos", "TimeChaos", "StressChaos", "DNSChaos", "JVMChaos", "PodChaos"]);

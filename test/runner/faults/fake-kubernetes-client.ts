@@ -2,7 +2,8 @@ import type { ObjectRef } from "../../../runner/platform/kubernetes/api.ts";
 import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
 import type { KubernetesClient, KubernetesObject } from "../../../runner/platform/kubernetes/client.ts";
 import { copyOf } from "../copy-of.ts";
-import { failure, keyOf, type Change, type FakeKubernetes, type Raw } from "./fake-kubernetes.ts";
+import type { Raw } from "../../raw.ts";
+import { failure, keyOf, type Change, type FakeKubernetes } from "./fake-kubernetes.ts";
 
 /** In the API server's words. */
 const twoBudgets = JSON.stringify({

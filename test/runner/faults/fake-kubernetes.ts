@@ -11,11 +11,8 @@ import type { Cluster } from "../../../runner/core/inventory.ts";
 import { delayKeys } from "../../../runner/faults/mesh-latency.ts";
 import { copyOf } from "../copy-of.ts";
 import { zones } from "../sample-platform.ts";
+import type { Raw } from "../../raw.ts";
 import { FakeChaosMesh } from "./fake-chaos-mesh.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-export type Raw = any;
 
 /** Applies or fails a change. Shared with the fake AWS, so that all changes are numbered together. */
 export type Change = (what: string, effect: () => void) => Promise<void>;

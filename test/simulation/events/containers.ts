@@ -1,9 +1,6 @@
 import type { FakeKubernetes } from "../../runner/faults/fake-kubernetes.ts";
 import { containerOf, isRunning } from "../workloads.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
+import type { Raw } from "../../raw.ts";
 
 export interface ContainersInput {
   readonly fake: FakeKubernetes;

@@ -3,6 +3,7 @@ import { KubernetesFailure } from "../../../runner/platform/kubernetes/failure.t
 import type { KubernetesClient } from "../../../runner/platform/kubernetes/client.ts";
 import type { FakeKubernetesApi } from "../../runner/fake-kubernetes-api.ts";
 import type { Gate, Sent } from "../calls.ts";
+import type { Raw } from "../../raw.ts";
 import {
   alreadyExists,
   expired,
@@ -17,10 +18,6 @@ import {
   type Resource,
   type Status,
 } from "./kubernetes-api.ts";
-
-// Raw objects of many kinds.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Raw = any;
 
 export interface KubernetesRequest extends Sent {
   readonly info: RequestInfo;
