@@ -38,6 +38,13 @@ interface Request {
 export const tooLateMs = 50;
 /** Requests due this close together are sent at once: a wake-up costs a third as much as a send. */
 const togetherMs = 1;
+/**
+ * After sending for this long, it reads the answers, which frees their connections. Otherwise a loop that is behind
+ * would open one for each request, which is slower, and never catch up.
+ */
+const longestBurstMs = 2;
+/** How long it counts as behind after it had to drop a request. */
+const behindForMs = 500;
 const lateDeadlineMs = 5;
 /** The time it takes to read answers that arrived before a request was sent. */
 const readMs = 1;
@@ -61,6 +68,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   let owed = 0;
   let sentMs = startAtMs;
   let sentBeforeMs = startAtMs;
+  let behindUntilMs = -Infinity;
   let stopped = false;
   let takeBackTick = clock.schedule(startAtMs + arrivals(0), onTick);
   let takeBackDeadline: (() => void) | undefined;
@@ -76,7 +84,8 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   function onTick(): void {
     let blindFromMs: number | undefined;
     let dueMs = startAtMs + arrivals(next);
-    for (let nowMs = clock.now(); dueMs <= nowMs + togetherMs; nowMs = clock.now()) {
+    let readAtMs = Infinity;
+    for (let nowMs = clock.now(); dueMs <= nowMs + togetherMs && nowMs < readAtMs; nowMs = clock.now()) {
       if (isSkipped(dueMs)) {
         next += 1;
         dueMs = startAtMs + arrivals(next);
@@ -88,11 +97,13 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       const window = windowAt(dueMs, fromMs);
       if (lateMs > tooLateMs) {
         blindFromMs ??= dueMs;
+        behindUntilMs = nowMs + behindForMs;
         window.settle(window.add(fromMs, 0), "unknown", nowMs);
         options.settled?.(next, "unknown");
       } else {
         if (blindFromMs !== undefined) options.blind(blindFromMs, nowMs);
         blindFromMs = undefined;
+        readAtMs = Math.min(readAtMs, nowMs + longestBurstMs);
         options.sent?.(lateMs);
         send(window, fromMs, nowMs);
       }
@@ -102,7 +113,8 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     if (blindFromMs !== undefined) options.blind(blindFromMs, clock.now());
     closeSettled();
     const isAlone = arrivals(next + 1) - arrivals(next) >= togetherMs;
-    takeBackTick = clock.schedule(isAlone ? dueMs : dueMs + togetherMs, onTick);
+    const wakeMs = isAlone ? dueMs : dueMs + togetherMs;
+    takeBackTick = clock.schedule(wakeMs < clock.now() ? clock.now() + readMs : wakeMs, onTick);
   }
 
   /**
@@ -128,7 +140,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       unheard: false,
     };
     inFlight.add(request);
-    request.cancel = sender.send((outcome, answer) => settle(request, outcome, answer));
+    request.cancel = sender.send((outcome, answer) => settle(request, outcome, answer), nowMs < behindUntilMs);
     takeBackDeadline ??= clock.schedule(request.deadlineMs, onDeadline);
   }
 

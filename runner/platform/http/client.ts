@@ -80,7 +80,7 @@ export function httpSender(
     clock,
   });
   return {
-    send: (done) =>
+    send: (done, isBehind) =>
       connections.ask((what) => {
         if (typeof what === "string") return done(what);
         const { status } = what;
@@ -88,7 +88,7 @@ export function httpSender(
         const outcome = expectation.outcomeOf(status, body);
         if (hears) done(outcome, { status, body: body.slice(0, mostHeard) });
         else done(outcome);
-      }),
+      }, isBehind),
     close: () => connections.close(),
   };
 }

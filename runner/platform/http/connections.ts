@@ -32,13 +32,19 @@ export interface Connections {
    * Sends the request at once, over an idle connection or a new one.
    *
    * @param tell called at most once; must be a distinct function for each request
+   * @param isBehind opens few connections: a request that gets none is not sent, and is unknown
    * @returns a function that abandons the request and its connection
    */
-  ask(tell: Told): () => void;
+  ask(tell: Told, isBehind?: boolean): () => void;
   close(): void;
 }
 
 const mostIdle = 1_024;
+/**
+ * Opening a connection costs as much as ten requests. A process that opened one for each request while it is behind
+ * would stay behind, and blame the server for the timeouts.
+ */
+const openEveryMsWhenBehind = 5;
 
 /** With `mixed`: how often a spare connection is opened, and how long it waits for a request. */
 const spareEveryMs = 500;
@@ -61,6 +67,7 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
   let spare: Connection | undefined;
   let spareOpenedMs = -Infinity;
   let provenUntilMs = -Infinity;
+  let mayOpenMs = -Infinity;
 
   function start({ isSpare = false } = {}): Connection {
     const onread: OnReadOpts = {
@@ -149,9 +156,18 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
     return ready ?? takeIdle();
   }
 
+  function startSparingly(): Connection | undefined {
+    const nowMs = clock.now();
+    if (nowMs < mayOpenMs) return undefined;
+    mayOpenMs = nowMs + openEveryMsWhenBehind;
+    return start();
+  }
+
   return {
-    ask(tell) {
-      const connection = (reuse === "mixed" ? takeMixed() : takeIdle()) ?? start();
+    ask(tell, isBehind = false) {
+      const connection =
+        (reuse === "mixed" ? takeMixed() : takeIdle()) ?? (isBehind && reuse !== "close" ? startSparingly() : start());
+      if (!connection) return (tell("unknown"), () => {});
       connection.tell = tell;
       connection.socket.write(request, "latin1");
       return () => {

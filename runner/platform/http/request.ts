@@ -102,9 +102,10 @@ export interface Sender {
    * @param done called at most once, and never after a cancellation, with the outcome, and with the response if the
    *   sender reports those. If the outcome takes time to work out, it is called when the response arrives, with a
    *   promise
+   * @param isBehind this process can't keep up: a request that needs a new connection may be left out, as unknown
    * @returns a function that cancels it and closes its connection
    */
-  send(done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void): () => void;
+  send(done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void, isBehind?: boolean): () => void;
   close(): void;
 }
 

@@ -56,12 +56,12 @@ export async function nodeSenders(
       node = next;
     };
     return {
-      send(done) {
+      send(done, isBehind) {
         if (context.clock.now() - lookedMs >= lookEveryMs) look();
         const proxy = proxyOf(node);
         const sender = senders.get(proxy) ?? through(proxy);
         senders.set(proxy, sender);
-        return sender.send(done);
+        return sender.send(done, isBehind);
       },
       close() {
         for (const sender of senders.values()) sender.close();

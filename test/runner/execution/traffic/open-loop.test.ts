@@ -167,17 +167,39 @@ describe("an open loop of requests", () => {
     assert.equal(windows[1]!.ok, 10);
   });
 
+  it("reads answers while it catches up, so that their connections are free again", async () => {
+    let [stall, inFlight, most] = [(_: number) => {}, 0, 0];
+    const { service, blind } = await ran(
+      () => {
+        stall(0.1);
+        most = Math.max(most, (inFlight += 1));
+        return ["ok", 0];
+      },
+      async (clock) => {
+        stall = (durationMs) => clock.standStill(durationMs);
+        clock.standStill(40);
+        await clock.advance(200);
+      },
+      { arrivals: arrivalsAt(5_000), settled: () => (inFlight -= 1) },
+    );
+    // 200 were overdue after the stall.
+    assert.ok(most <= 42, String(most));
+    assert.ok(service.sentMs.length >= 1_190, String(service.sentMs.length));
+    assert.deepEqual([blind, service.behindMs], [[], []]);
+  });
+
   it("doesn't catch up after a long stall, and records it as unknown and blind", async () => {
     const { windows, blind, service } = await ran(
       () => ["ok", 1],
       async (clock) => {
         await clock.advance(105);
         clock.standStill(500);
-        await clock.advance(300);
+        await clock.advance(600);
       },
     );
     assert.deepEqual(windows.map(({ unknown }) => unknown).slice(0, 7), [0, 9, 10, 10, 10, 6, 0]);
     assert.deepEqual(blind, [[110, 605]]);
+    assert.deepEqual([service.behindMs[0], service.behindMs.at(-1)], [605, 1_100]);
     assert.deepEqual(service.sentMs.filter((at) => at === 605).length, 5);
     assert.deepEqual(windows[1]!.unsure, {
       firstMs: 110,

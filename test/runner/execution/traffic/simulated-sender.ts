@@ -7,6 +7,8 @@ export type Answering = (atMs: number) => [outcome: Outcome, afterMs: number] | 
 /** A service whose answers the test decides. */
 export class SimulatedSender implements Sender {
   readonly sentMs: number[] = [];
+  /** Those that were sent while the loop said that it is behind. */
+  readonly behindMs: number[] = [];
   cancelled = 0;
   closed = false;
   readonly #clock: SimulatedClock;
@@ -15,9 +17,10 @@ export class SimulatedSender implements Sender {
     this.#clock = clock;
     this.#answer = answer;
   }
-  send(done: (outcome: Outcome) => void): () => void {
+  send(done: (outcome: Outcome) => void, isBehind = false): () => void {
     const nowMs = this.#clock.now();
     this.sentMs.push(nowMs);
+    if (isBehind) this.behindMs.push(nowMs);
     const answer = this.#answer(nowMs);
     const takeBack = answer && this.#clock.schedule(nowMs + answer[1], () => done(answer[0]));
     return () => {

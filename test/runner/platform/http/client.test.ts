@@ -155,6 +155,19 @@ describe("the HTTP sender", () => {
     sender.close();
   });
 
+  it("opens few connections while it is behind, and calls what it didn't send unknown", async () => {
+    const server = await serve();
+    let nowMs = 0;
+    const sender = senderTo(server, { clock: { ...realClock, now: () => nowMs } });
+    const three = (): Promise<Outcome[]> =>
+      Promise.all([1, 2, 3].map(() => new Promise<Outcome>((resolve) => void sender.send(resolve, true))));
+    assert.deepEqual(await three(), ["ok", "unknown", "unknown"]);
+    nowMs = 5;
+    assert.deepEqual(await three(), ["ok", "ok", "unknown"]);
+    assert.equal(server.requests.length, 3);
+    sender.close();
+  });
+
   it("reconnects when the server has closed the connection, or may be about to", async () => {
     const server = await serve((_, response) => void response.setHeader("keep-alive", "timeout=5").end("ok"));
     let laterMs = 0;
