@@ -8,7 +8,7 @@ import { printFigures } from "./figures.ts";
 import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
 
 /** The lab, its network and the server share the cores with the observers. */
-const rate = 8_000;
+const rate = 20_000;
 const name = `bench-${process.pid}`;
 const lab = async (verb: string, ...args: readonly string[]): Promise<string> =>
   (await start(process.execPath, [main, "lab", verb, "--lab", name, ...args], { cwd: scratch }).ended).stdout;
