@@ -1,6 +1,6 @@
 // Runs drills in simulated time, each drawn from its seed, and checks what must be true of all of them:
 //
-//   npm run simulate                 those of `npm test`
+//   npm run simulate                 those of `npm run test:all`
 //   npm run simulate -- 100000       as many seeds, from 0 on; the first that fails is made as small as it can be, with its story
 //   npm run simulate -- --seed 4711  one, reported in the same way
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test

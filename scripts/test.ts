@@ -29,33 +29,34 @@ const scratch = mkdtempSync(join(tmpdir(), "firedrill-test-"));
 /** The oldest from 1.26 on that conda-forge has, and its newest. */
 const releases: readonly Release[] = [{ version: "1.29.4", condaMegabytes: 73 }, usualRelease];
 
-/** One list after another; those of a list at the same time: with a lab in each, they mostly wait. */
+/** One list after another; those of a list at the same time: one mostly waits, and the others use its CPU time. */
 const sections: readonly (readonly Section[])[] = [
-  [{ title: "Types", run: (output) => check("typecheck", output) }],
-  [{ title: "Format", run: (output) => check("lint:format", output) }],
-  [{ title: "Lint", run: (output) => check("lint:code", output) }],
-  [{ title: "Import directions", run: (output) => check("lint:imports", output) }],
-  [{ title: "Unit and contract tests", run: (output) => mocha("test:unit", output) }],
-  [{ title: "Unit tests of the lab", run: (output) => mocha("test:lab", output) }],
   [
-    { title: "End-to-end tests", run: (output) => mocha("test:e2e", output, leftOut("test/e2e")) },
-    // Needs only CPU time, and takes what the others leave.
+    { title: "Unit tests of the lab", run: (output) => mocha("test:lab", output) },
+    { title: "Types", run: (output) => check("typecheck", output) },
+    { title: "Format", run: (output) => check("lint:format", output) },
+    { title: "Lint", run: (output) => check("lint:code", output) },
+    { title: "Import directions", run: (output) => check("lint:imports", output) },
+  ],
+  [{ title: "Unit and contract tests", run: (output) => mocha("test:unit", output) }],
+  [
+    {
+      title: "End-to-end tests",
+      // Those that are left out otherwise load the machine on purpose, or start kernels.
+      run: (output) => mocha("test:e2e", output, all ? [] : ["--jobs", "3", ...without("test/e2e")]),
+    },
     {
       title: "Drills in simulated time",
+      // The seeds come last, as they can use every core that has become free.
       run: async (output) =>
-        sum(
-          counted(
-            await runs("nice", ["-n", "19", "npm", "run", "--silent", "simulate", "--", all ? "1000" : "300"], output),
-          ),
-          await mocha("test:simulation", output),
-        ),
+        sum(await mocha("test:simulation", output), await check("simulate", output, all ? "1000" : "100")),
     },
   ],
   [
-    { title: "In the lab", run: (output) => mocha("test:in-lab", output, leftOut("test/in-lab")) },
+    { title: "In the lab", run: (output) => mocha("test:in-lab", output, without("test/in-lab")) },
     {
       title: "In the lab with Kubernetes",
-      run: (output) => mocha("test:in-cluster", output, leftOut("test/in-cluster")),
+      run: (output) => mocha("test:in-cluster", output, without("test/in-cluster")),
     },
   ],
   // Run alone, as these tests depend on timely answers.
@@ -80,6 +81,7 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     "contributing",
     "disk-fill",
     "during",
+    "etcd-space",
     "faults-by-every-way",
     "forecast",
     "given-up-services",
@@ -150,6 +152,8 @@ function leftOut(folder: string): string[] {
   return all ? [] : onlyWithAll[folder]!.map((name) => `${folder}/${name}.test.ts`);
 }
 
+const without = (folder: string): string[] => leftOut(folder).flatMap((file) => ["--ignore", file]);
+
 /** The client's tests and three drills on one release of Kubernetes, which is fetched the first time. */
 async function onRelease(release: Release, output: Output): Promise<Counts> {
   const folder = join(root, `test/programs/kubernetes-${release.version}`);
@@ -159,14 +163,7 @@ async function onRelease(release: Release, output: Output): Promise<Counts> {
   return mocha("test:kubernetes", output, [], { KUBEBUILDER_ASSETS: folder });
 }
 
-/** Runs an npm script with its output passed on; true when it exits with 0. */
-const npmRun = (
-  script: string,
-  output: Output,
-  args: string[] = [],
-  variables: NodeJS.ProcessEnv = {},
-): Promise<boolean> => runs("npm", ["run", "--silent", script, "--", ...args], output, variables);
-
+/** Runs a program with its output passed on; true when it exits with 0. */
 async function runs(
   program: string,
   args: string[],
@@ -182,41 +179,31 @@ async function runs(
   return code === 0;
 }
 
-const counted = (ok: boolean): Counts => (ok ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 });
 const sum = (a: Counts, b: Counts): Counts => ({
   passed: a.passed + b.passed,
   failed: a.failed + b.failed,
   failures: [...(a.failures ?? []), ...(b.failures ?? [])],
   suites: [...(a.suites ?? []), ...(b.suites ?? [])],
 });
-const check = async (script: string, output: Output): Promise<Counts> => counted(await npmRun(script, output));
 
-/**
- * A run that leaves no counts, or counts nothing, has failed.
- * @param left files to skip
- */
+/** An npm script that counts as one test. It needs only CPU time, and takes what the tests leave. */
+async function check(script: string, output: Output, ...args: string[]): Promise<Counts> {
+  const ok = await runs("nice", ["-n", "19", "npm", "run", "--silent", script, "--", ...args], output);
+  return ok ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
+}
+
+/** A run that leaves no counts, or counts nothing, has failed. */
 async function mocha(
   script: string,
   output: Output,
-  left: readonly string[] = [],
+  args: readonly string[] = [],
   variables: NodeJS.ProcessEnv = {},
 ): Promise<Counts> {
   const countsFile = join(mkdtempSync(join(scratch, "counts-")), "counts.json");
   // A log wants no colours, which mocha would use for every CI it knows.
   const colour = process.stdout.isTTY ? [] : ["--no-color"];
-  const ok = await npmRun(
-    script,
-    output,
-    [
-      "--reporter",
-      "scripts/reporter.ts",
-      "--reporter-option",
-      `counts=${countsFile}`,
-      ...colour,
-      ...left.flatMap((file) => ["--ignore", file]),
-    ],
-    variables,
-  );
+  const reporter = ["--reporter", "scripts/reporter.ts", "--reporter-option", `counts=${countsFile}`];
+  const ok = await runs("npm", ["run", "--silent", script, "--", ...reporter, ...colour, ...args], output, variables);
   const counts = readCounts(countsFile);
   if (!counts) return { passed: 0, failed: 1 };
   const failedOtherwise = counts.failed === 0 && (!ok || counts.passed === 0);

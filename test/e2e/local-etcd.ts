@@ -57,6 +57,8 @@ export async function startLocalEtcd(
         ["--listen-client-urls", clientUrl(member), "--advertise-client-urls", clientUrl(member)],
         ["--listen-peer-urls", peerUrl(member), "--initial-advertise-peer-urls", peerUrl(member)],
         ["--initial-cluster", cluster, "--log-level", "error"],
+        // Hashing passwords at the usual cost would be most of the work of tests that log in.
+        ["--bcrypt-cost", "4"],
         flags,
       ].flat(),
       { stdio: "ignore" },

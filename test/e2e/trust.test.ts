@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:f
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { tempFolder, put, gitIn } from "../scratch.ts";
+import { ownFolder } from "../../runner/core/index.ts";
 import { expectEnded, startFiredrill, type Ended } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
@@ -38,7 +39,13 @@ describe("programs named by a checkout's files", () => {
       }),
     );
   async function firedrill(code: number, ...args: string[]): Promise<Ended> {
-    const env = { ...process.env, HOME: join(top, "home"), XDG_STATE_HOME: "", KUBECONFIG: "" };
+    const env = {
+      ...process.env,
+      HOME: join(top, "home"),
+      XDG_STATE_HOME: "",
+      KUBECONFIG: "",
+      NODE_COMPILE_CACHE: ownFolder("cache", process.env),
+    };
     return expectEnded(code, args, await startFiredrill(args, { cwd: checkout, env }).ended);
   }
   /** The plugins that have run since the last call. */
