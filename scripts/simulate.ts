@@ -16,15 +16,12 @@ import { violationsOf, type Violation } from "../test/simulation/invariants.ts";
 import type { DrawnLife } from "../test/simulation/life.ts";
 import { live } from "../test/simulation/live.ts";
 import { mutants } from "../test/simulation/mutants.ts";
-import { countingRuns, optimize } from "../test/simulation/runs-through.ts";
 import { shrink } from "../test/simulation/shrink.ts";
 import type { Passed } from "../test/simulation/worker.ts";
 
 const usualCount = 1_000;
 /** Within this many seeds each mistake has to be found. */
 const seedsForMutant = 1_000;
-/** With more mistakes than this, it pays to find out first which seeds reach which. */
-const searchedPlainly = 5;
 /**
  * A killed process never finishes what it waited for, and Node holds on to that: ending the thread frees it, as ending
  * a process would.
@@ -197,12 +194,13 @@ function bar(share: number): string {
 /** Whether each mistake is found; prints a row for each. */
 async function findAll(part: string): Promise<boolean> {
   const chosen = mutants.filter(({ name }) => name.includes(part));
-  const all = [...foundLives().map(({ life }) => life), ...Array.from({ length: seedsForMutant }, (_, seed) => seed)];
-  const runsThrough = chosen.length > searchedPlainly ? await countAll(all) : undefined;
+  const before = [
+    ...foundLives().map(({ life }) => life),
+    ...Array.from({ length: seedsForMutant }, (_, seed) => seed),
+  ];
   let isGood = true;
   console.log("| mistake | first drawn seed | first kept life | through |\n|---|---|---|---|");
   for (const { name: mutant } of chosen) {
-    const before = all.filter((one) => runsThrough?.get(one)?.includes(mutant) ?? true);
     const found = new Map<DrawnLife | number, Passed>();
     const isFound = (type: "object" | "number"): boolean => [...found.keys()].some((one) => typeof one === type);
     await spread({ first: 0, many: 0, mutant, before }, (passed, one) => {
@@ -219,20 +217,4 @@ async function findAll(part: string): Promise<boolean> {
     );
   }
   return isGood;
-}
-
-/** Which mistakes' code each life runs through: it can't reveal any other. */
-async function countAll(
-  before: readonly (DrawnLife | number)[],
-): Promise<ReadonlyMap<DrawnLife | number, readonly string[]>> {
-  const runs = new Map<DrawnLife | number, readonly string[]>();
-  optimize(false);
-  await spread({ first: 0, many: 0, mutant: countingRuns, before }, (passed, one) => {
-    if (passed.violations.length > 0)
-      throw new Error(`seed ${passed.seed} fails without any mistake: ${passed.violations.map(inWords).join("; ")}`);
-    runs.set(one, passed.runsThrough!);
-    return undefined;
-  });
-  optimize(true);
-  return runs;
 }

@@ -1198,4 +1198,4 @@
     limits: { quorumLoss: refuse, bystanders: [ etcd ] }
   accidents:
     - { what: stalled, forMs: 9000, atChange: 3, when: after }
-    - { what: edited, edit: gives a group another launch template, machine: 3, atMs: 3400 }
+    - { what: edited, edit: gives a group another launch template, machine: 3, atMs: 5000 }

@@ -2,7 +2,6 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { Violation } from "./invariants.ts";
 import type { DrawnLife } from "./life.ts";
 import { mutants, plant } from "./mutants.ts";
-import { countingRuns, countRuns } from "./runs-through.ts";
 
 export interface Passed {
   readonly seed: number;
@@ -10,8 +9,6 @@ export interface Passed {
   readonly violations: readonly Violation[];
   /** How the run ended: its outcome, `refused` or `killed`. */
   readonly end: string;
-  /** The mutants whose code it ran, if that is counted. */
-  readonly runsThrough?: readonly string[];
 }
 
 // Stack traces cost a tenth of the time; `--seed` gives them for the one life that matters.
@@ -26,7 +23,6 @@ const { violationsOf } = await import("./invariants.ts");
 const { drawLife } = await import("./draw-life.ts");
 const { live } = await import("./live.ts");
 const kinds = await loadKinds();
-const runsThrough = workerData === countingRuns ? countRuns() : undefined;
 
 parentPort!.on("message", (asked: number | DrawnLife) => {
   const life = typeof asked === "number" ? drawLife(asked, kinds) : asked;
@@ -48,10 +44,5 @@ async function liveOnce(life: DrawnLife): Promise<Passed> {
   const lived = await live(life, kinds);
   const violations = violationsOf(lived);
   const { ending } = lived;
-  return {
-    seed: life.seed,
-    violations,
-    end: ending.how === "ended" ? ending.outcome : ending.how,
-    ...(runsThrough && { runsThrough: runsThrough() }),
-  };
+  return { seed: life.seed, violations, end: ending.how === "ended" ? ending.outcome : ending.how };
 }
