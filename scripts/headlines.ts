@@ -12,6 +12,7 @@ import { judge } from "../test/judged.ts";
 import { verdictJournals } from "../test/reports/verdict-journals.ts";
 import { catalogue } from "../test/simulation/catalogue.ts";
 import { drills, impatient, judged } from "../test/simulation/catalogue-runs.ts";
+import { liveFleet } from "../test/simulation/observers.ts";
 
 const chapter = (title: string): void => console.log(`\n── ${title}\n`);
 const show = (name: string, { verdict }: JudgedRun): void => console.log(`${name}\n    ${verdict.headline}`);
@@ -26,6 +27,14 @@ for (const path of globSync(
   const { run } = await reportOf(path);
   show(run.run.drill, run);
 }
+
+chapter("With observers");
+for (const [name, fate, faultMs] of [
+  ["one is cut off briefly", { isCutOff: true }, 2_000],
+  ["one is cut off for too long", { isCutOff: true }, 12_000],
+  ["one is gone", { diesMs: 1_000 }, 2_000],
+] as const)
+  show(name, (await liveFleet({ fates: [{}, fate, {}], faultMs, slo: { longestOutage: 5_000 } })).run);
 
 chapter("Each kind of fault");
 for (const [kind, fault] of Object.entries((await loadKinds()).faults)) {

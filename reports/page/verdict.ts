@@ -6,6 +6,7 @@ import { notBack, recoveryName } from "../words/recoveries.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
 import {
   alarmWords,
+  behindScore,
   exitMeaning,
   openFaults,
   plainWords,
@@ -60,7 +61,7 @@ function keyFigures(run: JudgedRun): Figure[] {
     hit(run),
     lastBack(run),
     withoutLeader(run),
-    { name: "score", value: scoreText(run.score.value), detail: name(run.score.says) },
+    { name: "score", value: scoreText(run.score.value), detail: name(behindScore(run.score)) },
     { name: "run", value: time(run.run.endMs - run.run.startMs), detail: utcOf(run.run.startedAt) },
   ].filter((figure) => figure !== null);
 }

@@ -62,7 +62,7 @@ function whyUnswept(stuck: Extract<Stuck, { thing: string }>): string {
 }
 
 const utc = (ms: number): string => `${new Date(ms).toISOString().slice(11, 19)} UTC`;
-const lateTags = (lateMs: number): string => `AWS may report tags up to ${lateMs / 60_000} minutes late`;
+const lateTags = (lateMs: number): string => `AWS may report tags up to ${roughTime(lateMs)} late`;
 
 export function sweepNoteInWords(note: SweepNote): string {
   switch (note.code) {

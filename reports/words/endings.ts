@@ -18,7 +18,9 @@ export interface Watched {
   readonly fine?: string;
 }
 
-export const stateOf = (who: string, how: string): Watched => ({
+export const anyChecks: Watched = { failed: "checks failed", still: "checks were still failing" };
+
+const stateOf = (who: string, how: string): Watched => ({
   failed: `${who} ${how}`,
   still: `${who} still ${how}`,
 });
@@ -134,7 +136,7 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
 function troubleInWords({ stream, kind, isWall, value, why }: Trouble, tense: "failed" | "still", lasted = ""): string {
   const label = isWall ? stream : `probe ${stream}`;
   if (value !== "bad") return `there was no ${value === "unknown" ? "data" : "answer"} from ${label}${aside(why)}`;
-  const what = watchedByKind(kind)?.[tense] ?? { failed: "checks failed", still: "checks were still failing" }[tense];
+  const what = (watchedByKind(kind) ?? anyChecks)[tense];
   const said = tense === "still" && why ? ` reported “${why}”` : because(why);
   return `${what}${lasted} (${label}${said})`;
 }

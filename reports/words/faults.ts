@@ -110,7 +110,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
         : `${called} was ended early by somebody else${because(undone?.hadEnded?.join(", "))}`;
     }
     case "unnoticed":
-      return `there is no sign that fault ${doubt.fault} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
+      return `there is no sign that ${inProse(fault!, run)} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
     case "idle-responses":
       return `${listedInProse(doubt.responses.map((id) => `response “${id}”`))} had nothing to fix, as no check failed (probe ${listed(doubt.probes)}); hit something that the probes depend on`;
     case "left-missing": {
@@ -138,7 +138,7 @@ interface Subject {
  * its targets.
  */
 const deeds: Readonly<Record<string, string | ((subject: Subject) => string)>> = {
-  "asg-launch-failure": () => "new launches were made to fail",
+  "asg-launch-failure": () => "instance launches were blocked",
   "asg-suspend": () => "Auto Scaling was suspended",
   "chaos-mesh": ({ who }) => `Chaos Mesh disrupted ${who}`,
   "clock-skew": ({ who, its }) => `${who} had ${its} ${its === "its" ? "clock" : "clocks"} skewed`,

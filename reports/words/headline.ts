@@ -2,13 +2,13 @@ import { count, listed, listedInProse, percent } from "../../runner/core/counts.
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedProbe, JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
-import { partsOfEnding, reasonOfEnd, stateOf, watchedByKind, type Watched } from "./endings.ts";
+import { anyChecks, partsOfEnding, reasonOfEnd, watchedByKind, type Watched } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { basisInWords, blameInWords, causeInWords } from "./findings.ts";
 import { amongInWords, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
 import { againstLimit, measuredOf, partOf, reasonFor } from "./slos.ts";
-import { clock } from "./times.ts";
+import { above, atMost, clock } from "./times.ts";
 
 const verdictWords = { held: "Held", broken: "Broken", inconclusive: "Inconclusive" } as const;
 
@@ -59,22 +59,22 @@ function storyOf(run: RunFacts): string[] {
         run,
       );
     case "doubts":
-      return [sentence(doubt), ...brokenBesides(run, "Broken all the same")];
+      return [sentence(doubt), ...brokenBesides(run, "all the same")];
     case "unfinished":
       return [
         "The run did not end: it was killed, or is still going on.",
         ...(open ? [`Not undone: ${open}; use firedrill recover.`] : []),
-        ...brokenBesides(run, "Broken so far"),
+        ...brokenBesides(run, "so far"),
       ];
     case "not-undone":
       return [
         sentence(`Not undone, a human is needed: ${(outcome === "not-undone" && reason) || clauses(open, reason)}`),
-        ...brokenBesides(run, "Broken until then"),
+        ...brokenBesides(run, "by then"),
       ];
     case "undone-later":
       return [
         sentence(`everything has been restored since, but not by the run itself${aside(reason)}`),
-        ...brokenBesides(run, "Broken until then"),
+        ...brokenBesides(run, "by then"),
       ];
     case "no-baseline": {
       const so = `so ${{ faults: "nothing was broken", command: "the command was not run", measurement: "nothing was measured" }[basis.of]}`;
@@ -101,7 +101,7 @@ function storyOf(run: RunFacts): string[] {
         ...(details ? [`at that point ${details}`] : []),
         ...(outcome === "failed" ? [] : [leftBehind(run, basis)]),
       ];
-      return [...how.map(sentence), ...brokenBesides(run, "Broken until then")];
+      return [...how.map(sentence), ...brokenBesides(run, "by then")];
     }
     case "journal-gaps":
       return [`The journal has ${count(basis.gaps, "gap")}, which may hide a failure.`];
@@ -117,10 +117,12 @@ function held(run: RunFacts, withinMs = 0): string[] {
     ? { clause: workOf(run.measured, run), replacedMs: 0 }
     : whatWasHit(run);
   const noticed = whatUsersNoticed(run);
+  // An outage's error bar may begin before the fault, and "within" must not be less than the figure next to it.
+  const outagesMs = run.slos.map(({ measure }) => (measure.code === "outage" ? measure.length.max : 0));
   // Not worth a sentence of its own if it is about as long as the replacement took.
   const recovered =
     !run.measured && withinMs > 1.25 * replacedMs
-      ? [`Everything was back to normal within ${roughTime(withinMs, "up")} of the fault.`]
+      ? [`Everything was back to normal within ${roughTime(Math.max(withinMs, ...outagesMs), "up")} of the fault.`]
       : [];
   const outcome =
     noticed.length + recovered.length + replacedMs > 0
@@ -159,24 +161,30 @@ function decidedBy(slo: SloFacts, others: number, doubt: string, run: RunFacts):
     (causedBy?.code === "too-late" && !causedBy.slowest) ||
     (causedBy?.code === "stuck" && causedBy.after === "fault");
   const cause = causedBy && !isSaid ? [causeInWords(causedBy)] : [];
-  const more = others > 0 ? [`${count(others, "more SLO")} ${was(others)} ${verdict} too`] : [];
+  const more =
+    others > 0 ? [`${others === 1 ? "another SLO" : `${others} other SLOs`} ${was(others)} ${verdict} too`] : [];
   const seen = whoSawWhat(slo.probe, run);
+  const isGapSaid =
+    slo.basis.code === "gap" &&
+    measure.code !== "no-recovery" &&
+    run.observers?.all.some(({ saw }) => saw.some(({ probe, unknownMs }) => probe === slo.probe && unknownMs > 0));
   const told =
     verdict === "broken"
       ? [whatBroke(slo, run), amongInWords(slo), ...cause, ...more, doubt && `note that ${doubt}`]
       : [
           `can't tell whether “${name}” held`,
-          clauses(measure.code === "no-recovery" && measuredOf(slo), reasonFor(slo)),
+          !isGapSaid && clauses(measure.code === "no-recovery" && measuredOf(slo), reasonFor(slo)),
           ...cause,
           ...more,
         ];
   return [...seen, ...told.flatMap((clause) => (clause ? sentence(clause) : []))];
 }
 
-function brokenBesides({ slos }: RunFacts, lead: string): string[] {
+function brokenBesides({ slos }: RunFacts, when: string): string[] {
   const broken = slos.filter(({ verdict }) => verdict === "broken");
   if (broken.length === 0) return [];
   const cause = broken.find(({ causedBy }) => causedBy)?.causedBy;
+  const lead = `${broken.length === 1 ? "SLO" : "SLOs"} broken ${when}`;
   return [
     sentence(clauses(`${lead}: ${listedInProse(broken.map(({ name }) => `“${name}”`))}`, cause && causeInWords(cause))),
   ];
@@ -219,7 +227,7 @@ function watchedBy(
     probes.every((one) => one === probe || one.kind !== probe?.kind) && !(probe?.kind === "http" && loads);
   return known
     ? { ...known, label: isAlone ? "" : ` (probe ${name})`, probe }
-    : { ...stateOf(`probe ${name} was`, "failing"), label: "", probe };
+    : { ...anyChecks, label: ` (probe ${name})`, probe };
 }
 
 function whatUsersNoticed(run: RunFacts): string[] {
@@ -299,17 +307,6 @@ function dataOf(slo: SloFacts, run: RunFacts): string[] {
 
 function sum({ streams }: JudgedProbe, of: "good" | "bad"): number {
   return streams.reduce((total, stream) => total + stream[of], 0);
-}
-
-/** An error bar wider than a tenth is too wide for a plain figure. */
-function atMost({ min, max }: Bar): string {
-  return `${roughTime(max, "up")}${max - min > max / 10 ? " at most" : ""}`;
-}
-
-/** A time over its limit, with enough digits to show that. For a wide error bar, only the lower end is certain. */
-function above({ min, max }: Bar, limitMs: number): string {
-  const isWide = max - min > min / 10;
-  return `${isWide ? "at least " : ""}${min < 1.1 * limitMs ? time(min, "down") : isWide ? roughTime(min, "down") : roughTime((min + max) / 2)}`;
 }
 
 function latencyOf(percentile: string): string {

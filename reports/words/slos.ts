@@ -6,6 +6,7 @@ import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from "../../runne
 import { amongInWords, forWhom } from "./observers.ts";
 import { basisInWords, causeInWords, violationInWords } from "./findings.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
+import { offset } from "./times.ts";
 
 export function sloInWords(slo: SloFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
@@ -301,13 +302,12 @@ function byMeasure(slo: SloFacts): string {
     }
     case "budget": {
       const { by, isSure, length, bestMs } = measure;
-      const from =
-        "failed" in by
-          ? failedRequests(by)
-          : `${countOutages(by.outages)}${by.singles > 0 ? ` and ${count(by.singles, "single bad answer")}` : ""}`;
+      const from = "failed" in by ? failedRequests(by) : badAnswers(by.outages, by.singles);
       return isClose
         ? `too close to call: ${measuredOf(slo)} against ${time(measure.allowedMs)} (${from})`
-        : `bad for ${isSure || length.max === 0 ? time(bestMs) : measuredOf(slo)} (${from})`;
+        : from === noneBad
+          ? `${noneBad}${length.max === 0 ? "" : `; up to ${time(length.max, "up")} may have been missed`}`
+          : `bad for ${isSure || length.max === 0 ? time(bestMs) : measuredOf(slo)} (${from})`;
     }
     case "latency": {
       const { length, limitMs } = againstLimit(slo)!;
@@ -350,11 +350,14 @@ function mayHideOutage(gap: Gap): string {
 }
 
 function asStalled(stalledMs: number | undefined): string {
-  return stalledMs === undefined ? "" : `, as firedrill itself stalled for ${time(stalledMs)} of it`;
+  return stalledMs === undefined ? "" : `, as firedrill itself stalled for ${time(stalledMs)}`;
 }
 
-function offset(ms: number): string {
-  return ms < 0 ? `${time(-ms)} before` : `${time(ms)} after`;
+const noneBad = "no bad answer was seen";
+
+function badAnswers(outages: OutageCount, singles: number): string {
+  const some = outages.certain + outages.possible > 0 && countOutages(outages);
+  return [some, singles > 0 && count(singles, "single bad answer")].filter(Boolean).join(" and ") || noneBad;
 }
 
 /** Such as `2 outages and 11 possible ones`: late answers on a busy machine look like an outage, too. */

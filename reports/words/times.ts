@@ -1,7 +1,7 @@
 import { measuredTime } from "../../runner/core/counts.ts";
 import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedRun, Outage } from "../../runner/judging/index.ts";
-import { nothing } from "../../runner/core/durations.ts";
+import { nothing, roughTime, time } from "../../runner/core/durations.ts";
 import { moment, seconds } from "./lengths.ts";
 
 export { nothing } from "../../runner/core/durations.ts";
@@ -75,4 +75,19 @@ export function clockOf(judged: JudgedRun): string {
   return judged.measured
     ? `t counts from ${zeroOf(judged)}`
     : `first fault ${utcOf(firstFaultAt)}, which t counts from`;
+}
+
+/** An error bar wider than a tenth is too wide for a plain figure. */
+export function atMost({ min, max }: Bar): string {
+  return `${roughTime(max, "up")}${max - min > max / 10 ? " at most" : ""}`;
+}
+
+/** A time over its limit, with enough digits to show that. For a wide error bar, only the lower end is certain. */
+export function above({ min, max }: Bar, limitMs: number): string {
+  const isWide = max - min > min / 10;
+  return `${isWide ? "at least " : ""}${min < 1.1 * limitMs ? time(min, "down") : isWide ? roughTime(min, "down") : roughTime((min + max) / 2)}`;
+}
+
+export function offset(ms: number): string {
+  return ms < 0 ? `${time(-ms)} before` : `${time(ms)} after`;
 }

@@ -106,10 +106,17 @@ export function scoreText(value: number | null): string {
   return value === null ? "unknown" : `${Math.round(value * 100)}%`.replace("-", "−").replace("−0%", "0%");
 }
 
-export function scoreInWords({ value, slo, basis }: ScoreFacts): string {
-  if (value === null)
-    return `not known: ${basis === "slo-unknown" ? `“${slo!}” is inconclusive` : basis === "no-slo" ? "there is no SLO" : "the run is inconclusive"}`;
-  return `${value < 0 ? "−" : ""}${Number(Math.abs(value * 100).toFixed(1))}%${basis === "margin-at-most" ? " at most, as others are not known" : ""}, by “${slo!}”`;
+export function scoreInWords(score: ScoreFacts): string {
+  const { value, basis } = score;
+  if (value === null) return `not known: ${behindScore(score)}`;
+  return `${value < 0 ? "−" : ""}${Number(Math.abs(value * 100).toFixed(1))}%${basis === "margin-at-most" ? " " : ", "}${behindScore(score)}`;
+}
+
+/** What decided a score, or why there is none. */
+export function behindScore({ value, slo, basis }: Omit<JudgedRun["score"], "says">): string {
+  if (value !== null) return `${basis === "margin-at-most" ? "at most, as others are not known, " : ""}by “${slo!}”`;
+  if (basis === "slo-unknown") return `“${slo!}” is inconclusive`;
+  return basis === "no-slo" ? "there is no SLO" : "the run is inconclusive";
 }
 
 interface Fact {

@@ -50,7 +50,7 @@ describe("recover --sweep, in the lab", () => {
     assert.match(stdout, /^nothing in environment \S+ carries firedrill's ownership tags\n$/);
     assert.match(
       stderr,
-      /^AWS may report tags up to 5 minutes late: if a run died after \S+ UTC, sweep again after \S+ UTC$/m,
+      /^AWS may report tags up to 5 min late: if a run died after \S+ UTC, sweep again after \S+ UTC$/m,
     );
     assert.deepEqual(await accountOf(lab), here, "the second sweep changes nothing");
   };

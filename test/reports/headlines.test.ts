@@ -50,6 +50,13 @@ describe("headlines", () => {
     }
   });
 
+  it("say within by the upper end of the error bar", () => {
+    const seenLate = verdictJournals["held: nobody noticed"].map((entry) =>
+      entry.type === "milestone" && entry.state === "ready" ? { ...entry, seen: entry.seen + 2_000 } : entry,
+    );
+    assert.match(judge(seenLate).verdict.summary, /replaced within 4\.3 s\./);
+  });
+
   it("never round a bound the wrong way", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 80_000_000 }), (ms) => {

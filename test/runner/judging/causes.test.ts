@@ -227,7 +227,7 @@ describe("the cause of a broken SLO", () => {
     const { headline } = judge(journal.end(10, 20_000, "aborted", "writes was bad for 20 s").entries).verdict;
     assert.match(
       headline,
-      /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. Broken until then: “writes go on”; etcd refused writes because it ran out of space/,
+      /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. SLO broken by then: “writes go on”; etcd refused writes because it ran out of space/,
     );
   });
 

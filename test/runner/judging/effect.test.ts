@@ -242,7 +242,7 @@ describe("a verdict of held", () => {
         if (value === "inconclusive")
           assert.match(
             verdict.headline,
-            /^Inconclusive: There is no sign that fault one reached anything: .*; add a probe for what it hits\.$/,
+            /^Inconclusive: There is no sign that (the fault|fault “one”) reached anything: .*; add a probe for what it hits\.$/,
           );
       });
     }
@@ -373,7 +373,7 @@ describe("a bad platform", () => {
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
     assert.match(
       verdict.headline,
-      /^Inconclusive: The fault hit nothing: .* Broken all the same: “writes are back within 5 s”\.$/,
+      /^Inconclusive: The fault hit nothing: .* SLO broken all the same: “writes are back within 5 s”\.$/,
     );
   });
 

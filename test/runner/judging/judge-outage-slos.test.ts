@@ -126,7 +126,7 @@ describe("an SLO on the longest outage", () => {
       judged({ longestOutage: "5s" }, blind, (journal) => journal.blind(4_000, 12_000)),
       {
         verdict: "inconclusive",
-        reason: "no data from probe writes for 8.02 s, as firedrill itself stalled for 8 s of it",
+        reason: "no data from probe writes for 8.02 s, as firedrill itself stalled for 8 s",
       },
     );
     says(judged({ longestOutage: "10s" }, blind), { verdict: "held" });
@@ -219,7 +219,7 @@ describe("an SLO that says always", () => {
       );
     says(stalled(600), {
       verdict: "inconclusive",
-      reason: "no data from probe writes for 620 ms, starting at 1.98 s, as firedrill itself stalled for 600 ms of it",
+      reason: "no data from probe writes for 620 ms, starting at 1.98 s, as firedrill itself stalled for 600 ms",
     });
     says(stalled(400), { verdict: "held" });
     says(stalled(600, false), { verdict: "held" });

@@ -98,11 +98,11 @@ describe("an SLO on recovery", () => {
       verdict: "held",
       measured: "at most 920 ms",
       reason:
-        "no outage was seen, but there is no data from probe writes for 920 ms, as firedrill itself stalled for 900 ms of it",
+        "no outage was seen, but there is no data from probe writes for 920 ms, as firedrill itself stalled for 900 ms",
     });
     says(stalled("1s", 400), {
       verdict: "inconclusive",
-      reason: "too close to call: at most 1.3 s against 1 s, as firedrill itself stalled for 900 ms of it",
+      reason: "too close to call: at most 1.3 s against 1 s, as firedrill itself stalled for 900 ms",
     });
     says(stalled("5s", 10_000), { verdict: "held", measured: "never went bad" });
   });
@@ -254,7 +254,7 @@ describe("an SLO on the error budget", () => {
     says(judged({ errorBudget }, [...answers(0, 500), [500, 502, "b"], ...answers(520, endMs)]), {
       verdict: "held",
       measured: "at most 40 ms",
-      reason: "bad for 20 ms (0 outages and 1 single bad answer)",
+      reason: "bad for 20 ms (1 single bad answer)",
     });
     says(judged({ errorBudget }, outOf(15_000)), { verdict: "broken" });
   });

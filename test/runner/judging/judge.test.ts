@@ -150,7 +150,7 @@ describe("the verdict on a run", () => {
   it("reports what was broken before an interruption", () => {
     const { verdict } = judge(started(strict).end(1_000, endMs, "interrupted", "SIGINT").entries);
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 130]);
-    assert.match(verdict.headline, /Broken until then: “writes are back within 1 s”\.$/);
+    assert.match(verdict.headline, /SLO broken by then: “writes are back within 1 s”\.$/);
   });
 
   it("is inconclusive without a baseline, as nothing was injected", () => {

@@ -88,7 +88,7 @@ describe("a sweep", () => {
     ]);
     assert.match(
       notes.join(),
-      /^nothing found yet of what run run-1 broke: AWS may report tags up to 5 minutes late, so the search continues until \d\d:\d\d:\d\d UTC$/,
+      /^nothing found yet of what run run-1 broke: AWS may report tags up to 5 min late, so the search continues until \d\d:\d\d:\d\d UTC$/,
     );
     const startMs = clock.now();
     assert.deepEqual((await swept(faults, [{ run: "run-0", renewed: "2020-01-01T00:00:00Z" }])).undone, []);

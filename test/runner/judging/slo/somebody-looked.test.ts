@@ -87,7 +87,7 @@ for (const [when, hiccupMs] of [
       assert.deepEqual(slo!.times![0]!.length, { min: 0, max: 4_022 });
       assert.match(
         slo!.reason,
-        /^no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s of it: an outage may have been as long; 1 outage was seen elsewhere$/,
+        /^no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s: an outage may have been as long; 1 outage was seen elsewhere$/,
       );
       assert.match(verdict.headline, /^Held: .* for 4.1 s at most/);
     });
@@ -111,7 +111,7 @@ it("an outage over the limit may not be the longest, if the harness stalled for 
   assert.equal(slo!.times![0]!.length.max, 4_022);
   assert.match(
     slo!.reason,
-    /^the only outage lasted at least 978 ms: connection refused; no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s of it: an outage may have been as long$/,
+    /^the only outage lasted at least 978 ms: connection refused; no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s: an outage may have been as long$/,
   );
 });
 
