@@ -84,8 +84,8 @@ recovery: { timeout: 5m, stableFor: 100ms }
   for (const [fault, call] of faults) {
     it(`puts everything back: ${fault}`, async () => {
       const before = lab.aws.normalForm();
-      // The group has no reason to launch anything, so the fault can't be observed.
-      await expectExit(fault.includes("asg-launch-failure") ? 4 : 0, ...drillWith(`${fault}, for: 4s`));
+      // These can't be observed: the group has no reason to launch anything, and the machines have no network.
+      await expectExit(/asg-launch-failure|isolate|partition/.test(fault) ? 4 : 0, ...drillWith(`${fault}, for: 4s`));
       assert.ok(lab.aws.callCounts()[call], "something was broken");
       assert.deepEqual(lab.aws.normalForm(), before);
     });
