@@ -9,6 +9,8 @@ import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectExit, root } from "./firedrill.ts";
 import { answers } from "./in-process.ts";
 
+const ofDecember = ["evidence", "--since", "2026-12-01", "--until", "2026-12-31"];
+
 describe("what an auditor gets", () => {
   let folder: string;
   let runs: string;
@@ -46,11 +48,7 @@ describe("what an auditor gets", () => {
     const out = join(folder, "evidence");
     const { stdout } = await answers(
       0,
-      "evidence",
-      "--since",
-      "2026-12-01",
-      "--until",
-      "2026-12-31",
+      ...ofDecember,
       "--runs",
       runs,
       "--out",
@@ -111,27 +109,11 @@ describe("what an auditor gets", () => {
 
   it("evidence names a modified record, and leaves out what was not requested", async () => {
     forge();
-    const { stdout } = await answers(
-      0,
-      "evidence",
-      "--since",
-      "2026-12-01",
-      "--until",
-      "2026-12-31",
-      "--runs",
-      runs,
-      "--out",
-      join(folder, "all"),
-      "--no-journals",
-    );
+    const { stdout } = await answers(0, ...ofDecember, "--runs", runs, "--out", join(folder, "all"), "--no-journals");
     assert.match(stdout, /pod-kill\S* was changed after it was written: line \d+ was changed or added/);
     const mistyped = await answers(
       2,
-      "evidence",
-      "--since",
-      "2026-12-01",
-      "--until",
-      "2026-12-31",
+      ...ofDecember,
       "--runs",
       runs,
       "--env",

@@ -111,7 +111,7 @@ describe("firedrill gameday", () => {
     assert.match(report(), /Nobody was asked \(`--yes`\)[\s\S]*nobody was asked \\\(--yes\\\)/);
   });
 
-  it("still gives a report after being killed", async () => {
+  async function inPause() {
     const day = startFiredrill([
       "gameday",
       "run",
@@ -121,6 +121,11 @@ describe("firedrill gameday", () => {
       "--yes",
     ]);
     await day.says(/Pause of 1 h/);
+    return day;
+  }
+
+  it("still gives a report after being killed", async () => {
+    const day = await inPause();
     day.child.kill("SIGKILL");
     await day.ended;
     const { stdout } = await answers(4, "gameday", "report", runs.newest());
@@ -129,15 +134,7 @@ describe("firedrill gameday", () => {
   });
 
   it("ends on SIGTERM in a pause", async () => {
-    const day = startFiredrill([
-      "gameday",
-      "run",
-      gameday("drills: [{ pause: 1h }, { drill: etcd-member-loss }]\n"),
-      "--out",
-      runs.path,
-      "--yes",
-    ]);
-    await day.says(/Pause of 1 h/);
+    const day = await inPause();
     day.child.kill("SIGTERM");
     assert.equal((await day.ended).code, 130);
   });

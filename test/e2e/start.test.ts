@@ -83,7 +83,7 @@ describe("a command that reads one drill loads no more than it needs:", () => {
 
   it("no client, no lab, and none of Node's HTTP modules", () => {
     assert.deepEqual(loaded(/\/(lab\/.+)\.ts$/), []);
-    assert.deepEqual(loaded(/(node:https?|undici|client-node|aws-sdk)/), []);
+    assert.deepEqual(loaded(/(node:https?|undici|@kubernetes|aws-sdk|etcd3)/), []);
   });
 
   it("one zod locale", () => {

@@ -7,9 +7,7 @@ import { ownRights } from "../../cli/emit/kubernetes.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
 import { root, textAt } from "../scratch.ts";
-
-// oxlint-disable-next-line typescript/no-explicit-any
-type Any = any;
+import type { Raw } from "../raw.ts";
 
 const read = (path: string): string => textAt(root, path);
 /** The usual non-root user of such images, which doesn't exist here. */
@@ -111,8 +109,8 @@ describe("the base for Kustomize", () => {
     resources: string[];
     configMapGenerator: { name: string; files: string[] }[];
   };
-  const objects: Any[] = kustomization.resources.flatMap((path) =>
-    parseAllDocuments(read(`${folder}/${path}`)).map((document): Any => document.toJSON()),
+  const objects: Raw[] = kustomization.resources.flatMap((path) =>
+    parseAllDocuments(read(`${folder}/${path}`)).map((document): Raw => document.toJSON()),
   );
   const [deployment] = objects.filter(({ kind }) => kind === "Deployment");
   const pod = deployment.spec.template.spec;
@@ -128,12 +126,12 @@ describe("the base for Kustomize", () => {
       capabilities: { drop: ["ALL"] },
     });
     assert.deepEqual(
-      container.env.map(({ name }: Any) => name),
+      container.env.map(({ name }: Raw) => name),
       ["POD_NAME", "POD_NAMESPACE", "NODE_NAME", "NODE_ZONE"],
     );
     assert.deepEqual(
-      container.volumeMounts.map(({ name }: Any) => name),
-      pod.volumes.map(({ name }: Any) => name),
+      container.volumeMounts.map(({ name }: Raw) => name),
+      pod.volumes.map(({ name }: Raw) => name),
     );
   });
 

@@ -21,10 +21,10 @@ const clusters = {
   events: { ...quickCluster, hasMesh: true, hasEvents: true },
 };
 
-export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>): Promise<JudgedRun> {
+export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>, seed = catalogueSeed): Promise<JudgedRun> {
   const { journal, recorded, ending } = await live(
     {
-      seed: catalogueSeed,
+      seed,
       drill,
       hasWatchdog: false,
       accidents: [],

@@ -2,27 +2,16 @@ import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { convert } from "../../cli/import/import.ts";
 import { drillText } from "../../cli/import/drill-text.ts";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { judge } from "../judged.ts";
-import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
-import { fair, live } from "./live.ts";
+import { judged } from "./catalogue-runs.ts";
+import { quickCluster, type DrawnDrill } from "./life.ts";
 
-const kinds = await loadKinds();
-const platform = { ...quickPlatform, cluster: quickCluster };
-
-async function judged(experiment: object, more: object = {}): Promise<JudgedRun> {
+async function ran(experiment: object, more: object = {}): Promise<JudgedRun> {
   const drill = {
     ...(parse(drillText(convert(JSON.stringify(experiment), "given.json").experiments[0]!)) as DrawnDrill),
     ...more,
   };
-  const { journal, ending } = await live(
-    { seed: 7, drill, hasWatchdog: false, accidents: [], platform, weather: fair },
-    kinds,
-  );
-  assert.equal(ending.how, "ended", JSON.stringify(ending));
-  return judge(parseJournal(journal, "journal"));
+  return judged(drill, { cluster: quickCluster }, 7);
 }
 
 const hits = ({ faults }: JudgedRun): unknown[] =>
@@ -32,7 +21,7 @@ describe("an imported experiment", () => {
   it("cuts a zone's power: its network, its launches and its machines, each hit by two faults", async () => {
     const zoneB = ["peer-4", "peer-5", "peer-6"];
     const zone = { filters: [{ path: "Placement.AvailabilityZone", values: ["eu-west-1b"] }], selectionMode: "ALL" };
-    const run = await judged({
+    const run = await ran({
       targets: {
         subnets: { resourceType: "aws:ec2:subnet", ...zone },
         groups: {
@@ -83,7 +72,7 @@ describe("an imported experiment", () => {
         experiments: [{ name: "pod-delete", spec: { components: { env } } }],
       },
     };
-    const run = await judged(engine, { limits: { podsOfWorkload: "all" } });
+    const run = await ran(engine, { limits: { podsOfWorkload: "all" } });
     assert.deepEqual(
       run.faults.map(({ targets }) => targets.length),
       [6, 6, 6],

@@ -1,17 +1,11 @@
 import assert from "node:assert/strict";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { judge } from "../judged.ts";
 import { catalogue } from "./catalogue.ts";
-import { quickCluster, quickPlatform } from "./life.ts";
-import { fair, live } from "./live.ts";
-
-const kinds = await loadKinds();
-const platform = { ...quickPlatform, cluster: quickCluster };
+import { judged } from "./catalogue-runs.ts";
+import { quickCluster } from "./life.ts";
 
 /** Runs a catalogue drill with only one probe, which recovers long before the targets do. */
-async function judged(name: string, probe: string, sabotage: readonly string[]): Promise<JudgedRun> {
+async function ran(name: string, probe: string, sabotage: readonly string[]): Promise<JudgedRun> {
   const { probes, slos, failsWhen: _tests, parameters = {}, ...drill } = catalogue.get(name)!;
   const one = {
     ...drill,
@@ -26,11 +20,7 @@ async function judged(name: string, probe: string, sabotage: readonly string[]):
       Object.entries(parameters).filter(([key]) => JSON.stringify(one).includes(`$${key}"`)),
     ),
   };
-  const { journal } = await live(
-    { seed: 1, drill: its, hasWatchdog: false, accidents: [], platform: { ...platform, sabotage }, weather: fair },
-    kinds,
-  );
-  return judge(parseJournal(journal, "journal"));
+  return judged(its, { cluster: quickCluster, sabotage }, 1);
 }
 
 describe("a target that no SLO covers", () => {
@@ -45,7 +35,7 @@ describe("a target that no SLO covers", () => {
     { name: "node-loss", probe: "api", sabotage: "no-replacement", says: /has (no|\d of \d) machines? in service/ },
   ]) {
     it(`is waited for, and keeps ${name} from holding if it never comes back`, async () => {
-      const [well, ill] = [await judged(name, probe, []), await judged(name, probe, [sabotage])];
+      const [well, ill] = [await ran(name, probe, []), await ran(name, probe, [sabotage])];
       assert.equal(well.verdict.value, "held", well.verdict.headline);
       assert.equal(ill.verdict.value, "inconclusive", ill.verdict.headline);
       assert.ok(ill.slos.every(({ verdict }) => verdict === "held"));

@@ -1,34 +1,28 @@
 import assert from "node:assert/strict";
 import { counterpartsOf } from "../../runner/history/expected.ts";
 import { summaryOf } from "../../runner/history/summary.ts";
-import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { judge } from "../judged.ts";
 import { catalogue } from "./catalogue.ts";
 import { drawLife } from "./draw-life.ts";
 import { violationsOf } from "./invariants.ts";
-import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
-import { fair, live } from "./live.ts";
+import { judged } from "./catalogue-runs.ts";
+import { quickCluster, type DrawnDrill } from "./life.ts";
+import { live } from "./live.ts";
 
 const kinds = await loadKinds();
 const drill = catalogue.get("edge-zone-shifted")!;
 const { "load-balancer": _balancer, "people-act-after": _after, ...parameters } = drill.parameters!;
 /** As `--without-responses` leaves it. */
 const left: DrawnDrill = { ...drill, parameters, respond: [] };
-const platform = { ...quickPlatform, cluster: { ...quickCluster, hasMesh: true } };
 
-async function judged(its: DrawnDrill, sabotage: readonly string[] = []): Promise<JudgedRun> {
-  const { journal } = await live(
-    { seed: 1, drill: its, hasWatchdog: false, accidents: [], platform: { ...platform, sabotage }, weather: fair },
-    kinds,
-  );
-  return judge(parseJournal(journal, "journal"));
+async function ran(its: DrawnDrill, sabotage: readonly string[] = []): Promise<JudgedRun> {
+  return judged(its, { cluster: { ...quickCluster, hasMesh: true }, sabotage }, 1);
 }
 
 describe("a drill with a response", () => {
   it("recovers long before one without it, and the two runs find each other", async () => {
-    const [quick, slow] = [await judged(drill), await judged(left)];
+    const [quick, slow] = [await ran(drill), await ran(left)];
     const [response] = quick.responses!.given;
     assert.deepEqual(
       [response!.id, response!.to, response!.open, response!.effect?.value],
@@ -75,7 +69,7 @@ describe("a drill with a response", () => {
   });
 
   it("doesn't count as a hit, and times still count from the fault", async () => {
-    const { plan, faults, milestones: _milestones, run } = await judged(drill);
+    const { plan, faults, milestones: _milestones, run } = await ran(drill);
     assert.deepEqual(
       [faults.map(({ id }) => id), plan!.faults.map(({ id }) => id), plan!.responses!.map(({ id }) => id)],
       [["slow"], ["slow"], ["shift"]],

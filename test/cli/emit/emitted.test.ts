@@ -12,6 +12,7 @@ import { slotsAfter, type Recurring } from "../../../runner/campaigns/schedule/s
 import { watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
 import { cronProblem } from "../../../scenarios/cron.ts";
 import type { Role } from "../../../runner/planning/roles.ts";
+import type { Raw } from "../../raw.ts";
 
 const every = (name: string, cron: string, timeZone = "Europe/London"): Recurring => ({
   name,
@@ -47,16 +48,13 @@ const input: KubernetesInput = {
 };
 const textOf = (files: readonly EmittedFile[], path: string): string => files.find((file) => file.path === path)!.text;
 
-// oxlint-disable-next-line typescript/no-explicit-any
-type Any = any;
-
 describe("a schedule for Kubernetes", () => {
   const files = emitKubernetes(input);
   const { resources } = parse(textOf(files, "kustomization.yaml")) as { resources: string[] };
   const objects = resources.flatMap((path) =>
-    parseAllDocuments(textOf(files, path)).map((document): Any => document.toJSON()),
+    parseAllDocuments(textOf(files, path)).map((document): Raw => document.toJSON()),
   );
-  const of = (kind: string): Any[] => objects.filter((object) => object.kind === kind);
+  const of = (kind: string): Raw[] => objects.filter((object) => object.kind === kind);
 
   it("is a folder whose files are all listed for Kustomize", () => {
     assert.deepEqual(
@@ -107,7 +105,7 @@ describe("a schedule for Kubernetes", () => {
   it("uses no weekday that Kubernetes refuses", () => {
     const recurring = [every("a", "0 2 * * 7"), every("b", "30 10 * * fri-sun"), every("c", "@weekly")];
     const written = parseAllDocuments(textOf(emitKubernetes({ ...input, recurring }), "cron-jobs.yaml")).map(
-      (document): Any => document.toJSON().spec.schedule,
+      (document): Raw => document.toJSON().spec.schedule,
     );
     assert.deepEqual(written, ["0 2 * * 0", "30 10 * * 0,5,6", "0 0 * * 0"]);
   });
@@ -142,7 +140,7 @@ describe("a schedule for Kubernetes", () => {
 
   it("tells the harness where it runs, and runs where no drill strikes", () => {
     assert.deepEqual(
-      container.env.map((one: Any) => [one.name, one.valueFrom.fieldRef.fieldPath]),
+      container.env.map((one: Raw) => [one.name, one.valueFrom.fieldRef.fieldPath]),
       [
         ["POD_NAME", "metadata.name"],
         ["POD_NAMESPACE", "metadata.namespace"],
@@ -153,15 +151,15 @@ describe("a schedule for Kubernetes", () => {
     assert.deepEqual(pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms, [
       { matchExpressions: [{ key: "topology.kubernetes.io/zone", operator: "NotIn", values: ["eu-west-1b"] }] },
     ]);
-    const anywhere: Any = parseAllDocuments(
+    const anywhere: Raw = parseAllDocuments(
       textOf(emitKubernetes({ ...input, zonesHit: [] }), "cron-jobs.yaml"),
     )[0]!.toJSON();
     assert.equal(anywhere.spec.jobTemplate.spec.template.spec.affinity, undefined);
   });
 
   it("is not evicted when the cluster scales down, like the scheduler and the watchdog", () => {
-    const scheduler: Any = parse(readFileSync("deploy/kubernetes/scheduler.yaml", "utf8"));
-    const watchdog: Any = watchdogJob(
+    const scheduler: Raw = parse(readFileSync("deploy/kubernetes/scheduler.yaml", "utf8"));
+    const watchdog: Raw = watchdogJob(
       { image: "x", namespace: "ops", serviceAccount: "x" },
       { namespace: "ops", name: "x" },
       {},
@@ -176,9 +174,9 @@ describe("a schedule for Kubernetes", () => {
 
   it("mounts the game day, drills and environment at their own paths, and keeps runs on a volume", () => {
     const { data, metadata } = of("ConfigMap")[0];
-    const volume = pod.volumes.find((one: Any) => one.name === "config");
+    const volume = pod.volumes.find((one: Raw) => one.name === "config");
     assert.equal(volume.configMap.name, metadata.name);
-    const seen = Object.fromEntries(volume.configMap.items.map(({ key, path }: Any) => [path, data[key]]));
+    const seen = Object.fromEntries(volume.configMap.items.map(({ key, path }: Raw) => [path, data[key]]));
     assert.deepEqual(seen, {
       "gameday.yaml": input.files[0]!.text,
       "drills/own.yaml": input.files[1]!.text,
@@ -186,11 +184,11 @@ describe("a schedule for Kubernetes", () => {
     });
     assert.ok(Object.keys(data).every((key) => /^[-._a-zA-Z0-9]+$/.test(key)));
     assert.equal(
-      pod.volumes.find((one: Any) => one.name === "data").persistentVolumeClaim.claimName,
+      pod.volumes.find((one: Raw) => one.name === "data").persistentVolumeClaim.claimName,
       of("PersistentVolumeClaim")[0].metadata.name,
     );
-    const mounted = container.volumeMounts.map(({ name }: Any) => name);
-    assert.deepEqual(pod.volumes.map(({ name }: Any) => name).sort(), mounted.sort());
+    const mounted = container.volumeMounts.map(({ name }: Raw) => name);
+    assert.deepEqual(pod.volumes.map(({ name }: Raw) => name).sort(), mounted.sort());
   });
 
   it("grants one account only what the drills, the lock and the watchdog need", () => {
@@ -314,7 +312,7 @@ describe("a schedule for GitHub", () => {
   const [file] = emitGithub(github);
 
   it("is a workflow in UTC, with a line per offset of a zone with daylight saving", () => {
-    const workflow: Any = parse(file!.text);
+    const workflow: Raw = parse(file!.text);
     assert.equal(file!.path, ".github/workflows/firedrill-weekly.yaml");
     assert.deepEqual(workflow.on.schedule, [
       { cron: "30 10 * * tue" },

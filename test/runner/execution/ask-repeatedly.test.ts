@@ -28,6 +28,8 @@ function watch(
 }
 
 const good: Answer = { value: "good" };
+const secondHangs = (_: AbortSignal, index: number) =>
+  index === 1 ? new Promise<Answer>(() => {}) : Promise.resolve(good);
 
 describe("a probe", () => {
   it("checks on a fixed schedule, without drift", async () => {
@@ -148,7 +150,7 @@ describe("a probe", () => {
 
   it("reports no timeout if the process was stalled for most of it", async () => {
     const clock = simulatedClock();
-    const stream = watch(clock, (_, index) => (index === 1 ? new Promise(() => {}) : Promise.resolve(good)), {
+    const stream = watch(clock, secondHangs, {
       everyMs: 200,
       timeoutMs: 100,
     });
@@ -160,7 +162,7 @@ describe("a probe", () => {
 
   it("reports no timeout if the process stalled repeatedly", async () => {
     const clock = simulatedClock();
-    const stream = watch(clock, (_, index) => (index === 1 ? new Promise(() => {}) : Promise.resolve(good)), {
+    const stream = watch(clock, secondHangs, {
       everyMs: 20,
       timeoutMs: 400,
     });
@@ -178,7 +180,7 @@ describe("a probe", () => {
 
   it("still reports a timeout after a short stall", async () => {
     const clock = simulatedClock();
-    const stream = watch(clock, (_, index) => (index === 1 ? new Promise(() => {}) : Promise.resolve(good)), {
+    const stream = watch(clock, secondHangs, {
       everyMs: 20,
       timeoutMs: 400,
     });
