@@ -1,11 +1,11 @@
 import { reportSchema } from "../../runner/judging/index.ts";
-import { environmentJsonSchema } from "./environment-schema.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { gamedaySchema } from "../../scenarios/gameday.ts";
 import { drillJsonSchema, fileJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";
 import { scenarioSchema } from "../../scenarios/schema.ts";
 import { suiteSchema } from "../../scenarios/suite.ts";
+import { environmentSchema, takesReference } from "../../runner/environment/index.ts";
 import type { SchemaKind } from "./command.ts";
 import { keyLines, sections } from "./explanation.ts";
 
@@ -45,4 +45,33 @@ function codeLines({ properties = {}, description = "" }: JsonSchema, columns: n
   const [code = "", ...figures] = Object.keys(properties);
   const name = String((properties[code] as JsonSchema).const);
   return keyLines({ name, type: figures.length > 0 ? `with ${figures.join(", ")}` : "", description }, columns);
+}
+
+const reference = "reference";
+
+/** For editors (draft 2020-12). As strict as the loader, except for how keys relate to each other. */
+export function environmentJsonSchema(): JsonSchema {
+  const { $defs, ...schema } = fileJsonSchema(environmentSchema, "A firedrill environment");
+  const definition: JsonSchema = {
+    type: "string",
+    pattern: "^\\$\\{(?:env|file):[^{}]+\\}$",
+    description: "A value from outside the file: `${env:NAME}` from a variable, `${file:path}` from a file",
+  };
+  return { ...acceptReferences(schema, ""), $defs: { ...$defs, [reference]: definition } };
+}
+
+/** @param place its path, with `*` for names chosen in the file */
+function acceptReferences(schema: JsonSchema, place: string): JsonSchema {
+  const { properties, additionalProperties: values, description, ...rest } = schema;
+  if (takesReference(place))
+    return { ...(description === undefined ? {} : { description }), anyOf: [rest, { $ref: `#/$defs/${reference}` }] };
+  const below = (child: unknown, key: string): JsonSchema =>
+    acceptReferences(child as JsonSchema, place === "" ? key : `${place}.${key}`);
+  return {
+    ...schema,
+    ...(properties && {
+      properties: Object.fromEntries(Object.entries(properties).map(([key, child]) => [key, below(child, key)])),
+    }),
+    ...(typeof values === "object" && { additionalProperties: below(values, "*") }),
+  };
 }

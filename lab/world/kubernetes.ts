@@ -4,7 +4,7 @@ import type { Aws } from "../aws/index.ts";
 import { cgroupName } from "../cgroups.ts";
 import { createApiProxy, startLoadBalancer } from "../kubernetes/api-balancer.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
-import { createClient } from "../kubernetes/client/index.ts";
+import { createClient, pods, startInformer, type Client } from "../kubernetes/client/index.ts";
 import { kubeconfigText, secretsFile, secretsFolder, type ClusterSecrets } from "../kubernetes/secrets.ts";
 import { makeSecrets } from "../kubernetes/make-secrets.ts";
 import {
@@ -12,6 +12,7 @@ import {
   apiHost,
   apiPort,
   apiUrl,
+  brokers,
   masterCount,
   masterGroup,
   masterType,
@@ -25,12 +26,13 @@ import type { ProcessRef } from "../procfs.ts";
 import { kubernetesMasterUserData, kubernetesWorkerUserData } from "../roles/kubernetes-machine.ts";
 import { specimenWith } from "../specimen/manifests.ts";
 import { buildVault } from "../specimen/vault.ts";
-import { followBrokers } from "./broker-names.ts";
+import type { Pod } from "../kubernetes/objects.ts";
 import { contextOf, kubeconfigFile, stateFile, type WorldConfig } from "./config.ts";
 import { buildEdge } from "./edge.ts";
 import type { Lab, LabKubernetes } from "./lab.ts";
 import { followSpecimenSabotage } from "./specimen.ts";
 import { followStuckTerminating } from "./stuck-finalizer.ts";
+import type { DnsZone } from "./dns.ts";
 
 /** Less than half of what the control socket's callers wait: a connection that was closed is tried again. */
 const impatientMs = 4_000;
@@ -145,4 +147,21 @@ function writeKubeconfig({ name, folder }: WorldConfig, { ca, tokens }: ClusterS
     mode: 0o600,
   });
   renameSync(`${path}.new`, path);
+}
+
+/**
+ * As the DNS of a cluster does for a headless Service: the name of each broker's pod leads to the address that it has
+ * now.
+ */
+function followBrokers(client: Client, zone: Pick<DnsZone, "point" | "withdraw">): void {
+  const nameOf = ({ metadata }: Pod): string =>
+    `${metadata.name}.${brokers.name}.${brokers.namespace}.svc.cluster.local`;
+  const point = (pod: Pod): void => {
+    if (pod.status?.podIP !== undefined) zone.point(nameOf(pod), pod.metadata.uid!, pod.status.podIP);
+  };
+  startInformer(client, pods, { namespace: brokers.namespace }).on({
+    added: point,
+    changed: point,
+    deleted: (pod) => zone.withdraw(nameOf(pod), pod.metadata.uid!),
+  });
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { baselineText } from "../../cli/gate/baseline.ts";
 import { reportOf } from "../../cli/report/judged-run.ts";
 import { labStatusText } from "../../cli/lab/lab.ts";
-import { statusText } from "../../cli/status/text.ts";
+import { statusText } from "../../cli/status/status.ts";
 import { planText } from "../../cli/plan/plan.ts";
 import { listText } from "../../cli/reference/list.ts";
 import { plainStyle } from "../../reports/format.ts";

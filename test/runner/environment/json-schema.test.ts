@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse } from "yaml";
-import { environmentJsonSchema } from "../../../cli/reference/environment-schema.ts";
+import { environmentJsonSchema } from "../../../cli/reference/schema.ts";
 import { keysOf } from "../../../scenarios/keys.ts";
 import { violations } from "../../scenarios/json-schema-validator.ts";
 
