@@ -1,4 +1,5 @@
 import { count, listed } from "../../runner/core/counts.ts";
+import { inMinutes } from "../../runner/core/durations.ts";
 import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
 import { hasShellCode, quoted } from "../../scenarios/shell.ts";
 import { firstLabel } from "../words/sentences.ts";
@@ -21,9 +22,7 @@ export function cellText(
     case "weaker":
       return `weaker ${left}/${wants}`;
     case "down":
-      return back === "elsewhere" && afterMs !== undefined
-        ? `down ~${Math.max(1, Math.round(afterMs / 60_000))} min`
-        : "down";
+      return back === "elsewhere" && afterMs !== undefined ? `down ~${inMinutes(afterMs)}` : "down";
     default:
       return "?";
   }
@@ -55,7 +54,7 @@ export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterM
   const because = why === undefined ? "" : ` (${why})`;
   switch (back) {
     case "elsewhere":
-      return `started on another node after about ${Math.max(1, Math.round(afterMs / 60_000))} min`;
+      return `started on another node after about ${inMinutes(afterMs)}`;
     case "replaced":
       return "back when its group has started a new machine";
     case "stays":

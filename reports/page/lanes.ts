@@ -108,12 +108,6 @@ export function percent(value: number): string {
   return `${Number(value.toFixed(3))}%`;
 }
 
-/** A tick's label: `t+5 s`; fractions of a second only where the ticks are that close. */
-export function tickName(atMs: number): string {
-  const text = `${Number(Math.abs(atMs / 1_000).toFixed(3))} s`;
-  return atMs < 0 ? `−${text}` : atMs === 0 ? "0" : text;
-}
-
 /** Anchors a label so that it stays inside the chart. */
 export function anchorAt(position: number, edge = 3): "start" | "middle" | "end" {
   if (position < edge) return "start";

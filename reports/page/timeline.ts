@@ -1,6 +1,7 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
+import { tickName } from "../words/lengths.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
 import { chartWords, totalRequests } from "../words/requests.ts";
 import { cut, firstLabel, targetsByZone } from "../words/sentences.ts";
@@ -15,7 +16,6 @@ import {
   percent,
   rounded,
   streamLane,
-  tickName,
   timeAxis,
   upright,
   type Axis,

@@ -1,13 +1,14 @@
 import { time } from "../../runner/core/durations.ts";
 import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedRun, Recovery, RecoveryStep } from "../../runner/judging/index.ts";
+import { tickName } from "../words/lengths.ts";
 import { eventsOf, type RunEvent } from "../words/events.ts";
 import { criticalPath, recoveryName, recoveryTime, unseenWay } from "../words/recoveries.ts";
 import { because, cut } from "../words/sentences.ts";
 import { clock, middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
 import { timeLink } from "./browser/time.ts";
 import { eventRows } from "./facts.ts";
-import { anchorAt, errorBar, percent, tickName, timeAxis, upright, type Axis } from "./lanes.ts";
+import { anchorAt, errorBar, percent, timeAxis, upright, type Axis } from "./lanes.ts";
 import { andMore, cell, html, name, rowHead, tableHead, type Markup } from "./markup.ts";
 
 const most = { targets: 24, steps: 30, events: 60 };

@@ -12,6 +12,11 @@ export function moment(atMs: number): string {
   return atMs < 0 && Math.round(atMs) !== 0 ? `t${seconds(atMs)}` : `t+${seconds(Math.abs(atMs))}`;
 }
 
+/** A label on a time axis, which keeps to one unit: `150 s`, `−0.5 s`, `0`. */
+export function tickName(atMs: number): string {
+  return atMs === 0 ? "0" : `${atMs < 0 ? "−" : ""}${Math.round(Math.abs(atMs)) / 1_000} s`;
+}
+
 /** With a typographic minus sign. */
 export function signed(value: number, digits: number): string {
   const text = Math.abs(value).toFixed(digits);

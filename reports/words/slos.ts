@@ -188,7 +188,7 @@ function basisOf(slo: SloFacts): string {
     case "no-time-after-fault":
       return "the run ended before the fault was seen to be over";
     case "down-before":
-      return `probe ${basis.stream} was already failing when the measurement began${because(basis.why)}`;
+      return `checks were already failing when the measurement began (probe ${basis.stream}${because(basis.why)})`;
     case "unwatched":
       return `nobody watched it to the end: ${basis.hasEnded ? "the run was cut short" : "the run did not end"}`;
     case "no-data":

@@ -33,6 +33,11 @@ export function roughTime(ms: number, rounding: Rounding = "near"): string {
   return time(rounded(ms / stepMs, 0, rounding) * stepMs);
 }
 
+/** The same in whole minutes, for an estimate: `6 min`. Less than half a minute is left as it is. */
+export function inMinutes(ms: number): string {
+  return time(Math.round(ms / 60_000) * 60_000 || ms);
+}
+
 /** A duration as a stopwatch or a countdown shows it: `12:05`, `1:00:00`. */
 export function clockTime(durationMs: number): string {
   const seconds = Math.ceil(durationMs / 1_000);

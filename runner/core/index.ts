@@ -54,7 +54,7 @@ export type {
   WatchScope,
 } from "./cluster-watch.ts";
 export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
-export { roughTime, rounded, time } from "./durations.ts";
+export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,
   BadSetting,

@@ -1,4 +1,4 @@
-import type { Answer, Clock } from "../core/index.ts";
+import { rounded, type Answer, type Clock } from "../core/index.ts";
 import { letterOf, type EntryBodies, type Journal, type RawObservation, type RawRequests } from "../journal/index.ts";
 import { rawWindow } from "../judging/index.ts";
 import type { OpenProbe, ProbeStream, Turn } from "../kinds/index.ts";
@@ -96,10 +96,6 @@ export function asker(asking: Asking) {
   };
 }
 
-export function hundredths(value: number): number {
-  return Math.round(value * 100) / 100;
-}
-
 function recordTo(
   { journal, clock }: Asking,
   state: StreamState,
@@ -174,7 +170,7 @@ function recordTo(
         askedMs > notYetMs
           ? {
               ...is,
-              detail: { ...is.detail, sinceMs: hundredths(seenMs - notYetMs), surelyMs: hundredths(seenMs - sureMs) },
+              detail: { ...is.detail, sinceMs: rounded(seenMs - notYetMs, 2), surelyMs: rounded(seenMs - sureMs, 2) },
             }
           : is,
       );

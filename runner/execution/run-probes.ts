@@ -2,6 +2,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import {
   messageOf,
   observersOf,
+  rounded,
   type Clock,
   type ClusterWatch,
   type Heartbeats,
@@ -14,7 +15,7 @@ import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts"
 import { rightsOf, withZones } from "../planning/index.ts";
 import { mayWe, watchCluster, type Change, type PlatformWatch, type World } from "../platform/index.ts";
 import { noteSilence, PodAsker } from "./ask-pods.ts";
-import { asker, hundredths, recordBlindness, type OpenedProbe } from "./ask-probe.ts";
+import { asker, recordBlindness, type OpenedProbe } from "./ask-probe.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 import { followCluster } from "./follow-cluster.ts";
 import { followHeartbeats } from "./heartbeats.ts";
@@ -228,7 +229,7 @@ function traces(
     recorded: (file, whole) => journal.append("history", { probe, file, ...whole }),
     events({ keys, published, arrived, ended }) {
       const fates = {
-        published: published.map((value, index) => (index % 3 === 1 ? journal.runTime(value) : hundredths(value))),
+        published: published.map((value, index) => (index % 3 === 1 ? journal.runTime(value) : rounded(value, 2))),
         arrived: arrived.map((value, index) => (index % 2 === 1 ? journal.runTime(value) : value)),
       };
       journal.append("events", {

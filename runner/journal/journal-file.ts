@@ -8,6 +8,7 @@ import {
   messageOf,
   privateFile,
   privateFolder,
+  rounded,
   type Clock,
   type Mask,
 } from "../core/index.ts";
@@ -107,7 +108,7 @@ export async function openJournal({
     unwritten.push(...batch);
   };
 
-  const runTime = (clockMs: number): number => round(clockMs - origin);
+  const runTime = (clockMs: number): number => rounded(clockMs - origin, 3);
   return {
     folder,
     runTime,
@@ -191,11 +192,6 @@ function sinkOn(file: FileHandle): JournalSink {
     sync: () => file.sync(),
     close: () => file.close(),
   };
-}
-
-/** Timers don't resolve less than a microsecond. */
-function round(timeMs: number): number {
-  return Math.round(timeMs * 1_000) / 1_000;
 }
 
 /**

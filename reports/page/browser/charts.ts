@@ -1,4 +1,4 @@
-import { rounded } from "../../../runner/core/durations.ts";
+import { tickName } from "../../words/lengths.ts";
 import {
   finest,
   holds,
@@ -135,9 +135,10 @@ export function showWindow(explorer: Explorer): void {
     return;
   }
   const { width } = chartBox(chart);
-  const { stepMs, ticks } = roundTicks(window.fromMs, window.toMs, Math.max(2, Math.floor(width / 85)));
+  // Room for one and a half labels, as those at the edges are not centred.
+  const ticks = roundTicks(window.fromMs, window.toMs, Math.max(2, Math.floor(width / 120)));
   for (const { drawing } of chart.axes)
-    drawing.replaceChildren(...ticks.map((atMs) => axisTick(atMs, stepMs, window, readings.zeroMs, width)));
+    drawing.replaceChildren(...ticks.map((atMs) => axisTick(atMs, window, readings.zeroMs, width)));
   chart.grid.prepend(
     ...ticks.map((atMs) => {
       const x = `${((atMs - chart.fromMs) / spanMs(chart)) * 100}%`;
@@ -146,21 +147,13 @@ export function showWindow(explorer: Explorer): void {
   );
 }
 
-export function axisTick(
-  atMs: number,
-  stepMs: number,
-  window: Window,
-  zeroMs: number | null,
-  width: number,
-): SVGElement {
+export function axisTick(atMs: number, window: Window, zeroMs: number | null, width: number): SVGElement {
   const share = (atMs - window.fromMs) / spanMs(window);
   const pixel = share * width;
   const place = { x: `${share * 100}%`, "text-anchor": pixel < 40 ? "start" : pixel > width - 40 ? "end" : "middle" };
-  const digits = stepMs < 10 ? 3 : stepMs < 100 ? 2 : stepMs < 1_000 ? 1 : 0;
   const group = svg("g", {});
-  const name = atMs === 0 ? "0" : `${atMs < 0 ? "−" : ""}${rounded(Math.abs(atMs) / 1_000, digits)} s`;
   group.append(
-    svg("text", { ...place, y: "13" }, name),
+    svg("text", { ...place, y: "13" }, tickName(atMs)),
     svg("text", { ...place, y: "28", class: "faint" }, timeOfDay(atMs, zeroMs)),
   );
   return group;

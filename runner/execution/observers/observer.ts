@@ -1,4 +1,4 @@
-import { messageOf, type Clock } from "../../core/index.ts";
+import { messageOf, rounded, type Clock } from "../../core/index.ts";
 import type { Journal } from "../../journal/index.ts";
 import type { OpenProbe } from "../../kinds/index.ts";
 import { asker, recordBlindness } from "../ask-probe.ts";
@@ -59,7 +59,7 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
     keepRunning();
     keepRunning = clock.schedule(untilMs - offsetMs, exit);
     const journal: Pick<Journal, "append" | "runTime"> = {
-      runTime: (ms) => Math.round((ms + offsetMs) * 1_000) / 1_000,
+      runTime: (ms) => rounded(ms + offsetMs, 3),
       append: (type, body) => void kept.push({ n: (count += 1), type, body } as Batch),
     };
     const ask = asker({ journal, clock, blind: recordBlindness(journal, () => {}), share: () => share });

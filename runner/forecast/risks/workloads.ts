@@ -1,5 +1,5 @@
 import { quoted } from "../../../scenarios/shell.ts";
-import { time } from "../../core/index.ts";
+import { inMinutes } from "../../core/index.ts";
 import type { Cell } from "../effect.ts";
 import type { ServiceForecast } from "../forecast.ts";
 import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
@@ -83,7 +83,7 @@ export function afterwards({ back, why, afterMs = 0 }: Cell): string {
   const because = why === undefined ? "" : `: ${why}`;
   switch (back) {
     case "elsewhere":
-      return `It is rescheduled on another node once the cluster gives up on the lost one, after about ${time(Math.round(afterMs / 60_000) * 60_000 || afterMs)}.`;
+      return `It is rescheduled on another node once the cluster gives up on the lost one, after about ${inMinutes(afterMs)}.`;
     case "replaced":
       return "No other node can run it: it stays down until a new machine is up.";
     case "stays":

@@ -72,9 +72,9 @@ describe("the window that the charts show", () => {
   });
 
   it("has round ticks, no more than there is room for", () => {
-    assert.deepEqual(roundTicks(-120, 480, 7), { stepMs: 100, ticks: [-100, 0, 100, 200, 300, 400] });
-    assert.equal(roundTicks(0, 3_600_000, 8).stepMs, 600_000);
-    assert.equal(roundTicks(0, 360_000_000, 8).ticks.length, 8);
+    assert.deepEqual(roundTicks(-120, 480, 7), [-100, 0, 100, 200, 300, 400]);
+    assert.equal(roundTicks(0, 3_600_000, 8)[1], 600_000);
+    assert.equal(roundTicks(0, 360_000_000, 8).length, 8);
   });
 });
 

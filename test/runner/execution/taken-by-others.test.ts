@@ -160,7 +160,10 @@ describe("a drill without faults", () => {
       run.slos.map(({ verdict }) => verdict),
       ["held", "inconclusive"],
     );
-    assert.equal(run.slos[1]!.reason, "probe pods was already failing when the measurement began: 1 of 2 is ready");
+    assert.equal(
+      run.slos[1]!.reason,
+      "checks were already failing when the measurement began (probe pods: 1 of 2 is ready)",
+    );
     assert.ok(run.run.endMs < 4_000_000, "nobody waits for what was never there");
   });
 

@@ -50,6 +50,7 @@ describe("the walls of an environment", () => {
     const { verdict, wall, mostLooks, scenario } = await drillBeside(() => ({ value: "good" }));
     assert.equal(verdict.value, "held");
     assert.match(wall.measured, /^\d+ attempts, none got through$/);
+    assert.match(verdict.headline, / vault stayed unreachable: \d+ attempts, none got through\./);
     assert.equal(mostLooks, 1);
     assert.deepEqual(Object.keys(scenario.probes), ["p"], "the drill is as it was");
   });
