@@ -1,4 +1,4 @@
-/** What the lab's platform is called and its addresses. Modelled on the public etcd3 recipe for AWS. */
+/** The names and addresses of the lab's platform. Modelled on the public etcd3 recipe for AWS. */
 export const region = "eu-west-1";
 export const accountId = "000000000000";
 

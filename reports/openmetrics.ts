@@ -28,16 +28,16 @@ function families(run: JudgedRun): Family[] {
 function ofRun({ run, verdict, score }: JudgedRun): Family[] {
   const info = { run: run.id, seed: String(run.seed), version: run.firedrillVersion, outcome: run.outcome ?? "no end" };
   return [
-    family("run_info", "What the run is called, and what it was made with.", [{ labels: info, value: 1 }]),
+    family("run_info", "The run's name, and what produced it.", [{ labels: info, value: 1 }]),
     family(
       "run_verdict",
       "The verdict on the whole run.",
       verdicts.map((value) => ({ labels: { verdict: value }, value: Number(verdict.value === value) })),
     ),
-    family("run_exit_code", "What the command ended with.", [{ value: verdict.exitCode }]),
+    family("run_exit_code", "The command's exit code.", [{ value: verdict.exitCode }]),
     family(
       "run_score_ratio",
-      "Margin of the worst SLO as a part of its limit; below zero it was broken.",
+      "Margin of the worst SLO as a share of its limit; below zero it was broken.",
       known(score.value),
       "ratio",
     ),
@@ -75,7 +75,7 @@ function ofSlos({ slos }: JudgedRun): Family[] {
     ),
     family(
       "slo_margin_ratio",
-      "Margin of an SLO as a part of its limit; below zero it was broken.",
+      "Margin of an SLO as a share of its limit; below zero it was broken.",
       slos.flatMap((slo) => (slo.used === null ? [] : known(1 - slo.used, labelsOf(slo)))),
       "ratio",
     ),

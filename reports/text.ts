@@ -35,7 +35,7 @@ const widest = 60;
 const signWidth = 18;
 
 export default defineFormat({
-  summary: "For the terminal: short, and the verdict comes last, where the eye is.",
+  summary: "For the terminal: short, and the verdict comes last.",
   extension: null,
   render(run, style = plainStyle) {
     const sections = [

@@ -71,7 +71,7 @@ const stepSchema = z
   })
   .refine((step) => step.set === undefined || step.drill !== undefined, {
     path: ["set"],
-    error: "it goes only with drill",
+    error: "it only works with drill",
   })
   .refine(
     (step) =>
@@ -79,7 +79,7 @@ const stepSchema = z
       step.drill !== undefined ||
       step.draw !== undefined,
     {
-      error: "countdown, onBroken and onNoGo go only with drill and draw: leave them out",
+      error: "countdown, onBroken and onNoGo only work with drill and draw: leave them out",
     },
   )
   .refine((step) => step.pause === undefined || step.ask === undefined, {

@@ -36,7 +36,7 @@ export function drillJsonSchema(vocabulary: Vocabulary): JsonSchema {
   };
   return {
     $schema: draft,
-    title: "A drill of firedrill",
+    title: "A firedrill drill",
     ...root,
     properties: {
       ...properties,

@@ -125,7 +125,7 @@ function checkObserving({ faults, observe }: Record<string, unknown>, slos: read
       report(
         ["observe"],
         "key",
-        "observe goes only with faults: []; leave it out, as a drill with faults ends by itself",
+        "observe only works with faults: []; leave it out, as a drill with faults ends by itself",
       );
     return;
   }

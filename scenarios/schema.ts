@@ -138,7 +138,7 @@ export const sloSchema = z
   })
   .refine((slo) => slo.from === undefined || slo.recoversWithin !== undefined, {
     path: ["from"],
-    error: "it goes only with recoversWithin",
+    error: "it only works with recoversWithin",
   })
   .refine((slo) => slo.during === undefined || slo.recoversWithin === undefined, {
     path: ["during"],

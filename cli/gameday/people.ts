@@ -66,7 +66,7 @@ export class People {
     if (unattended) return;
     const before = journal.entries.findLast((entry) => entry.type === "lead");
     const usual = before?.type === "lead" ? before.who : this.#started.by;
-    const typed = await conversation.ask(`Who leads the day? Name, or Enter for ${usual}: `, this.stop);
+    const typed = await conversation.ask(`Who is leading? Name, or Enter for ${usual}: `, this.stop);
     this.#lead = typed?.trim() || usual;
     await journal.append("lead", { who: this.#lead });
   }
@@ -295,7 +295,7 @@ async function nextAnswer(
 ): Promise<NextAnswer> {
   for (;;) {
     const typed = await conversation.ask(
-      isFirst ? "Who answers? A key, or a name: " : "Who else? Name, or Enter when all have answered: ",
+      isFirst ? "Who is answering? A key, or a name: " : "Who else? Name, or Enter when all have answered: ",
       interrupt,
     );
     if (typed === null) return "nobody";

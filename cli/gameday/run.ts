@@ -54,7 +54,7 @@ export async function gamedayRunCommand(file: string | undefined, options: Gamed
   const attended = process.stdin.isTTY && process.stdout.isTTY;
   if (!attended && !options.yes)
     throw new ExpectedError(
-      "there is no terminal, so nobody can answer; run it on one, or say --yes: then nobody is asked, and the record says so",
+      "there is no terminal, so nobody can answer; use one, or pass --yes: then nobody is asked, and the record says so",
     );
   const kinds = await loadKinds();
   const day =
@@ -175,7 +175,7 @@ async function newDay(file: string | undefined, kinds: Kinds, options: GamedayRu
 /** Resumes a day: its plan stands, whatever the file says now. */
 async function dayAgain(folder: string, file: string | undefined, options: GamedayRunOptions): Promise<OpenedDay> {
   if (file !== undefined || options.seed !== undefined)
-    throw new ExpectedError(`a resumed day has its plan and its seed: leave ${file ?? "--seed"} out`);
+    throw new ExpectedError(`a resumed day keeps its plan and seed: leave ${file ?? "--seed"} out`);
   const named = namedOptions(options);
   const strange = notOurs(join(folder, dayFileName));
   if (strange && !named)

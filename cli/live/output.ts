@@ -66,7 +66,7 @@ function terminalLog(
   const tellOutages = outageTeller();
   const tookEffect = new Set<string>();
   const isMainEvent = (entry: Entry): boolean => {
-    // Of a fault's many targets, the first that shows its effect is news, and any that doesn't.
+    // Only the first target to show a fault's effect is reported, and any that doesn't show it.
     if (entry.type === "fault.effect" && entry.took)
       return !tookEffect.has(entry.fault) && Boolean(tookEffect.add(entry.fault));
     return !["milestone", "phase", "fault.injected", "blind"].includes(entry.type);

@@ -156,7 +156,7 @@ function newState(key: string, { seed = randomSeed() }: MarginOptions): MarginSt
   return { margin: runId("margin", wallMs), key, seed, startedAt, tookMs: 0, trials: [], running: null, found: null };
 }
 
-/** The state of a margin that didn't come to its end, with the run that it was killed in. */
+/** The state of a margin that didn't finish, with the run that it was killed in. */
 async function continued(
   last: MarginState | undefined,
   environment: Environment,

@@ -35,7 +35,7 @@ interface RunnerInput {
   begin(running: NonNullable<MarginState["running"]>): MarginState;
 }
 
-/** Runs in this process: if it is killed, no run goes on without somebody who ends its faults early. */
+/** Runs in this process: if it is killed, no run is left with nobody to end its faults early. */
 export function marginRunner({ drillAt, kinds, environment, out, folder, platform, begin }: RunnerInput): MarginRunner {
   return {
     clock: realClock,
@@ -90,7 +90,7 @@ export function marginRunner({ drillAt, kinds, environment, out, folder, platfor
 
 const warned = new Set<string>();
 
-/** Every run has the same to say about the environment. */
+/** Every run says the same about the environment. */
 function warnOnce(line: string): void {
   if (!warned.has(line)) warn(line);
   warned.add(line);

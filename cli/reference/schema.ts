@@ -24,7 +24,7 @@ export async function schemaText(kind: SchemaKind): Promise<string> {
 
 export async function explainFile(kind: SchemaKind, columns: number): Promise<string> {
   // Without the keys of each kind of fault and probe, which have pages of their own.
-  const schema = kind === "drill" ? fileJsonSchema(scenarioSchema, "A drill of firedrill") : await schemas[kind]();
+  const schema = kind === "drill" ? fileJsonSchema(scenarioSchema, "A firedrill drill") : await schemas[kind]();
   const all = keysOf(schema);
   // A report has hundreds of nested keys, for which its JSON Schema is the better reference.
   const keys =

@@ -83,7 +83,7 @@ export function answerBucketCall(
     return { status: 200, body: "" };
   }
   if (!Object.hasOwn(bucketActions, action))
-    throw new AwsError("NotImplemented", "The lab has buckets and who may use them, and no objects", 501);
+    throw new AwsError("NotImplemented", "The lab has buckets and their policies, but no objects", 501);
   if (!bucket) throw missing("NoSuchBucket", "The specified bucket does not exist");
   const answer = operations[action]!(bucket, call.body);
   if ("status" in answer) return answer;

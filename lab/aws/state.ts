@@ -147,7 +147,7 @@ export interface NetworkAcl {
   readonly tags: Tags;
 }
 
-/** Which ACL a subnet has: always exactly one. Its id is a new one each time that the ACL is replaced. */
+/** Which ACL a subnet has: always exactly one. Its id changes each time the ACL is replaced. */
 export interface AclAssociation {
   readonly id: string;
   readonly subnetId: string;
@@ -181,7 +181,7 @@ export interface LaunchData {
   readonly instanceType?: string | undefined;
   /** An instance profile, by its name or ARN: whoever uses it passes a role on. */
   readonly profile?: { readonly name: string } | { readonly arn: string } | undefined;
-  /** Base64, as it came. */
+  /** Base64, as received. */
   readonly userData?: string | undefined;
   readonly disableApiTermination?: boolean | undefined;
   readonly disableApiStop?: boolean | undefined;

@@ -12,7 +12,7 @@ export const fast: Timing = {
   detachMs: 300,
 };
 
-/** As people measured it in the field; what nobody published is derived, and says how. */
+/** As measured in the field; what nobody published is derived, and says how. */
 export const aws: Timing = {
   name: "aws",
   // Terminate activities were seen to take 3.5 to 4.2 minutes; the processes are dead from the start of it.
@@ -38,7 +38,7 @@ export const slowLaunchExtraMs = 30_000;
 export const terminatedVisibleMs = 3_600_000;
 
 /**
- * How late AWS shows what was changed; its guide speaks of seconds, and of minutes at the worst, which `api-stale` is
+ * How late AWS shows what was changed; its guide says seconds, or minutes at worst, which `api-stale` is
  * for.
  */
 export const lags: Readonly<Record<Timing["name"], Lag>> = {

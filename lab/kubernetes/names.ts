@@ -44,7 +44,7 @@ export interface ClusterTiming {
   readonly leaseRenewMs: number;
   readonly leaseDurationSeconds: number;
   readonly nodeStatusMs: number;
-  /** Without a sign of life for this long a Node's conditions are Unknown. */
+  /** After this long without a heartbeat, a Node's conditions are Unknown. */
   readonly monitorGraceMs: number;
   readonly monitorPeriodMs: number;
   /** The interval between evictions of two nodes in one zone. */
@@ -141,9 +141,9 @@ export const shop = {
   agent: { name: "agent", image: "lab/web", port: 8081 },
 } as const;
 
-/** The way in for customers: a load balancer in all zones, in front of the gateway's pods. */
+/** The customers' entry point: a load balancer in all zones, in front of the gateway's pods. */
 export const edge = {
-  /** What customers know it by. Its own DNS name has a number in it that nobody chooses. */
+  /** The name customers use. Its own DNS name has a number in it that nobody chooses. */
   host: `api.bank.${region}.i.lab.example.com`,
   balancer: {
     name: "edge",

@@ -164,7 +164,7 @@ function answerFromPast(
   handBack(stream, there, undefined, (answer) => past.instead(Buffer.concat(question).toString("base64"), answer));
 }
 
-/** Fields as they came, without HTTP/2's pseudo-headers, except the status. */
+/** Fields as received, without HTTP/2's pseudo-headers, except the status. */
 function plain(fields: IncomingHttpHeaders): Record<string, string | string[] | number> {
   return Object.fromEntries(
     Object.entries(fields).filter((entry): entry is [string, string | string[]] => entry[1] !== undefined),

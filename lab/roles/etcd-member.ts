@@ -29,7 +29,7 @@ ${paths.node} ${bootProgram} \\
 chmod 700 ${etcdDataDir}
 # Once messages flow, the queues to eight peers alone are 60 MB; without this, Go's heap grows to twice that before it is swept.
 export GOGC=25
-# Nine members share a laptop's processors: more threads of each only look for work that isn't there, a sixth of what they cost idle.
+# Nine members share a laptop's processors: extra threads only spin, which is a sixth of their idle cost.
 export GOMAXPROCS=1
 # As newer versions do by default: otherwise a member with a bad network link deposes the leader again and again.
 export ETCD_PRE_VOTE=true

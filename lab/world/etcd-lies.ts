@@ -32,7 +32,7 @@ interface Layer {
   readonly child: ChildProcess;
 }
 
-/** Makes etcd lie as the switches say, also on the machine that takes the place of one that died. */
+/** Makes etcd lie as the switches say, on replacement machines too. */
 export function followEtcdLies(lab: Lab): { settled(): Promise<void> } {
   const { sabotage, hypervisor, log } = lab;
   let layer: Layer | undefined;

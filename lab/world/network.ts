@@ -26,10 +26,10 @@ table inet vpc {
     comment "what enters a subnet"
   }
   chain group_egress {
-    comment "what an instance may begin"
+    comment "where an instance may connect"
   }
   chain group_ingress {
-    comment "what may begin with an instance"
+    comment "who may connect to an instance"
   }
   chain subnet_out {
     type filter hook prerouting priority raw; policy accept;

@@ -91,7 +91,7 @@ export async function waitUntilServed(aws: Aws, { timing, progress }: Pick<Lab, 
 /** Nine programs of up to a hundred megabytes, on a busy computer. */
 const mastersExtraMs = 120_000;
 
-/** Two dozen pods more, each a Node of its own. */
+/** Two dozen more pods, each its own Node process. */
 const specimenExtraMs = 60_000;
 
 /** This much of a log is enough to show the cause. */

@@ -8,7 +8,7 @@ import type {
   RequestSlice,
 } from "../../runner/judging/index.ts";
 import { outputOf, phaseCalled } from "../words/events.ts";
-import { loadName, totalRequests } from "../words/requests.ts";
+import { loadName, notSent, totalRequests } from "../words/requests.ts";
 import { cut, firstLabel } from "../words/sentences.ts";
 import { moment, zeroTimeOf } from "../words/times.ts";
 import { visible } from "../words/untrusted.ts";
@@ -25,7 +25,7 @@ const keys: readonly (readonly [keys: readonly string[], does: string])[] = [
   [["Shift ←", "Shift →"], "move it far"],
   [["+", "−"], "zoom in and out around it"],
   [["0"], "show the whole run"],
-  [["/"], "search in the events"],
+  [["/"], "search the events"],
   [["Esc"], "remove the crosshair; in the search, clear it"],
   [["?"], "show this"],
 ];
@@ -44,7 +44,7 @@ export const readout: Markup = html`<div class="readout scripted-only" id="reado
 export const keysDialog: Markup = html`<dialog id="keys" aria-labelledby="keys-title"><h2 id="keys-title">Keys</h2>
 <table class="plain keys" role="table">${tableHead([["key"], ["does"]])}
 <tbody role="rowgroup">${keys.map(([names, does]) => html`<tr role="row">${rowHead(names.map((one) => html`<kbd>${one}</kbd> `))}${cell(does)}</tr>`)}</tbody></table>
-<p>With a pointer: drag across the charts to zoom, click to make an instant the page’s address, double-click for the whole run; Ctrl and the wheel zoom too.</p>
+<p>With a pointer: drag across the charts to zoom, click to link to an instant, double-click for the whole run; Ctrl and the wheel zoom too.</p>
 <p><label><input type="checkbox" id="single-keys" checked=""/> enable single-key shortcuts</label></p>
 <form method="dialog"><button>close</button></form></dialog>`;
 
@@ -228,7 +228,7 @@ function requestsInWords(slice: RequestSlice): string {
   const failed = Object.entries(slice.failed)
     .filter(([, count]) => count > 0)
     .map(([kind, count]) => `${count} × ${kind}`);
-  const unheard = slice.unknown > 0 ? [`${slice.unknown} not sent, or not heard`] : [];
+  const unheard = slice.unknown > 0 ? [`${slice.unknown} ${notSent}`] : [];
   return [`${answeredIn(slice)} of ${dueIn(slice)} answered`, ...failed, ...unheard].join(", ");
 }
 

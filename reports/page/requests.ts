@@ -10,7 +10,7 @@ import type {
   RequestSlice,
 } from "../../runner/judging/index.ts";
 import type { TotalRequests } from "../words/requests.ts";
-import { chartWords } from "../words/requests.ts";
+import { chartWords, notSent } from "../words/requests.ts";
 import { cut } from "../words/sentences.ts";
 import { moment } from "../words/times.ts";
 import {
@@ -144,7 +144,6 @@ const looks: ReadonlyMap<string, string> = new Map(
 );
 /** For an unexpected status, or a kind that this version doesn't know. */
 const other = "fail-8";
-const notSent = "not sent, or not heard";
 
 const scaleEnds = [0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1];
 /** So that no failure is lost. */

@@ -66,18 +66,18 @@ export const dayReasons = {
 export const dayQuestions = {
   day: "Has everybody been told? Go or no-go for the day?",
   drill: (title: string) => `Go or no-go for “${title}”?`,
-  goOn: (outcome: string) => `${outcome} Go on with the day?`,
-  goOnWithout: (title: string) => `“${title}” cannot be run; go on with the day?`,
+  goOn: (outcome: string) => `${outcome} Continue the day?`,
+  goOnWithout: (title: string) => `“${title}” cannot be run; continue the day?`,
 };
 
 export const drillLines = {
   checking: (number: number, of: number, { title, drill, seed }: PlannedDrill) =>
     `Drill ${number} of ${of}: ${title} (${drill}, seed ${seed})\nChecking what would be hit, and whether that is safe …`,
   unapproved: (lacks: readonly string[], command: string, file: string) =>
-    `Not approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day goes on once the file that this writes is here: ${file}`,
+    `Not approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day resumes once the approval file is here: ${file}`,
   waiting: (title: string) => `waiting for a second person to approve “${title}”`,
   approved: (by: string) => `Approved by ${by}`,
-  begins: (next: string) => `It begins; ${next}`,
+  begins: (next: string) => `Starting; ${next}`,
   skipped: (why: string) => `Not run: ${why}`,
   postponed: (drills: readonly DayDrill[]) =>
     `Not run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join("\n")}`,
@@ -103,7 +103,7 @@ export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
     ),
     ...(end === null ? [] : [end]),
     `${dayHeadline(day)} Exit code ${day.exitCode}: ${dayExit(day)}`,
-    ...(day.day.isAnythingLeft ? [`To go on with it: ${resumeCommand}`] : []),
+    ...(day.day.isAnythingLeft ? [`To resume it: ${resumeCommand}`] : []),
   ];
 }
 
@@ -184,7 +184,7 @@ export function openingText(
   return [
     `Game day: ${gameday.title}, in ${environment}, with seed ${seed}`,
     `Journal and report: ${folder}`,
-    ...(unattended ? ["No questions are asked (--yes), which goes on record."] : []),
+    ...(unattended ? ["No questions are asked (--yes), and this is recorded."] : []),
     "",
     "Planned:",
     ...dayText(steps),

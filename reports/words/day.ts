@@ -127,7 +127,7 @@ export function dayPeople({ day: { by, ledBy, people, tell } }: JudgedDay): stri
     ...(others.length === 0 ? [] : [`Also answered: ${others.join(", ")}`]),
     ...(tell.length === 0
       ? []
-      : [`To be told: ${tell.map(({ who, where }) => (where === undefined ? who : `${who} (${where})`)).join(", ")}`]),
+      : [`To notify: ${tell.map(({ who, where }) => (where === undefined ? who : `${who} (${where})`)).join(", ")}`]),
   ];
 }
 
@@ -265,7 +265,7 @@ function titleOf(step: PlannedStep | null): string {
   return step.kind === "drill" ? `“${step.title}”` : step.kind === "question" ? `“${step.ask}”` : "the pause";
 }
 
-export const nobodyAsked = (flag: string): string => `Nobody was asked (${flag}), for all of the day or a part of it`;
+export const nobodyAsked = (flag: string): string => `Nobody was asked (${flag}) for all or part of the day`;
 
 /** @param markup of a format: for names, and for any other text */
 export function dayLine({ day }: JudgedDay, { code, text }: Record<"code" | "text", (name: string) => string>): string {

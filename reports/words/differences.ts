@@ -46,8 +46,7 @@ export function grownInWords({ fault, step, byMs }: GrownStep): string {
 }
 
 export function comparisonNote(note: ComparisonNote): string {
-  if (note.code === "other-measure")
-    return "they do not all break, watch and ask for the same things: their times are not comparable";
+  if (note.code === "other-measure") return "their faults, probes or SLOs differ: their times are not comparable";
   return note.code === "incomplete"
     ? `${note.run} ended early, or broke nothing: its figures are left out`
     : `they are from different environments: ${note.environments.join(", ")}`;

@@ -159,7 +159,7 @@ export function absenceInWords(absence: Absence): string {
     case "job":
       return `job/${absence.name} in ${absence.namespace} has failed permanently${aside(absence.why)} and has to be created again`;
     case "refresh":
-      return `instance refresh ${absence.id} of group ${absence.group} was given up (${absence.status}${because(absence.why)}), and has to be started again`;
+      return `instance refresh ${absence.id} of group ${absence.group} was abandoned (${absence.status}${because(absence.why)}), and has to be started again`;
     case "recorded":
       return absence.text;
     case "unchecked":

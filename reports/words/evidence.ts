@@ -21,7 +21,7 @@ export function approvedBy({ approval, planHash }: Pick<TestedRun, "approval" | 
 export function drillFileOf({ drillFile }: Pick<TestedRun, "drillFile">): string {
   if (drillFile === null) return "not recorded";
   const { path, commit, changed } = drillFile;
-  return `${path}${commit === undefined ? ", in no commit" : ` at ${commit}`}${changed === true ? ", changed since that commit" : ""}`;
+  return `${path}${commit === undefined ? ", not committed" : ` at ${commit}`}${changed === true ? ", changed since that commit" : ""}`;
 }
 
 export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, "record">): string {
@@ -30,7 +30,7 @@ export function recordOf({ record: { changes, proof, signature } }: Pick<TestedR
     case "signature":
       return `signed by ${signature?.signer ?? signature?.key ?? "a key"}${signature?.expired ? ", whose key has since expired" : ""}`;
     case "hashes":
-      return "its hashes fit; not signed";
+      return "its hashes match; not signed";
     case "none":
       return "no hashes, not signed";
   }
@@ -43,7 +43,7 @@ export const stateWords: Readonly<Record<WeaknessFound["state"], string>> = {
 };
 
 export const evidenceWords = {
-  none: "No test was run in this time.",
+  none: "No test was run in this period.",
   held: "every objective was met",
   broken: "an objective was missed",
   addressed: "The same drill, on the same platform, held when it was run again.",
@@ -58,7 +58,7 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
   return [
     ...told(
       count(({ record }) => record.changes.length > 0),
-      "have a record that was changed after it was written: they address no finding",
+      "have a record that was changed after it was written: they close no finding",
     ),
     ...(changedDays > 0
       ? [`${changedDays} of ${days.length} game days have a record that was changed after it was written`]
@@ -103,21 +103,21 @@ function recordFinding(found: RecordFinding): string {
     case "edited":
       return `line ${found.line} was changed or added`;
     case "out-of-order":
-      return `line ${found.line} is entry ${found.seq}, and entry ${found.expected} should be there: ${found.seq > found.expected ? "something was cut out before it" : "it was added or moved"}`;
+      return `line ${found.line} is entry ${found.seq}, and entry ${found.expected} should be there: ${found.seq > found.expected ? "something was removed before it" : "it was added or moved"}`;
     case "cut":
-      return `it has ${found.lines} lines, and the receipt ${found.receipt.from} is for ${found.receipt.lines}: it was cut`;
+      return `it has ${found.lines} lines, and the receipt ${found.receipt.from} is for ${found.receipt.lines}: it was truncated`;
     case "not-as-receipt":
       return `its first ${found.lines} lines are not those of the receipt ${found.receipt.from}: they were changed`;
     case "file-elsewhere":
       return `${found.file} is not beside the journal`;
     case "not-a-file":
-      return `${found.file} is a link, or no file`;
+      return `${found.file} is a link, or not a file`;
     case "file-gone":
       return `${found.file} is gone`;
     case "file-changed":
       return `${found.file} was changed`;
     case "not-as-signed":
-      return `${found.file} does not fit the first ${found.lines} lines: they were changed or cut, or the signature was changed`;
+      return `${found.file} does not match the first ${found.lines} lines: they were changed or removed, or the signature was changed`;
     case "signature-missing":
       return `nobody has signed it, and ${found.signers} says who should have`;
     case "key-unknown":
@@ -137,7 +137,7 @@ function recordFinding(found: RecordFinding): string {
     case "no-end":
       return "it has no end: its writer was killed or is still running, or its end was cut off";
     case "no-hashes":
-      return `it has no hashes: ${early} it, or somebody took them out`;
+      return `it has no hashes: ${early} it, or somebody removed them`;
     case "unsigned":
       return "it is not signed: whoever can write to its folder can change it and make new hashes, or cut off its end";
     case "owner-unchecked":

@@ -81,13 +81,13 @@ function endingOf(facts: MarginFacts): string | null {
     case "settled":
       return null;
     case "out-of-runs":
-      return `All ${count(trials.length, "run")} are used; more (--runs) may ${narrower}.`;
+      return `All ${count(trials.length, "run")} are used up; more --runs may ${narrower}.`;
     case "out-of-time":
-      return `The time is up; more (--within) may ${narrower}.`;
+      return `Time is up; a longer --within may ${narrower}.`;
     case "interrupted":
       return "Interrupted, and all faults undone. The same command continues from here.";
     case "inconclusive":
-      return `Further runs are unlikely to tell more. The last one: ${trials.at(-1)!.says}`;
+      return `Further runs are unlikely to help. The last one: ${trials.at(-1)!.says}`;
     case "stuck":
       return `A human is needed: after the run at ${text(trials.at(-1)!.value)}, the platform stays down even without any load. All faults are undone; see ${stopped.run}.`;
     case "not-undone":
@@ -137,7 +137,7 @@ export function outcomeOf(trial: Trial, question: Question): string {
   if (trial.isOverloaded) return `breaks under its load alone, before any fault; ${comebackOf(trial, question)}`;
   if (trial.after === "stays-down") return `stays down after the fault is gone; ${comebackOf(trial, question)}`;
   return trial.after === "recovers"
-    ? "breaks, and is well again once the fault is over"
+    ? "breaks, and recovers once the fault is over"
     : "breaks; whether it recovers under that load was not seen";
 }
 
@@ -155,8 +155,8 @@ function beyondOf(facts: MarginFacts): string | null {
     [
       ...runsAt(
         broken.filter(({ after }) => after === "recovers"),
-        "broke, and was well again once the fault was over",
-        "broke, and were well again once the fault was over",
+        "broke, and recovered once the fault was over",
+        "broke, and recovered once the fault was over",
       ),
       ...runsAt(down, stays, stays),
       ...down.slice(0, 1).map((one) => `${down.length > 1 ? "After the lowest, it" : "It"} ${comebackOf(one, facts)}.`),

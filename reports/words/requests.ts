@@ -82,9 +82,11 @@ export function loadName({ load, endpoint, copiedTo }: Pick<JudgedLoad, "load" |
   return `${load}/${endpoint}${copiedTo === undefined ? "" : `, copied to ${copiedTo}`}`;
 }
 
+export const notSent = "skipped or unobserved";
+
 function failures(all: number, bad: number, unknown: number, kinds: readonly string[]): string {
   const failed = bad === 0 ? `none of ${all}` : `${bad} of ${all}: ${kinds.join(", ")}`;
-  return unknown === 0 ? failed : `${failed}; ${unknown} not sent, or not heard`;
+  return unknown === 0 ? failed : `${failed}; ${unknown} ${notSent}`;
 }
 
 /** Requests due per second, over the whole run. */

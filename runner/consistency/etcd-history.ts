@@ -359,7 +359,7 @@ function list<T>(value: unknown, what: string): readonly T[] {
 }
 
 function text(value: unknown, what: string): string {
-  if (typeof value !== "string") throw new BadRecord(`${what} is ${JSON.stringify(value) ?? "missing"}; give a text`);
+  if (typeof value !== "string") throw new BadRecord(`${what} is ${JSON.stringify(value) ?? "missing"}; give a string`);
   return value;
 }
 

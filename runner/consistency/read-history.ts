@@ -119,7 +119,7 @@ export class EtcdHistoryReader {
 function checkedHead(head: HistoryHead): HistoryHead {
   if (head.firedrill !== "etcd-history")
     throw new BadRecord(
-      `is not the head of a history; it begins with {"firedrill":"etcd-history","version":${historyVersion}}`,
+      `is not a history header; it begins with {"firedrill":"etcd-history","version":${historyVersion}}`,
     );
   if (!(head.version <= historyVersion))
     throw new BadRecord(`"version" is ${JSON.stringify(head.version)}; this firedrill reads up to ${historyVersion}`);
@@ -159,8 +159,7 @@ function readLines(path: string, each: (line: string, number: number, torn: bool
     let filled = 0;
     let number = 0;
     const give = (text: string): void => {
-      if (number === 0 && text.includes("\0"))
-        throw new ExpectedError(`${path} is not text in UTF-8; save it as UTF-8`);
+      if (number === 0 && text.includes("\0")) throw new ExpectedError(`${path} is not UTF-8 text; save it as UTF-8`);
       // A BOM isn't part of the first line.
       const lines = (number === 0 && text.charCodeAt(0) === 0xfeff ? text.slice(1) : text).replaceAll(/\r\n?/g, "\n");
       let start = 0;

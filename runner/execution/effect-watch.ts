@@ -107,7 +107,7 @@ export function watchEffect({
     withDeadline(
       clock,
       longestMs,
-      "a look at its effect",
+      "checking its effect",
       (signal) => observe!(plan, { world, clock, run, signal, ...undone }),
       stopping.signal,
     );

@@ -76,7 +76,7 @@ export default changesMachines<Settings>({
     const { delay } = settings;
     const effects = effectsOf(key, settings);
     return {
-      check: `${checksRules(effects)}${delay === undefined ? "" : `${checksDefaultRoute("answers works without one")}${checksLanes(key, { delay }, "answers works without it")}`}`,
+      check: `${checksRules(effects)}${delay === undefined ? "" : `${checksDefaultRoute("the key answers needs none")}${checksLanes(key, { delay }, "the key answers does not need it")}`}`,
       begin: `${makesRules(key, packetsOf(settings), effects)}${delay === undefined ? "" : `\n${startsLanes(key, { delay }, undefined)}`}`,
       restore: `${removesRules(key)}\n${delay === undefined ? "" : endsLanes(key)}`,
       seen: `${countsHits(key, { absent: "names resolve", knocks: "timeout 1 getent ahosts firedrill.invalid.", ...(delay !== undefined && { more: countsLate(key) }) })}

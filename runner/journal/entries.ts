@@ -199,7 +199,7 @@ const entrySchemas = {
     /** For each connection on which TLS wasn't verified, why not. */
     unverified: list(text).optional(),
   }),
-  /** `expects`: what its SLOs should come to. `counterparts`: runs to compare its responses with. */
+  /** `expects`: its SLOs' expected results. `counterparts`: runs to compare its responses with. */
   plan: z.object({
     plan: planSchema,
     expects: list(expectationSchema).optional(),

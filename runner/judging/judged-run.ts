@@ -139,8 +139,8 @@ const slo = part({
     margin: text.describe("Such as: 3.74 s to spare; empty if nothing was measured"),
     reason: text.describe("Why it has this verdict"),
     cause: text.optional().describe("What was behind it, in the platform's own words if it gave any"),
-    expected: text.optional().describe("What it should have come to, going by the plan and earlier runs"),
-    surprise: text.optional().describe("What came instead; left out if it was as expected"),
+    expected: text.optional().describe("The expected result, based on the plan and earlier runs"),
+    surprise: text.optional().describe("The actual result; left out if it was as expected"),
   },
 });
 
@@ -170,7 +170,7 @@ const fault = part({
     id: text,
     kind: text,
     says: recorded,
-    sum: recorded.describe("The quorum gate's sum just before"),
+    sum: recorded.describe("The quorum check just before"),
     targets: list(targetSchema),
     intentMs: instant,
     injectedMs: instant.nullable().describe("Null if it was never reached, or failed"),

@@ -82,7 +82,7 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
     async conclude(run, receipt) {
       tell({ ...verdictNotice(run, words), ...(receipt !== undefined && { receipt }) });
       const takeBack = clock.schedule(clock.now() + graceMs, () =>
-        givingUp.abort(new Error("given up after the end of the run")),
+        givingUp.abort(new Error("abandoned after the run ended")),
       );
       await Promise.all(queues.values());
       takeBack();

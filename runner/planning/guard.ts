@@ -328,7 +328,7 @@ function quorumLost({ scenario, environment, faults, inventory }: GuardInput): s
   const takes = targetsOf(faults).length > 0;
   if (!environment.etcd || !takes || scenario.limits.quorumLoss === "expected") return undefined;
   const sum = quorumSum(faults.flatMap(takenAtOnce), inventory);
-  if (!sum) return `the quorum sum could not be worked out: etcd did not list its members; ${lookAgain}`;
+  if (!sum) return `quorum could not be calculated: etcd did not list its members; ${lookAgain}`;
   const unless =
     environment.limits.quorumLoss === "never" ? selectFewer : "if that is intended, set limits.quorumLoss: expected";
   if (!sum.holds) return `etcd would lose quorum: ${describeSum(sum)}; ${unless}`;

@@ -177,7 +177,7 @@ function untriedOf({ faults, responses = [] }: Plan, kinds: Kinds, { untried: ac
   return [
     ...(undos.length > 0 ? [`the undo of ${undos.join(", ")} can't be tried before the fault`] : []),
     ...(actions.length > 0
-      ? [`no dry run tells whether AWS allows ${actions.join(", ")}; firedrill doctor can ask its policy simulator`]
+      ? [`no dry run shows whether AWS allows ${actions.join(", ")}; firedrill doctor can ask its policy simulator`]
       : []),
   ];
 }

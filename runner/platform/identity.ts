@@ -165,7 +165,7 @@ export async function whichPlatform(
   const { enter, kubernetes } = world.environment;
   const all = enter
     ? {
-        "the lab of firedrill": firedrill,
+        "the firedrill lab": firedrill,
         etcd: inventory.etcd?.members.find(({ status }) => status)?.status?.version,
         Kubernetes:
           kubernetes &&

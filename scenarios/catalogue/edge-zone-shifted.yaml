@@ -1,7 +1,7 @@
 name: edge-zone-shifted
 title: Shift traffic away from a slow zone
 why: >-
-  The gateway in one zone is healthy, but every call it makes takes seconds too long. Health checks can't see that, so people have
+  The gateway in one zone is healthy, but every call it makes is seconds slower. Health checks can't see that, so people have
   to step in. A zonal shift must move all customers out of the zone at once, before anyone knows what is wrong.
 tags: [kubernetes, mesh, zone, gray, balancer]
 lab: specimen

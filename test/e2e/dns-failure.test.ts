@@ -83,7 +83,7 @@ describe("dns-failure", function () {
       plan.objections,
       hasNetem
         ? []
-        : ["here: this kernel has no netem, which delay, jitter and duplicates need; answers works without it"],
+        : ["here: this kernel has no netem, which delay, jitter and duplicates need; the key answers does not need it"],
     );
     if (!hasNetem) return;
     await one.inject(plan);

@@ -39,7 +39,7 @@ describe("what an auditor gets", () => {
     );
     forge();
     const { stdout } = await answers(1, "verify", run, "--out", runs);
-    assert.match(stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}journal\.112\.sig does not fit/);
+    assert.match(stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}journal\.112\.sig does not match/);
     assert.match((await answers(2, "verify", "nothing", "--out", runs)).stderr, /there is no run nothing/);
     assert.match((await answers(2, "verify", join(root, "docs"))).stderr, /give the folder of a run/);
   });
@@ -103,7 +103,7 @@ describe("what an auditor gets", () => {
     put(copy, "day.ndjson", textAt(copy, "day.ndjson").replace('"go":true', '"go":false'));
     assert.match(
       (await verify(1, copy)).stdout,
-      /CHANGED.*\n {2}line \d+ was changed or added\n {2}day\.\d+\.sig does not fit/,
+      /CHANGED.*\n {2}line \d+ was changed or added\n {2}day\.\d+\.sig does not match/,
     );
   });
 

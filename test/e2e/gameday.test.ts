@@ -33,9 +33,9 @@ describe("firedrill gameday", () => {
       "tell: [{ who: Payments on-call, where: '#payments' }]\ndrills: [{ drill: etcd-member-loss }, { pause: 1h }, { ask: Is everybody back? }, { drill: etcd-leader-loss }]\n",
     );
     terminal = onTerminal("gameday", "run", file, "--seed", "3", "--out", runs.path);
-    await terminal.sees(/The spring game day, in nowhere, with seed 3[\s\S]*Who leads the day\?/);
+    await terminal.sees(/The spring game day, in nowhere, with seed 3[\s\S]*Who is leading\?/);
     terminal.types("Ann");
-    await terminal.sees(/To: Payments on-call \(#payments\)[\s\S]*Has everybody been told\?[\s\S]*Who answers\?/);
+    await terminal.sees(/To: Payments on-call \(#payments\)[\s\S]*Has everybody been told\?[\s\S]*Who is answering\?/);
     terminal.types("Kim: go");
     await terminal.sees(/Who else\?/);
     terminal.types("Sam");
@@ -44,7 +44,7 @@ describe("firedrill gameday", () => {
     await terminal.sees(/Who else\?/);
     terminal.types("");
     await terminal.sees(
-      /Drill 1 of 2[\s\S]*Not run: [\s\S]*names no etcd[\s\S]*go on with the day\?[\s\S]*Who answers\?/,
+      /Drill 1 of 2[\s\S]*Not run: [\s\S]*names no etcd[\s\S]*continue the day\?[\s\S]*Who is answering\?/,
     );
     terminal.types("Kim: go");
     await terminal.sees(/Who else\?/);
@@ -55,7 +55,7 @@ describe("firedrill gameday", () => {
     terminal.types("the coffee is good");
     await terminal.sees(/pause: 59:5\d left/);
     terminal.types("c");
-    await terminal.sees(/Is everybody back\?[\s\S]*Who answers\?/);
+    await terminal.sees(/Is everybody back\?[\s\S]*Who is answering\?/);
     terminal.types("Sam: no-go: lunch");
     await terminal.sees(/Who else\?/);
     terminal.types("");
@@ -93,15 +93,15 @@ describe("firedrill gameday", () => {
       "--out",
       runs.path,
     );
-    await terminal.sees(/Who leads the day\?/);
+    await terminal.sees(/Who is leading\?/);
     terminal.types("");
-    await terminal.sees(/Ready\?[\s\S]*Who answers\?/);
+    await terminal.sees(/Ready\?[\s\S]*Who is answering\?/);
     terminal.pressesCtrlC();
     const { code, stdout } = await terminal.ended;
     assert.equal(code, 130, stdout);
     assert.match(
       stdout,
-      /The day was interrupted: interrupted by Ctrl-C[\s\S]*To go on with it: firedrill gameday run --resume \S+-gameday-/,
+      /The day was interrupted: interrupted by Ctrl-C[\s\S]*To resume it: firedrill gameday run --resume \S+-gameday-/,
     );
     assert.match(report(), /\| 1 \| not run \| /);
 
@@ -152,7 +152,7 @@ describe("firedrill gameday", () => {
       "no terminal and no --yes",
       () => [gameday("drills: [{ drill: etcd-member-loss }]\n")],
       2,
-      /there is no terminal, so nobody can answer; run it on one, or say --yes/,
+      /there is no terminal, so nobody can answer; use one, or pass --yes/,
     ],
     [
       "a mistake in the file",

@@ -118,7 +118,7 @@ describe("the record of runs", function () {
     cut(second);
     assert.match(
       (await service.expect(1, "verify", second)).stdout,
-      /it has 5 lines, and the receipt that this machine has kept is for \d+: it was cut/,
+      /it has 5 lines, and the receipt that this machine has kept is for \d+: it was truncated/,
     );
     assert.match(
       await elsewhere(1, "verify", "--against", "chat.log"),
@@ -138,7 +138,7 @@ describe("the record of runs", function () {
     cut(first);
     assert.match(
       await elsewhere(1, "verify", first),
-      new RegExp(`the receipt in run ${second} is for \\d+: it was cut`),
+      new RegExp(`the receipt in run ${second} is for \\d+: it was truncated`),
     );
     assert.match(await elsewhere(1, "verify", second), new RegExp(`the run before it, ${first}: it has 5 lines`));
   });

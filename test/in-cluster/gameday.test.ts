@@ -33,12 +33,12 @@ describe("a game day, in the lab", () => {
       `name: lab\ntitle: A day in the lab\ncountdown: 1s\ndrills:\n  - { drill: ${drill} }\n${more}`,
     );
     terminal = onTerminal("gameday", "run", file, "--lab", lab, "--seed", "3", "--out", runs.path);
-    await terminal.sees(/Who leads the day\?/);
+    await terminal.sees(/Who is leading\?/);
     terminal.types("Ann");
     return terminal;
   };
   const goes = async (on: OnTerminal): Promise<void> => {
-    await on.sees(/Who answers\?/);
+    await on.sees(/Who is answering\?/);
     on.types("Kim: go");
     await on.sees(/Who else\?/);
     on.types("");
@@ -79,28 +79,28 @@ describe("a game day, in the lab", () => {
 
   it("resumes after a no-go, a pause and an interruption, and reports them all", async () => {
     terminal = await begun(kill, "  - { pause: 1h }\n  - { drill: etcd-leader-loss }\n");
-    await terminal.sees(/Who answers\?/);
+    await terminal.sees(/Who is answering\?/);
     terminal.types("n: the dashboards are red");
     await terminal.sees(/pause: 59:\d\d left · next, at \d\d:\d\d UTC: drill 2 of 2/);
     terminal.pressesCtrlC();
     const interrupted = await terminal.ended;
     assert.equal(interrupted.code, 130, interrupted.stdout);
     const { folder } = await day();
-    assert.match(interrupted.stdout, /To go on with it: firedrill gameday run --resume/);
+    assert.match(interrupted.stdout, /To resume it: firedrill gameday run --resume/);
 
     terminal = onTerminal("gameday", "run", "--resume", folder);
-    await terminal.sees(/Who leads the day\? Name, or Enter for Ann/);
+    await terminal.sees(/Who is leading\? Name, or Enter for Ann/);
     terminal.types("");
     // The no-go first, then what was left of the pause.
-    await terminal.sees(/Drill 1 of 2[\s\S]*Who answers\?/);
+    await terminal.sees(/Drill 1 of 2[\s\S]*Who is answering\?/);
     terminal.types("g: green again");
     await terminal.sees(/The pause of 1 h resumes[\s\S]*c continue/);
     terminal.types("c");
-    await terminal.sees(/Drill 2 of 2[\s\S]*Who answers\?/);
+    await terminal.sees(/Drill 2 of 2[\s\S]*Who is answering\?/);
     terminal.types("g");
     const { code, stdout } = await terminal.ended;
     assert.equal(code, 0, stdout);
-    assert.doesNotMatch(stdout, /To go on with it/);
+    assert.doesNotMatch(stdout, /To resume it/);
     const report = textAt(folder, "report.md");
     for (const line of [
       /Led by Ann/,

@@ -149,11 +149,11 @@ describe("a plan that was approved, in the lab", () => {
       runs.path,
     );
     try {
-      await terminal.sees(/Who leads the day\?/);
+      await terminal.sees(/Who is leading\?/);
       terminal.types("");
-      await terminal.sees(/Not approved yet: [^]*firedrill approve [^]*The day goes on once/);
+      await terminal.sees(/Not approved yet: [^]*firedrill approve [^]*The day resumes once/);
       await secondTypes(terminal.shown());
-      await terminal.sees(/Approved by second@[^]*Go or no-go for [^]*Who answers\?/);
+      await terminal.sees(/Approved by second@[^]*Go or no-go for [^]*Who is answering\?/);
       terminal.types("g");
       await terminal.sees(/ended with exit code [^]*Exit code/);
       await terminal.ended;

@@ -55,6 +55,6 @@ describe("the evidence for an auditor", () => {
   });
 
   it("is written when nothing was tested", () => {
-    assert.match(evidencePage(evidenceOf([], [], period), folderOf), /No test was run in this time/);
+    assert.match(evidencePage(evidenceOf([], [], period), folderOf), /No test was run in this period/);
   });
 });

@@ -176,7 +176,7 @@ describe("the text on the terminal", () => {
       .filter((line) => /^ {2}(pay|load shop)/.test(line));
     assert.match(
       lines[0]!,
-      /^ {2}pay +outside the platform +50\/s +4\.7 ms \/ 158 ms \/ 339 ms +187 of 1340: 65 × refused, .*, 12 × reset; 19 not sent, or not heard$/,
+      /^ {2}pay +outside the platform +50\/s +4\.7 ms \/ 158 ms \/ 339 ms +187 of 1340: 65 × refused, .*, 12 × reset; 19 skipped or unobserved$/,
     );
     assert.match(lines[1]!, /^ {2}load shop\/read +– +20\/s +18 ms \/ 114 ms \/ 146 ms +18 of 540: 18 × timeout$/);
     assert.match(

@@ -82,7 +82,7 @@ describe("a drill whose values are wrong", () => {
     [
       "breaks something, and observes",
       change("recovery:", "observe: 1h\nrecovery:"),
-      "16:1 observe goes only with faults: []; leave it out, as a drill with faults ends by itself",
+      "16:1 observe only works with faults: []; leave it out, as a drill with faults ends by itself",
     ],
     [
       "has one fault in place of a list",
@@ -203,7 +203,7 @@ describe("a drill whose parts don't fit together", () => {
     [
       "counts from a fault without recoversWithin",
       change("longestOutage: 5s", "longestOutage: 5s, from: extra"),
-      '14:70 slos[0].from is "extra"; it goes only with recoversWithin',
+      '14:70 slos[0].from is "extra"; it only works with recoversWithin',
     ],
     [
       "has a fault id twice",

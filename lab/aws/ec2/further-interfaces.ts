@@ -50,7 +50,7 @@ export const furtherInterfaceActions: Actions = {
       const subnet = subnetNamed(cloud, params.required("SubnetId"));
       if (subnet.cidr !== undefined)
         throw invalidParameterValue(
-          `the lab has further interfaces in subnets with IPv6 alone, and ${subnet.id} has IPv4`,
+          `the lab only has extra interfaces in IPv6-only subnets, and ${subnet.id} has IPv4`,
         );
       const groups = params.strings("SecurityGroupId");
       const sequence = cloud.nextSequence();

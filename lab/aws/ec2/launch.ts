@@ -53,7 +53,7 @@ function profileArn({ accountId }: Cloud, profile: LaunchData["profile"]): strin
   return "arn" in profile ? profile.arn : `arn:aws:iam::${accountId}:instance-profile/${profile.name}`;
 }
 
-/** Dollars an hour: what the cheapest spot instance costs in the lab. */
+/** The lab's cheapest spot price, in dollars an hour. */
 const spotPrice = 0.0161;
 
 /** Dollars an hour: EC2 rejects bids up to this. */

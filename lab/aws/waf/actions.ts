@@ -55,7 +55,7 @@ function checkStatement(statement: Statement): void {
   if (rate) {
     const { Limit, AggregateKeyType = "IP" } = rate as typeof rate & { readonly AggregateKeyType?: string };
     if (!(Limit >= 10) || AggregateKeyType !== "IP")
-      throw invalid("the lab counts by IP, and a limit is 10 at least, field: RATE_BASED_STATEMENT");
+      throw invalid("the lab counts by IP, and the minimum limit is 10, field: RATE_BASED_STATEMENT");
   }
   for (const one of [
     ...(and?.Statements ?? []),
@@ -98,7 +98,7 @@ function newItem(
   known: ReadonlyMap<string, Known>,
 ) {
   if (Scope !== "REGIONAL")
-    throw invalid(`the lab has nothing but load balancers to protect, field: SCOPE_VALUE, parameter: ${Scope}`);
+    throw invalid(`the lab only protects load balancers, field: SCOPE_VALUE, parameter: ${Scope}`);
   if (!/^[\w-]{1,128}$/.test(Name)) throw invalid(`field: ENTITY_NAME, parameter: ${Name}`);
   if ([...known.values()].some(({ name }) => name === Name))
     throw new AwsError(
@@ -157,14 +157,14 @@ function settingsOf({
   if (more.length > 0 || !["Allow", "Block"].includes(action)) throw invalid("field: DEFAULT_ACTION");
   if (Description === "") throw invalid("field: ENTITY_DESCRIPTION, parameter: ");
   const readOnly = toldOnly.find((key) => key in others);
-  if (readOnly !== undefined) throw invalid(`the lab takes nothing that a web ACL only tells, field: ${readOnly}`);
+  if (readOnly !== undefined) throw invalid(`the lab rejects a web ACL's read-only fields, field: ${readOnly}`);
   return { defaultAction: DefaultAction!, rules: checkRules(Rules), description: Description, others };
 }
 
 function rangesIn({ Addresses = [], IPAddressVersion = "IPV4" }: Asked): readonly string[] {
   const strange = Addresses.find((range) => !/^\d+\.\d+\.\d+\.\d+\/\d+$/.test(range));
   if (strange !== undefined || IPAddressVersion !== "IPV4")
-    throw invalid(`the lab has ranges of IPv4, field: IP_ADDRESS, parameter: ${strange ?? IPAddressVersion}`);
+    throw invalid(`the lab only has IPv4 ranges, field: IP_ADDRESS, parameter: ${strange ?? IPAddressVersion}`);
   return Addresses;
 }
 

@@ -47,7 +47,7 @@ export function startInformer<T extends KubeObject>(
   const store = new Map<string, T>();
   const listeners: Handlers<T>[] = [];
   const closing = new AbortController();
-  /** The newest revision that list and watch have brought; undefined before a list. */
+  /** The newest revision seen by list or watch; undefined before a list. */
   let position: string | undefined;
   let outdated = false;
   const synced = Promise.withResolvers<void>();

@@ -20,7 +20,7 @@ export function createAdminServer({ metrics, directory, active }: Admin): Server
     };
     const path = request.url?.split("?")[0];
     if (path === "/admin/ping")
-      return directory() ? answer(200, "pong") : answer(503, "the first list of endpoints is not there yet\n");
+      return directory() ? answer(200, "pong") : answer(503, "the endpoints have not been listed yet\n");
     if (path === "/admin/metrics/prometheus")
       return answer(
         200,

@@ -33,7 +33,7 @@ export function paymentIn(text: string): { readonly id: string; readonly account
     throw error;
   }
   const { id, account } = given ?? {};
-  if (typeof id !== "string" || !isAccount(account)) throw new Unfit("it names no payment of an account");
+  if (typeof id !== "string" || !isAccount(account)) throw new Unfit("it names no payment and account");
   return { id, account };
 }
 

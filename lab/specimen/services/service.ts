@@ -56,7 +56,7 @@ interface MeshCall {
   readonly body?: Buffer | undefined;
 }
 
-/** The way to the other services: through the linkerd on the same node, and no other. */
+/** Calls other services, only through the linkerd on the same node. */
 export interface Mesh {
   /** @throws NoAnswer when linkerd can't be reached, or breaks off */
   call(service: string, call: MeshCall): Promise<MeshAnswer>;

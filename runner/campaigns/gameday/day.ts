@@ -93,9 +93,9 @@ export type DayEntry = {
   [T in DayEntryType]: {
     seq: number;
     /** UTC. */ at: string;
-    /** Milliseconds since the day began; while nobody led it, by the clock on the wall. */ t: number;
+    /** Milliseconds since the day began; while nobody led it, by the wall clock. */ t: number;
     type: T;
-    /** As in the journal of a run; days of before lack it. */ hash?: string;
+    /** As in the journal of a run; older game days lack it. */ hash?: string;
   } & DayBodies[T];
 }[DayEntryType];
 

@@ -119,8 +119,8 @@ export function requireEnoughRuns(baseline: Baseline, drills: readonly GateDrill
     const times = `${compared.length} time${compared.length === 1 ? "" : "s"}`;
     const remedy =
       least === undefined
-        ? "make a baseline of more runs (10 at least, better 20)"
-        : `give --repeat ${least} or more, better 10`;
+        ? "use a larger baseline (at least 10 runs, ideally 20)"
+        : `give --repeat ${least} or more, ideally 10`;
     throw new ExpectedError(
       `${drill.id} would be run ${drill.repeat === 1 ? "once" : `${drill.repeat} times`} and compared with a baseline of ${before} run${before === 1 ? "" : "s"}, one of ${times}: too few to tell a slowdown from chance; ${remedy}, or leave --baseline out`,
     );

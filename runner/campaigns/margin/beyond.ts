@@ -6,7 +6,7 @@ import { judge } from "../../judging/index.ts";
 
 /** The shares of the load that a platform gets, one after another, until it recovers. */
 const steps = [0.75, 0.5, 0.25, 0.1, 0, 0];
-/** After a rest, as few requests as the probes can work with. */
+/** After a pause, as few requests as the probes can work with. */
 const trickle = 0.001;
 const longestStepMs = 60_000;
 /** Judging holds up the probes, so it gets a small part of the time. */

@@ -56,7 +56,7 @@ export interface Driven extends Interval {
 }
 
 const lookAgainMs = 2_000;
-/** After this many in a row, breaking things again is unlikely to tell more. */
+/** After this many in a row, breaking things again is unlikely to help. */
 const mostInconclusive = 4;
 
 /** Runs the drill until its edge is known or a budget is spent. Every run begins on a healthy platform. */
@@ -106,7 +106,7 @@ export async function driveMargin(input: DriveInput): Promise<Driven> {
     onEvent({ type: "ended", number, trial });
     if (judged.verdict.exitCode === exitCodes.notUndone) return { code: "not-undone", run: trial.run };
     if (trial.isStuck) return { code: number === 1 && trial.after === null ? "inconclusive" : "stuck", run: trial.run };
-    // Also by firedrill stop, which only the run hears of.
+    // Also by firedrill stop, which only the run sees.
     return judged.run.outcome === "interrupted" && !budget.signal.aborted ? { code: "interrupted" } : undefined;
   }
 
@@ -152,7 +152,7 @@ export interface Question {
   readonly loads: readonly string[];
   /** The highest value that the guard allows, and why it refuses the next; no reasons if it allows all. */
   readonly allowed: { readonly upTo: number; readonly refusals: readonly string[] };
-  /** The value in today's operation. */
+  /** The value in production today. */
   readonly peak: number | null;
   readonly proposal: Proposal | null;
 }

@@ -18,7 +18,7 @@ const stateSchema = z.object({
   trials: list(trialSchema),
   /** Written before a run starts, so that one which was killed is not forgotten. */
   running: z.object({ run: text, value: number }).nullable(),
-  /** Null until it has come to an end that it doesn't continue from. */
+  /** Null until it has ended and can't be resumed. */
   found: z.object({ holdsUpTo: number.nullable(), breaksFrom: number.nullable() }).nullable(),
 });
 export type MarginState = z.output<typeof stateSchema>;

@@ -22,7 +22,7 @@ export const trialSchema = z.object({
   /** It was given every step down to no load at all, and didn't recover. */
   isStuck: z.boolean(),
   brokenSlos: list(text),
-  /** The probes that went bad, first first, counted from the first fault. */
+  /** The probes that went bad, in order, counted from the first fault. */
   gaveOut: list(z.object({ probe: text, kind: text, why: text, atMs: number })),
   /** The share of good answers: before the faults, while they lasted, and at the end of the time at full load. */
   answered: list(z.object({ of: text, areRequests: z.boolean(), before: share, during: share, after: share })),

@@ -69,7 +69,7 @@ export function tooSoon(
     3,
   );
   // Not about a run: a refusal before one.
-  return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it may again from ${new Date(freeMs).toISOString()} on`;
+  return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it can run from ${new Date(freeMs).toISOString()}`;
 }
 
 /** A run begins after its slot was claimed, but the clock may have been changed by this much. */

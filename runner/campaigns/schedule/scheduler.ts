@@ -90,7 +90,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
     if (once && !next.some((one) => one.atMs <= nowMs && mayRun(one))) break;
     await pause(clock, Math.min(lookEveryMs, startMs - nowMs), stop);
   }
-  await state.append({ type: "stopped", why: stop.aborted ? reasonOf(stop) : "all that was due has had its slot" });
+  await state.append({ type: "stopped", why: stop.aborted ? reasonOf(stop) : "no more slots due" });
   return exits;
 }
 

@@ -89,7 +89,7 @@ export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): Ne
   }));
 }
 
-/** What the last run of a drill came to. Pure. */
+/** The result of a drill's last run. Pure. */
 export function lastRun({ drill, run, startedAt: at, verdict, exitCode, headline: says }: RunSummary): LastRun {
   return { drill, run, at, verdict, exitCode, says };
 }

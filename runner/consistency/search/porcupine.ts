@@ -66,7 +66,7 @@ function textOf(quoted: string): string {
   try {
     return JSON.parse(quoted) as string;
   } catch (error) {
-    if (error instanceof SyntaxError) throw new BadRecord(`${quoted} is not a text`);
+    if (error instanceof SyntaxError) throw new BadRecord(`${quoted} is not a string`);
     throw error;
   }
 }

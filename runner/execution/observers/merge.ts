@@ -60,7 +60,7 @@ export function merging(journal: Pick<Journal, "append" | "runTime">, clock: Clo
     take(observer, streams, { type, body }, clockMs) {
       if (type === "blind") return journal.append("blind", { from: body.from, to: body.to, observer });
       const { state, target, everyMs, of } = streams.get(body.stream) ?? {};
-      if (!state) throw new Error(`it sent answers of ${body.stream}, which it wasn't to ask`);
+      if (!state) throw new Error(`it sent answers of ${body.stream}, which is not its probe`);
       const { raw } = body;
       for (const [start, end, letter, why = "", , requests] of raw) {
         const startMs = (letter === "b" ? requests?.bad?.[0] : undefined) ?? start;

@@ -3,11 +3,11 @@ import type { Environment } from "../../environment/index.ts";
 import type { EntryBodies } from "../../journal/index.ts";
 import type { Part } from "../ask-probe.ts";
 
-// firedrill calls, and the observer answers: it needs no way to firedrill, and no credentials for one.
+// firedrill calls, and the observer answers: it needs no route to firedrill, and no credentials.
 
 export const ordersFile = "orders.json";
 
-/** Without a call for this long, an observer stops its load and only looks once a second. */
+/** Without a call for this long, an observer stops its load and only checks once a second. */
 export const aloneAfterMs = 10_000;
 
 /** What all observers of a group find in their folder. */
@@ -51,13 +51,13 @@ export type Batch = { readonly n: number } & (
 );
 
 export interface Handover {
-  /** As every answer of the API server, through which it may pass. */
+  /** Like every answer of the API server, which may relay it. */
   readonly kind: "Handover";
   /** Different for each process. */
   readonly boot: string;
   /** Its own clock when the call arrived. */
   readonly nowMs: number;
-  /** The one that it has begun with. */
+  /** The one it started with. */
   readonly offsetMs?: number | undefined;
   /** Why it couldn't begin. */
   readonly failure?: string | undefined;

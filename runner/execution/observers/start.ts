@@ -89,7 +89,7 @@ export async function startObservers(input: ObserversInput, stoppers: (() => Pro
         const state = new StreamState(one.name, streamOf(target, { observer }), pace);
         streams.set(state.name, { state, target, everyMs: one.everyMs, of: turns.get(one.name)!.length });
         states.push(state);
-        // So that the judge misses a stream of which nothing arrives.
+        // So that the judge notices a stream that sends nothing.
         journal.append("observations", {
           probe: one.name,
           stream: state.name,

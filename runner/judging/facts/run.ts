@@ -20,7 +20,7 @@ const latencySlice = z.object({ atMs: instant.describe("The middle of the slice"
 const requestCounts = {
   ok: number,
   failed: counts.describe("By kind of failure"),
-  unknown: number.describe("Not sent, or not heard"),
+  unknown: number.describe("Skipped or unobserved"),
 };
 const requestSlice = z.object({
   atMs: instant.describe("The middle of the slice"),

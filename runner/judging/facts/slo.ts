@@ -151,7 +151,7 @@ export const recoveryDetails = {
   worstOf: z
     .object({ faults: number, fault: text, took: list(text).optional() })
     .optional()
-    .describe("The fault that it took longest to recover from; for a later strike of one, whom that took"),
+    .describe("The fault that it took longest to recover from; for a later strike of one, what that hit"),
 };
 
 /** `others`: how many more targets were held up in the same way, for another reason. */

@@ -175,7 +175,7 @@ export function unseenIn(stream: StreamHistory, probe: ProbeHistory, window: Win
   return uncovered(stream, probe, window, lateMs).filter(({ from, to }) => stalledMs(blind, from, to) > lateMs);
 }
 
-/** Less than the second between two looks of an observer that is out of contact. */
+/** Less than the second between two checks by an observer that is out of contact. */
 const longestAbsenceMs = 500;
 
 /** When an observer was gone, stalled or out of contact. A long timeout only excuses its last, pending questions. */
@@ -282,7 +282,7 @@ export function noData(stream: string): Finding {
 export interface RequestSum {
   readonly ok: Bar;
   readonly failed: Bar;
-  /** Not sent, not heard, or missing in the journal. */
+  /** Skipped, unobserved, or missing in the journal. */
   readonly unknown: number;
 }
 

@@ -233,7 +233,7 @@ export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "n
     windows.reduce((total, window) => total + of(window), 0);
   const reasons = Object.entries(failuresOf(windows)).map(([why, count]) => ({ why, count }));
   const unknown = sum((window) => window.unknown);
-  if (unknown > 0) reasons.push({ why: "not sent, or not heard", count: unknown });
+  if (unknown > 0) reasons.push({ why: "skipped or unobserved", count: unknown });
   const { slices, latencies, latency } = requestsOverTime(requests);
   return {
     good: sum(({ ok }) => ok),

@@ -136,7 +136,7 @@ async function exportByGrpc(
     undefined;
   const endpoint = variable("ENDPOINT") ?? usualEndpoint;
   const [, scheme, address] = /^(?:(https?):\/\/)?([^/]+)/.exec(endpoint) ?? [];
-  if (address === undefined) throw new ExpectedError(`the endpoint of OTLP is ${endpoint}; give scheme, host and port`);
+  if (address === undefined) throw new ExpectedError(`the OTLP endpoint is ${endpoint}; give scheme, host and port`);
   const isPlain = scheme === "http" || (scheme === undefined && variable("INSECURE") === "true");
   const client = new Client(address, isPlain ? credentials.createInsecure() : await secured(variable));
   try {

@@ -172,7 +172,7 @@ export function figuresOf(run: JudgedRun): Figure[] {
     },
     {
       name: "firedrill.probe.latency",
-      of: "what good answers took",
+      of: "latency of good answers",
       unit: "s",
       kind: "gauge",
       points: each(({ stream }) => latencies(stream), "firedrill.of"),
@@ -190,7 +190,7 @@ export function figuresOf(run: JudgedRun): Figure[] {
     {
       name: "firedrill.slo.used",
       // Not about a run: help.
-      of: "the part of what an SLO allows that was used: above 1 it is broken",
+      of: "the share of an SLO's limit that was used: above 1 it is broken",
       unit: "1",
       kind: "gauge",
       points: run.slos.flatMap(({ name, used }) =>

@@ -207,5 +207,5 @@ export function valueOfWindow(window: RequestWindow, badAbove: number): Answer {
   const failed = failedIn(window);
   const known = window.ok + failed;
   if (known > 0 && failed / known > badAbove) return { value: "bad", why: mostFailed(window.failed)! };
-  return known > window.unknown ? { value: "good" } : { value: "unknown", why: "not sent, or not heard" };
+  return known > window.unknown ? { value: "good" } : { value: "unknown", why: "skipped or unobserved" };
 }

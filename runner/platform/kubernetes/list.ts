@@ -100,6 +100,6 @@ async function listOnce<Raw, T>(
       page = next;
     }
   } finally {
-    giveUp.abort(new Error("the list was given up"));
+    giveUp.abort(new Error("the list was abandoned"));
   }
 }

@@ -156,7 +156,7 @@ describe("a game day", () => {
       (await day.run(`onBroken: go-on\n${two}`, ...go, "sam: no", "")).day.outcomeReason,
       "no-go after “Lose one” (sam)",
     );
-    assert.match(day.text(), /“Lose one” ended with exit code 4\. .* Go on with the day\?/);
+    assert.match(day.text(), /“Lose one” ended with exit code 4\. .* Continue the day\?/);
   });
 
   it("stops when something could not be undone, whatever the file says, and names recover", async () => {

@@ -127,7 +127,7 @@ export class ScriptedDay {
       },
       ask: async (prompt, stop) => {
         stop.throwIfAborted();
-        if (prompt.startsWith("Who leads")) return this.leader;
+        if (prompt.startsWith("Who is leading")) return this.leader;
         this.asked.push(prompt);
         const reply = this.#replies.shift();
         if (reply === undefined) throw new Error(`nobody has an answer to: ${this.said.at(-1)} ${prompt}`);

@@ -96,7 +96,7 @@ describe("the timeline of the page", () => {
     ["requests", /^faults: cut, .* injected at t\+0\.008 s; undone at t\+4\.200 s: the policy is gone$/],
     ["requests", /^pay: 1134 good, 187 bad, 19 unknown; 1 outage, .* 4\.6 s \(4\.49 s to 4\.62 s\)$/],
     ["requests", /^pay requests: 1340 due, 50 a second at most; 1191 answered, 187 failed; the fewest 0 of 10 /],
-    ["requests", /^pay failures: 65 × refused, 12 × reset, 53 × timeout, 40 × 5xx, 17 × wrong answer, 19 × not sent/],
+    ["requests", /^pay failures: 65 × refused, 12 × reset, 53 × timeout, 40 × 5xx, 17 × wrong answer, 19 × skipped/],
     [
       "requests",
       /^pay latency: p50 usually 4\.5 ms, .* 456 ms; limit p50 ≤ 10 ms; limit p99 ≤ 250 ms; limit max ≤ 1 s$/,

@@ -108,14 +108,14 @@ describe("the instance refresh of a group that was hit", () => {
       ),
     );
     assert.deepEqual(ended.missing, [
-      "instance refresh r-1 of group workers was given up (Failed: an alarm went off), and has to be started again",
+      "instance refresh r-1 of group workers was abandoned (Failed: an alarm went off), and has to be started again",
     ]);
     const rolledBack = await lookAt(
       refresh(
         "<Status>RollbackInProgress</Status><RollbackDetails><RollbackStartTime>2026-03-01T10:01:00Z</RollbackStartTime></RollbackDetails>",
       ),
     );
-    assert.match(rolledBack.missing.join(), /given up \(RollbackInProgress\)/);
+    assert.match(rolledBack.missing.join(), /abandoned \(RollbackInProgress\)/);
   });
 
   it("is not named if absent, in progress, or failed earlier", async () => {

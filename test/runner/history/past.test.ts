@@ -119,7 +119,7 @@ describe("a comparison of runs", () => {
     assert.deepEqual(rows[0]!.figures[1], null);
     assert.match(
       notes.map(comparisonNote).join("\n"),
-      /not all break.*\n.*different environments: lab, staging\n.*0009 ended early/,
+      /faults, probes or SLOs differ.*\n.*different environments: lab, staging\n.*0009 ended early/,
     );
   });
 

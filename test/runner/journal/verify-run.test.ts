@@ -73,7 +73,7 @@ describe("verifying a run", () => {
     for (let index = 0; index < before.length - 1; index += 1) {
       write(before.toSpliced(index, 1));
       assert.deepEqual(await changes(), [
-        `line ${index + 1} is entry ${index + 1}, and entry ${index} should be there: something was cut out before it`,
+        `line ${index + 1} is entry ${index + 1}, and entry ${index} should be there: something was removed before it`,
       ]);
     }
   });
@@ -171,7 +171,7 @@ describe("verifying a run", () => {
       await signJournal(folder, join(keys, "ours"));
       const before = readFileSync(path);
       write(lines().slice(0, -2));
-      assert.match((await changes()).join(), /^journal\.7\.sig does not fit the first 7 lines/);
+      assert.match((await changes()).join(), /^journal\.7\.sig does not match the first 7 lines/);
       renameSync(path, `${path}.old`);
       const forger = await journalIn(folder);
       for (const { seq: _seq, at: _at, t: _t, type, hash: _hash, ...body } of parseJournal(
@@ -180,7 +180,7 @@ describe("verifying a run", () => {
       ))
         forger.append(type, body);
       await forger.close();
-      assert.match((await changes()).join(), /^journal\.7\.sig does not fit the first 7 lines/);
+      assert.match((await changes()).join(), /^journal\.7\.sig does not match the first 7 lines/);
     });
 
     it("keeps the signed part valid after an append, which must be signed too if signers are named", async () => {

@@ -196,7 +196,7 @@ describe("notifications", () => {
   });
 
   for (const [what, answer, says] of [
-    ["nobody answers", never, /^webhook ops: no answer within 5000 ms$|^given up after/],
+    ["nobody answers", never, /^webhook ops: no answer within 5000 ms$|^abandoned after/],
     [
       "the connection is refused",
       async () => Promise.reject(new Error("connect ECONNREFUSED 127.0.0.1:1")),

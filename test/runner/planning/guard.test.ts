@@ -99,7 +99,7 @@ describe("guard", () => {
     [
       "anything while etcd does not tell its members",
       kill([1], { platform: withoutEtcd }),
-      /other|etcd cluster|could not be worked out/,
+      /other|etcd cluster|could not be calculated/,
     ],
     [
       "a second zone",

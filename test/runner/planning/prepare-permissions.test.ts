@@ -156,7 +156,7 @@ describe("a plan's list of what wasn't tested", () => {
   it("has each permission that no dry run checks", async () => {
     assert.match(
       (await linesOf("tried", ["kms:CreateGrant"])).join(),
-      /^no dry run tells whether AWS allows kms:CreateGrant;/,
+      /^no dry run shows whether AWS allows kms:CreateGrant;/,
     );
   });
 });

@@ -121,7 +121,7 @@ describe("what identifies a platform", () => {
       };
       assert.deepEqual(await of({}), { "AWS account": "123", "etcd cluster": "cafe" });
       assert.deepEqual(await of({ enter: { pid: 1, startTime: 1 } }), {
-        "the lab of firedrill": "1.0.0",
+        "the firedrill lab": "1.0.0",
         etcd: "3.4.23",
         Kubernetes: "v1.34.1 (93248f9)",
       });

@@ -231,7 +231,7 @@ describe("comparing a gate with its baseline", () => {
   it("refuses up front if there are too few runs, and says how many are needed", () => {
     assert.throws(
       () => requireEnoughRuns(baselineOf(4_000), [gateDrill("zone")]),
-      /zone would be run once and compared with a baseline of 10 runs, one of 1 time: too few to tell a slowdown from chance; give --repeat 3 or more, better 10, or leave --baseline out/,
+      /zone would be run once and compared with a baseline of 10 runs, one of 1 time: too few to tell a slowdown from chance; give --repeat 3 or more, ideally 10, or leave --baseline out/,
     );
     assert.throws(
       () =>
@@ -242,7 +242,7 @@ describe("comparing a gate with its baseline", () => {
           },
           [zone, gateDrill("other")],
         ),
-      /make a baseline of more runs \(10 at least, better 20\)/,
+      /use a larger baseline \(at least 10 runs, ideally 20\)/,
     );
     requireEnoughRuns(baselineOf(4_000), [zone]);
     requireEnoughRuns({ schemaVersion: 1, drills: {} }, [gateDrill("zone")]);

@@ -173,7 +173,7 @@ describe("kills of the same group", () => {
     const why = tooSoon([{ targets: [target({ group: "g" })] }], hits, 7_200_000, nowMs);
     assert.match(
       why!,
-      /^it would hit what was hit less than 2h ago \(betweenKills\): group g \(2026-07-02T09:00:00\.000Z, run r\); it may again from 2026-07-02T11:00:00\.000Z on$/,
+      /^it would hit what was hit less than 2h ago \(betweenKills\): group g \(2026-07-02T09:00:00\.000Z, run r\); it can run from 2026-07-02T11:00:00\.000Z$/,
     );
     assert.equal(tooSoon([{ targets: [target({ group: "g" })] }], hits, 3_600_000, nowMs), undefined);
     assert.equal(tooSoon([{ targets: [target({ group: "other" })] }], hits, 7_200_000, nowMs), undefined);
