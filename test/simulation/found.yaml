@@ -1199,3 +1199,20 @@
   accidents:
     - { what: stalled, forMs: 9000, atChange: 3, when: after }
     - { what: edited, edit: gives a group another launch template, machine: 3, atMs: 5000 }
+
+- shows: a service that is back, and then goes down again, has only recovered the second time
+  seed: 490
+  platform:
+    electionMs: 1000
+    bootMs: 4000
+    launchMs: 8000
+    healthCheckMs: 30000
+    cluster: { startMs: 8000, silentMs: 20000, evictAfterMs: 60000, enforcesPolicies: true, resizes: done }
+  drill:
+    probes:
+      web: { kind: workload-available, every: 500ms, select: { namespace: shop, owner: deployment/web } }
+    faults: [ { id: f1, kind: container-signal, signal: STOP, at: 0s, for: 50s, select: { namespace: shop, owner: daemonset/agent, pick: 1 } } ]
+    slos: [ { probe: web, name: the service is back, recoversWithin: 20s } ]
+  accidents:
+    - { what: pod lost, app: web, atMs: 6000 }
+    - { what: pod lost, app: web, atMs: 30000 }

@@ -114,7 +114,8 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
   const begunMs = run.run.startMs + firstHitMs(entries);
   return run.slos.flatMap((slo) => {
     if (!slo.part) return [];
-    const spec = lived.scenario.probes[slo.probe]!;
+    // A probe that follows a watch has no timeout.
+    const spec = { timeout: 0, ...lived.scenario.probes[slo.probe]! };
     if (spec.kind === "events") return contradictionOfEvents(slo, spec, lived.events, run.run.startMs);
     const onItsClock = (spans: readonly Span[]): Span[] =>
       spans.map(({ fromMs, toMs }) => ({ fromMs: fromMs + run.run.startMs, toMs: toMs + run.run.startMs }));
@@ -123,7 +124,7 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
       lived.scenario.faults.some(
         (fault) =>
           fault.kind === "mesh-latency" &&
-          Number((fault as Record<string, unknown>)["delay"]) * mostHops > spec.timeout!,
+          Number((fault as Record<string, unknown>)["delay"]) * mostHops > spec.timeout,
       )
     )
       return [];
@@ -137,7 +138,7 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
     const surely = (spans: readonly Span[]): Span[] =>
       onItsClock(spans).map(({ fromMs, toMs }) => ({
         fromMs,
-        toMs: isBridged ? Math.max(fromMs, toMs - spec.timeout!) : toMs,
+        toMs: isBridged ? Math.max(fromMs, toMs - spec.timeout) : toMs,
       }));
     const known = truths.map(({ fails, mayFail }) => ({
       fails: surely(fails),

@@ -126,9 +126,9 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a run that did not come to its own end can be held",
-    file: "runner/judging/verdict.ts",
-    code: 'outcome === "finished" && restoreAll',
-    instead: "restoreAll",
+    file: "runner/judging/history.ts",
+    code: 'let ended: EntryBodies["run.ended"] | null = null;',
+    instead: 'let ended = { outcome: "finished", reason: "" };',
   },
   {
     name: "a fault counts that was not seen to take effect",
