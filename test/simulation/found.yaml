@@ -1216,3 +1216,19 @@
   accidents:
     - { what: pod lost, app: web, atMs: 6000 }
     - { what: pod lost, app: web, atMs: 30000 }
+
+- shows: an outage that began and ended while the harness slept was longer than the one before it
+  seed: 95
+  platform: { electionMs: 1000, bootMs: 4000, launchMs: 15000, healthCheckMs: 20000 }
+  drill:
+    probes:
+      writes: { kind: etcd-write, every: 500ms, timeout: 1s }
+    faults:
+      - { id: f1, kind: instance-stop, at: 0s, for: 4s, select: { role: etcd, pick: 2 } }
+      - { id: f2, kind: asg-suspend, at: 0s, processes: [ AZRebalance ], for: 200s, select: { role: etcd, zone: eu-west-1a } }
+    slos: [ { probe: writes, name: writes go on, longestOutage: 3s } ]
+    limits: { quorumLoss: expected, etcdMembersDown: 2, zones: 3, instances: 3 }
+  accidents:
+    - { what: asleep, forMs: 150000, atMs: 40000 }
+    - { what: machine lost, machine: 1, atMs: 60000 }
+    - { what: machine lost, machine: 2, atMs: 60000 }
