@@ -363,8 +363,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a run ends before it began when the clock is set back",
     file: "runner/journal/read-journal.ts",
-    code: "return leastMs - Date.parse(at) > setBackMs ?",
-    instead: "return leastMs - Date.parse(at) > Infinity ?",
+    code: "const leastMs = Date.parse(first.at) + t - first.t;",
+    instead: "const leastMs = Date.parse(at);",
   },
   {
     name: "the time of a fault stands still while the machine sleeps",
