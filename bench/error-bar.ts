@@ -1,6 +1,6 @@
 /**
- * The width of the error bar of an etcd outage, and whether it holds what an independent witness saw. Three members lose
- * their leader again and again, killed or hung, while `etcd-write` checks every 20 ms: `error-bar [losses] [members]`.
+ * The width of the error bar of an etcd outage, and whether it covers what an independent witness saw. Three members
+ * keep losing their leader, killed or hung, while `etcd-write` checks every 20 ms: `error-bar [losses] [members]`.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,5 @@
 /**
- * The package's commands that look at earlier runs, in a folder of 2,000 that has just got a new one, beside an empty
- * folder.
+ * The package's commands that look at earlier runs, in a folder of 2,000 with one just added, beside an empty folder.
  */
 import { cpSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /**
- * A whole run on 3,000 pods, 50 of which are killed at once: the longest time for which firedrill doesn't look while
+ * A whole run on 3,000 pods, 50 of which are killed at once: the longest gap in firedrill's checks while
  * pods change. The bare minimum is an idle process during the same time.
  */
 import { readFileSync } from "node:fs";

@@ -79,7 +79,7 @@ const UNITS = {
 };
 
 /**
- * Folders that deal in the facts of runs, or only pass their words on. A schedule's own messages are about slots, not
+ * Folders that deal in the facts of runs, or only pass their text on. A schedule's own messages are about slots, not
  * about a run.
  */
 const WORDLESS = [

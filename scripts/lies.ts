@@ -13,7 +13,7 @@ if (!Number.isInteger(rounds) || !Number.isInteger(cleanRuns))
   throw new Error("give two numbers: the rounds for each lie, and the runs without any");
 const lab = `lies-${process.pid}`;
 let operations = 0;
-// Ctrl-C reaches the run too, which undoes what it did; what is left to do here is to end the lab.
+// Ctrl-C reaches the run too, which undoes what it did; all that remains is to stop the lab.
 let interrupted = false;
 process.on("SIGINT", () => (interrupted = true));
 process.on("SIGTERM", () => (interrupted = true));

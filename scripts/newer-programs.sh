@@ -1,6 +1,7 @@
 #!/bin/sh
-# Brings etcd, kubectl and nats-server of Debian's newer suites into test/programs/<suite>/usr/, for the tests, which run them beside what
-# this machine has; and a Linux that runs as a process, for what would change this machine. Prints nothing when they are already there.
+# Fetches etcd, kubectl and nats-server from Debian's newer suites into test/programs/<suite>/usr/, to be tested
+# alongside the installed versions, plus User-Mode Linux for tests that would change this machine. Prints nothing if
+# they are already there.
 #
 # Nothing is installed: apt gets lists, cache and a sources file of its own for as long as this takes, and the packages are
 # only unpacked. The mirror is the one that this machine's apt uses.

@@ -1,4 +1,4 @@
-/** Prints the observer's program. A checkout runs this where the package has `dist/observer.cjs.gz`. */
+/** Prints the observer's program. A checkout runs this; the package has `dist/observer.cjs.gz`. */
 import { join } from "node:path";
 import { bundleObserver } from "./build/observer.ts";
 

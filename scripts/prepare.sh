@@ -1,6 +1,6 @@
 #!/bin/sh
-# npm runs this after an install in a checkout, where Node runs the source as it is and nothing has to be built, and when firedrill
-# is installed from its git address or its folder, also with --global, where a build is what is wanted. INIT_CWD is where npm was called.
+# npm runs this after an install in a checkout, which needs no build, and when firedrill is installed from its git URL
+# or its folder (including with --global), which does. INIT_CWD is where npm was called.
 set -eu
 cd "$(dirname "$0")/.."
 if [ "${npm_config_global:-}" != true ]; then

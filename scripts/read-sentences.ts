@@ -64,7 +64,7 @@ const HEADING = /^\W*(?:what|who|how|\w+ (?:that|who)) [^.;:]*$/i;
 const SUBJECT = /\b(?:run|fault|drill|slot|gate|game day) …/i;
 
 /**
- * Three words with a verb among them, or about a run by name. A heading is not, nor a label, such as `and … more, in
+ * Three words that include a verb or name a run. Headings don't count, nor do labels such as `and … more, in
  * report.json` or `first request served`.
  */
 function isSentence(text: string): boolean {

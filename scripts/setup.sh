@@ -101,7 +101,7 @@ apt_install() {
 }
 
 # Debian starts a packaged daemon as soon as it is installed. The lab and the tests only want the program:
-# RUNLEVEL=1 keeps a System V init from starting it, and a mask for the time being keeps systemd from it.
+# RUNLEVEL=1 keeps a System V init from starting it, and a temporary mask does the same for systemd.
 apt_install_without_services() {
   services=''
   case " $debian " in *' etcd-server '*) services='etcd.service' ;; esac

@@ -1,7 +1,7 @@
 // Runs drills in simulated time, each drawn from its seed, and checks what must be true of all of them:
 //
 //   npm run simulate                 those of `npm run test:all`
-//   npm run simulate -- 100000       as many seeds, from 0 on; the first that fails is made as small as it can be, with its story
+//   npm run simulate -- 100000       that many seeds, from 0; the first failure is shrunk and shown step by step
 //   npm run simulate -- --seed 4711  one, reported in the same way
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test
 //   npm run simulate -- --mutants    which seed and which kept life show each mistake of test/simulation/mutants.ts
@@ -29,7 +29,7 @@ const seedsForMutant = 1_000;
 const livesPerThread = 1_000;
 const told = 10;
 const tellEveryMs = 1_000;
-/** A log of a whole night has no progress bar: it gets a line after this many lives. */
+/** An overnight log has no progress bar: it gets a line after this many lives. */
 const tellInLogEvery = 5_000;
 const usage =
   "usage: npm run simulate -- [number of seeds] [--from <seed>] | --seed <seed> [--keep <what it shows>] | --mutants [part of a name]";

@@ -1,4 +1,4 @@
-// Runs drills many times over in one lab, those of Kubernetes and of the mesh in others, and prints how often each
+// Runs drills many times over in one lab (Kubernetes and mesh drills get their own), and prints how often each
 // passed. A witness probes alongside each: a report that looks better than what it saw is not a pass.
 //
 //   npm run soak -- 10                                the whole catalogue ten times
@@ -51,7 +51,7 @@ const tallies = new Map(
   ]),
 );
 
-// Ctrl-C reaches the drill too, which undoes what it did; what is left to do here is to end the lab.
+// Ctrl-C reaches the drill too, which undoes what it did; all that remains is to stop the lab.
 let interrupted = false;
 process.on("SIGINT", () => (interrupted = true));
 process.on("SIGTERM", () => (interrupted = true));

@@ -26,10 +26,10 @@ type Output = number | "inherit";
 const root = join(import.meta.dirname, "..");
 const scratch = mkdtempSync(join(tmpdir(), "firedrill-test-"));
 
-/** The oldest from 1.26 on that conda-forge has, and its newest. */
+/** conda-forge's oldest release since 1.26, and its newest. */
 const releases: readonly Release[] = [{ version: "1.29.4", condaMegabytes: 73 }, usualRelease];
 
-/** One list after another; those of a list at the same time: one mostly waits, and the others use its CPU time. */
+/** Lists run in turn, a list's sections in parallel: one mostly waits, and the others use its CPU time. */
 const sections: readonly (readonly Section[])[] = [
   [
     { title: "Unit tests of the lab", run: (output) => mocha("test:lab", output) },
@@ -42,7 +42,7 @@ const sections: readonly (readonly Section[])[] = [
   [
     {
       title: "End-to-end tests",
-      // Those that are left out otherwise load the machine on purpose, or start kernels.
+      // The tests skipped by default load the machine on purpose, or start kernels.
       run: (output) => mocha("test:e2e", output, all ? [] : ["--jobs", "3", ...without("test/e2e")]),
     },
     {
@@ -200,7 +200,7 @@ async function mocha(
   variables: NodeJS.ProcessEnv = {},
 ): Promise<Counts> {
   const countsFile = join(mkdtempSync(join(scratch, "counts-")), "counts.json");
-  // A log wants no colours, which mocha would use for every CI it knows.
+  // No colours in logs: mocha would turn them on in any CI it knows.
   const colour = process.stdout.isTTY ? [] : ["--no-color"];
   const reporter = ["--reporter", "scripts/reporter.ts", "--reporter-option", `counts=${countsFile}`];
   const ok = await runs("npm", ["run", "--silent", script, "--", ...reporter, ...colour, ...args], output, variables);

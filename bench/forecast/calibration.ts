@@ -57,7 +57,7 @@ async function weakPlatform(seed: number): Promise<Scene> {
       kubernetes.put("deployments", { ...deployment, spec: { ...deployment.spec, replicas: chance.of([1, 2, 2, 3]) } });
   }
   scene.platform.changed();
-  // All of a service on some nodes, as old rollouts and maintenance leave it.
+  // A whole service on a few nodes, as after rollouts and maintenance.
   for (const deployment of kubernetes.all("deployments")) {
     if (!chance.happens(0.5)) continue;
     const nodes = Array.from({ length: chance.of([1, 2, 3]) }, () => `node-${chance.between(1, 6)}`);

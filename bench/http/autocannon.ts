@@ -1,4 +1,4 @@
-/** Sends requests with autocannon: those of each second in a burst at its beginning. */
+/** Sends requests with autocannon: in one burst at the start of each second. */
 import autocannon from "autocannon";
 
 const [url, perSecond, seconds] = process.argv.slice(2) as [string, string, string];

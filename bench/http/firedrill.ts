@@ -1,4 +1,4 @@
-/** Sends requests as the probe `http` does. Prints within how many milliseconds of their time 99% were sent. */
+/** Sends requests as the `http` probe does. Prints the p99 of how late they were sent, in milliseconds. */
 import { realClock } from "../../runner/core/clock.ts";
 import { keepHeapSmall } from "../../runner/core/process.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";

@@ -22,7 +22,7 @@ function open(): Socket {
 
 function tick(): void {
   const due = ((performance.now() - startMs) * Number(perSecond)) / 1_000;
-  // As for a probe, there is no use in sending what is late.
+  // Like a probe, skip requests that are too late.
   sent = Math.max(sent, due - Number(perSecond) * tooLateSeconds);
   for (; sent < due; sent += 1) (idle.pop() ?? open()).write(request, "latin1");
   setTimeout(tick, everyMs);

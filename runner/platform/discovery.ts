@@ -217,7 +217,7 @@ export interface PlatformWatch {
    * @throws what the API's client threw; the signal's reason
    */
   next(signal: AbortSignal): Promise<PlatformView>;
-  /** The volumes likewise. */
+  /** The same for volumes. */
   nextVolumes(signal: AbortSignal): Promise<readonly Volume[]>;
   /** The latest activities that Auto Scaling has reported; they arrive a few seconds late. */
   activities(): readonly Activity[];

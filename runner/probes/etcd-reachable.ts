@@ -19,8 +19,8 @@ export default defineProbe({
     if (!world.environment.etcd)
       throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no etcd section`);
     const { members } = await world.etcd();
-    // Slightly shorter than the check's own timeout, so that the reason can name who didn't answer. No address counts
-    // as closed.
+    // Slightly shorter than the check's own timeout, so that the reason can name who didn't answer. Without an address,
+    // it counts as closed.
     const isOpen = (member: EtcdMemberClient): Promise<boolean> =>
       member.takesConnections(timeoutMs * 0.9).catch(() => false);
     /** The last state of each port, and when the check that saw it started. */

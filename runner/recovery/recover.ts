@@ -194,7 +194,7 @@ async function mayHaveUndo(path: string): Promise<boolean> {
   }
 }
 
-/** What people are told while a run is looked after. */
+/** Messages about watching over or recovering a run. */
 export type Remark =
   | RunNote
   | { readonly code: "undo-delayed"; readonly faults: readonly string[]; readonly byMs: number }

@@ -34,7 +34,7 @@ export interface FoundFault {
   readonly things: readonly SeenThing[];
 }
 
-/** Why what one resource's tags describe is left as it is. `what`: the resource that `deny` protects. */
+/** Why a tagged resource is left as it is. `what`: the resource that `deny` protects. */
 type Unswept =
   | { readonly code: "unreadable" }
   | { readonly code: "unknown-kind"; readonly kind: string }

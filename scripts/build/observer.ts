@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { packages } from "./packages.ts";
 
-/** Of all clients, an observer has those that its probes use; and of a room only what it imports from it. */
+/** An observer gets only the clients that its probes use, and only what it imports from each room. */
 const onlyProbes: Plugin = {
   name: "only-probes",
   setup({ onResolve }) {

@@ -69,8 +69,7 @@ export const packages = (root: string): Plugin => ({
         [...text.matchAll(/^const (\w+) = (".*");$/gm)].map(([, name = "", value = ""]) => [name, value]),
       );
       const contents = patch(path, text, /\[(\w+)\](?=:)/g, (key, name) => names.get(name) ?? key);
-      // Load balancers have a class for each of their errors, which are most of that client. Without one, an error has
-      // the code as its name.
+      // Error classes make up most of the load balancing client. Without its class, an error is named after its code.
       return {
         contents: path.includes("/client-elastic-load-balancing-v2/")
           ? patch(path, contents, /^n0_registry\.registerError\(.+\);$/gm, "")

@@ -147,7 +147,7 @@ async function patiently<T>(ask: () => Promise<T>, tries = 5): Promise<T> {
   }
 }
 
-/** One that is the worst for some service. Other roles than its own must lose nothing by it. */
+/** Picks the worst machine for some service. Other roles must be unaffected. */
 async function loseMachine(): Promise<void> {
   const name = chance.of(
     made.services.flatMap(({ id, worst }) =>

@@ -74,7 +74,7 @@ export function roundTicks(fromMs: number, toMs: number, most: number): number[]
   return ticks;
 }
 
-/** `t+1.240 s` and `10:21:39.752 UTC`; without the second if the run's times can't be read. */
+/** `t+1.240 s` and `10:21:39.752 UTC`; the latter is empty if the run's times can't be read. */
 export function instantNames(atMs: number, zeroMs: number | null): readonly [offset: string, utc: string] {
   return [moment(atMs), zeroMs === null ? "" : `${timeOfDay(atMs, zeroMs)} UTC`];
 }

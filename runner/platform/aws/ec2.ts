@@ -111,7 +111,7 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service) {
       const found = await send(new sdk.DescribeInstanceAttributeCommand({ InstanceId, Attribute: by }), signal);
       return (by === "disableApiStop" ? found.DisableApiStop : found.DisableApiTermination)?.Value === true;
     },
-    /** Takes the volume from a running system, which may lose what it had not written. */
+    /** Detaches the volume from a running system, which may lose unwritten data. */
     async forceDetach(VolumeId: string, InstanceId: string, signal?: AbortSignal) {
       await send(new sdk.DetachVolumeCommand({ VolumeId, InstanceId, Force: true }), signal);
     },

@@ -38,7 +38,7 @@ function asHost(address: string): string {
 export interface PodMember {
   readonly member: EtcdMember;
   readonly pod: Pod;
-  /** The machine of a static pod's node: the API can't end such a pod. */
+  /** The machine of a static pod's node: the API can't kill such a pod. */
   readonly instance: Instance | undefined;
   readonly zone: string;
 }

@@ -31,8 +31,8 @@ const undici = require("undici/lib/web/fetch/index.js") as { fetch(...args: read
 let lastStart = Promise.resolve();
 
 /**
- * Starts one request per turn of the event loop. Each may open a TLS connection, and fifty at once would keep all
- * probes from looking for a tenth of a second.
+ * Starts one request per turn of the event loop. Each may open a TLS connection, and fifty at once would block all
+ * probes for a tenth of a second.
  */
 export async function fetch(...args: readonly unknown[]): Promise<unknown> {
   // oxlint-disable-next-line no-restricted-globals -- this yields to real sockets, and measures no time

@@ -98,7 +98,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   #why = "";
   /** When a list last agreed with `items`. For a large collection, that list has only one object. */
   #confirmedMs: number | undefined;
-  /** All of `items` are known to have been true then: a change that was missed happened later. */
+  /** When `items` was last known to be correct: any missed change happened later. */
   #completeMs = 0;
   #checkedMs = Number.NEGATIVE_INFINITY;
   #checking = 0;

@@ -116,7 +116,7 @@ function watchedWorkload(
     ...identity,
     ref: `${kind}/${identity.name}`,
     desired: spec?.replicas ?? 1,
-    // A ReplicaSet makes one version only, and the field is left out where it is 0.
+    // A ReplicaSet has only one version, and the field is left out when it is 0.
     updated: updated ?? (kind === "replicaset" ? (status?.replicas ?? 0) : 0),
     all: status?.replicas ?? 0,
     ready: status?.readyReplicas ?? 0,

@@ -55,7 +55,7 @@ export function connectObservers(settings: ObserversSettings, links: Links): Obs
   };
 }
 
-/** The package has it ready; a checkout bundles it from the source. */
+/** Prebuilt in the package; a checkout bundles it from source. */
 async function readProgram(): Promise<string> {
   const packed = fileURLToPath(import.meta.resolve(`#own/${programFile}.gz`));
   if (existsSync(packed)) return gunzipSync(await readFile(packed)).toString();

@@ -111,7 +111,7 @@ export async function startPods(
       throw new ExpectedError(`${error.message}; check observers.namespace in the environment file, and its quotas`);
     });
   const { uid } = (await create<V1Job>("jobs", job)).metadata!;
-  // Owned from their first moment, so that they go with the Job whatever happens to this process.
+  // Owned from the start, so that they go with the Job whatever happens to this process.
   const ownerReferences = [{ apiVersion: job.apiVersion, kind: job.kind, name, uid }];
   const { [programFile]: program, ...orders } = files;
   for (const folder of folders) {
@@ -164,7 +164,7 @@ export async function startPods(
             { signal: late },
           );
         } catch (error) {
-          // If that fails too, the next call tries the same pod, and has the reason.
+          // If that fails too, the next call tries the same pod, and reports why.
           lookAgain().catch(() => undefined);
           throw error;
         }
@@ -222,7 +222,7 @@ export async function removePods(run: string, { client, clock, namespace }: Clus
     await unlessGone(
       client.connection.request({ ...requestFor("delete", { resource: resources.jobs, namespace, name }), body }),
     );
-  // A pod on a dead node lingers, so this is no condition for success.
+  // A pod on a dead node lingers, so a timeout here isn't a failure.
   const untilMs = clock.now() + goneWithinMs;
   while (clock.now() < untilMs && (await namesOf("pods")).length > 0) await clock.sleep(lookEveryMs);
 }

@@ -102,8 +102,7 @@ export async function nearSide(select: Select, looking: Looking): Promise<Place[
 }
 
 /**
- * Picks all places, or in each zone the one whose last failure is longest ago. Places that a fault has killed are
- * skipped.
+ * Picks all places, or in each zone the one that failed least recently. Places that a fault has killed are skipped.
  */
 export class PlaceChoice {
   readonly #all: boolean;

@@ -184,8 +184,7 @@ function environmentInside({
 }
 
 /**
- * An image of another version may know other occasions: a receiver subscribed to all of them here gets all of them
- * there.
+ * An image of another version may know other events: a receiver subscribed to all of them here gets all of them there.
  */
 function withoutDefaults(receivers: NotifySettings["webhooks"] | NotifySettings["slack"]): object {
   return Object.fromEntries(

@@ -289,8 +289,8 @@ export class PodTally {
 }
 
 /**
- * Backdates readiness changes: a kubelet only marks a pod unready after several failed checks. Pods that we ask
- * ourselves are known sooner.
+ * Backdates readiness changes: a kubelet only marks a pod unready after several failed checks. We know sooner for pods
+ * we ask directly.
  */
 function noticedLate(pods: WatchedCollection<WatchedPod>, { answers }: StandingContext): Followed {
   return {
