@@ -41,7 +41,7 @@ export function failuresOf({ zones, roles, services, controlPlane, mesh }: Forec
     ...(mesh
       ? [
           {
-            title: `${daemonName(mesh)} of a node lost`,
+            title: `${daemonName(mesh)} lost on one node`,
             of: ({ withoutMesh, wants }: ServiceForecast) => toldOfMesh(withoutMesh!, wants),
           },
         ]

@@ -43,9 +43,9 @@ export function forecastPage(forecast: Forecast, compared?: Comparison): string 
 <main>
 ${Object.keys(unread).length > 0 && section("unread", "Not read", html`<ul class="notes">${Object.entries(unread).map(([part, why]) => html`<li><span>${part}</span><span>${name(why ?? "")}</span></li>`)}</ul>`)}
 ${compared && section("compared", `Since ${utcOf(compared.before)}`, changes(compared))}
-${section("what-if", "What if", [html`<p class="faint">What the loss of machines and zones takes at once, before anything is replaced.</p>`, mapOf(forecast)])}
+${section("what-if", "What if", [html`<p class="faint">What goes down right away when machines or zones are lost, before anything is replaced.</p>`, mapOf(forecast)])}
 ${settled.length > 0 && section("settled", "Settled by drills", html`<ul class="notes">${settled.map(({ says, as, run }) => html`<li><b${as === "refuted" && html` class="bad"`}>${as}</b><span>${name(says)}<small><code>${run}</code></small></span></li>`)}</ul>`)}
-${section("risks", "Risks", open.length === 0 ? html`<p>None was found.</p>` : riskList(open))}
+${section("risks", "Risks", open.length === 0 ? html`<p>None found.</p>` : riskList(open))}
 ${closed.length > 0 && section("closed", "Accepted", riskList(closed))}
 ${services.length > 0 && section("services", "Services", serviceTable(forecast))}
 </main>`,
@@ -62,7 +62,7 @@ function changes({ worse, better, newRisks, goneRisks }: Comparison): Markup {
     ...better.map(({ service, says }): [string, string] => ["better", `${service}: ${says}`]),
     ...goneRisks.map(({ says }): [string, string] => ["gone", says]),
   ];
-  if (rows.length === 0) return html`<p>Nothing has become worse or better.</p>`;
+  if (rows.length === 0) return html`<p>Nothing got better or worse.</p>`;
   return html`<ul class="notes">${rows.map(([what, says]) => html`<li><b${(what === "worse" || what === "new") && html` class="bad"`}>${what}</b><span>${name(says)}</span></li>`)}</ul>`;
 }
 
@@ -70,7 +70,7 @@ function riskList(risks: readonly Risk[]): Content {
   const { shown, more } = cut(risks, shownRisks);
   return [
     html`<div class="risks">${shown.map(riskCard)}</div>`,
-    more > 0 && html`<p class="more">and ${more} more: --json has all</p>`,
+    more > 0 && html`<p class="more">and ${more} more; --json lists them all</p>`,
   ];
 }
 
@@ -94,10 +94,10 @@ function serviceTable(forecast: Forecast): Content {
   };
   const { shown, more } = cut(worstFirst(services), shownServices);
   return [
-    html`<div class="scroll" tabindex="0" role="region" aria-label="what each failure takes of each service"><table class="plain outlook" role="table">
+    html`<div class="scroll" tabindex="0" role="region" aria-label="how each failure affects each service"><table class="plain outlook" role="table">
 ${tableHead([["service"], ["works"], ["down with the loss of"], ...failures.map(({ title }): [string] => [title])])}
 <tbody role="rowgroup">${shown.map((service) => serviceRow(service, look))}</tbody></table></div>`,
-    more > 0 && html`<p class="more">and ${more} that take more: --json has all</p>`,
+    more > 0 && html`<p class="more">and ${more} that are at least as robust; --json lists them all</p>`,
     ...[controlPlane && controlPlaneText(controlPlane), mesh && meshText(mesh)].map(
       (text) => text !== undefined && html`<p class="faint">${name(text)}.</p>`,
     ),
@@ -146,11 +146,11 @@ function mapOf(forecast: Forecast): Markup {
     `${kind} ${called}${own.length > 0 ? `, ${own.join(", ")}` : ""}`;
   return html`<div class="scripted-only">
 <p class="sum"><b id="taken" role="status"></b> <button type="button" id="restore">restore all</button></p>
-${roles.length > 0 && html`<p class="marks"><span class="faint">show machines of role</span> ${roles.map((role) => html`<button type="button" aria-pressed="false" data-at="${withRole(role)}">${name(role)}</button> `)}</p>`}
+${roles.length > 0 && html`<p class="marks"><span class="faint">show machines by role</span> ${roles.map((role) => html`<button type="button" aria-pressed="false" data-at="${withRole(role)}">${name(role)}</button> `)}</p>`}
 ${daemon !== undefined && html`<p class="marks"><label><input type="checkbox" id="daemon-alone" data-name="${daemon}"> lose only ${name(daemon)} on the selected machines</label></p>`}
 <div class="map">${groups.map(
     ({ title, isKnown, own }) => html`<div class="zone"${!isKnown && html` data-unknown=""`}>
-${title === undefined ? html`<span class="faint">${isKnown ? "machines" : "zone not known"}</span>` : html`<button type="button" aria-pressed="false">${title}</button>`}
+${title === undefined ? html`<span class="faint">${isKnown ? "machines" : "unknown zone"}</span>` : html`<button type="button" aria-pressed="false">${title}</button>`}
 <div class="places">${own.map((place) => html`<button type="button" aria-pressed="false" title="${titleOf(place)}"${missing.has(place.name) && html` data-missing=""`}>${short(place.name)}</button>`)}</div></div>`,
   )}</div>
 <div class="taken"><ul>${worstFirst(services).map(({ name: service, at, besides = [], wants, needs, unknown, withoutMesh }) => html`<li><button type="button" aria-pressed="false" data-at="${[at, ...besides].map(numbers).join()}" data-wants="${wants}" data-needs="${needs}"${unknown !== undefined && html` data-unread=""`}${withoutMesh && html` data-mesh="${useOf(withoutMesh)}"`}>${name(service)}<span class="state"></span></button></li>`)}</ul></div></div>`;

@@ -29,7 +29,7 @@ document.addEventListener('DOMContentLoaded', () => {
     return [sets.some((one) => one.lost > 0) ? 'weaker' : 'fine', text];
   }
 
-  // Pods without the daemon of their node go on, and reach nobody.
+  // Without the daemon on their node, pods run but reach no others.
   function withoutDaemon(service) {
     const [at] = placesOf(service);
     const [needs, use] = [Number(service.dataset.needs), service.dataset.mesh];
@@ -44,7 +44,7 @@ document.addEventListener('DOMContentLoaded', () => {
     return pressed(place) || place.closest('.zone').classList.contains('is-lost');
   }
 
-  // A topic has copies of each partition in places of their own, and needs as many of each.
+  // Each partition of a topic has its own places; all need the same number.
   function placesOf(service) {
     return service.dataset.at.split(',').map((set) => (set === '' ? [] : set.split(' ').map((index) => places[index])));
   }
@@ -70,7 +70,7 @@ document.addEventListener('DOMContentLoaded', () => {
     });
     const names = all('.map [aria-pressed="true"]').map((button) => button.textContent);
     if (list) list.append(...rows.map((one, index) => ({ ...one, index })).sort((a, b) => a.rank - b.rank || a.index - b.index).map(({ row }) => row));
-    said.textContent = names.length === 0 ? 'Nothing is lost. Press a zone or a machine, or several.' : 'Without ' + (alone && alone.checked ? alone.dataset.name + ' on ' : '') + names.join(', ') + ': ' + counts.down + ' down, ' + (counts['cut off'] > 0 ? counts['cut off'] + ' cut off, ' : '') + counts.weaker + ' weaker, ' + counts.fine + ' as before' + (counts.unknown > 0 ? ', ' + counts.unknown + ' not known' : '') + '.';
+    said.textContent = names.length === 0 ? 'Nothing is lost. Select one or more zones or machines.' : 'Without ' + (alone && alone.checked ? alone.dataset.name + ' on ' : '') + names.join(', ') + ': ' + counts.down + ' down, ' + (counts['cut off'] > 0 ? counts['cut off'] + ' cut off, ' : '') + counts.weaker + ' weaker, ' + counts.fine + ' as before' + (counts.unknown > 0 ? ', ' + counts.unknown + ' not known' : '') + '.';
   }
 
   for (const button of all('.map button')) {

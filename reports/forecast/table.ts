@@ -48,7 +48,9 @@ export function whatIfTable(forecast: Forecast, style: Style): string[] {
   return [
     ...lines.slice(0, headHeight).map(style.faint),
     ...lines.slice(headHeight),
-    ...(sorted.length > shownServices ? [`and ${count(sorted.length - shownServices, "service")} that take more`] : []),
+    ...(sorted.length > shownServices
+      ? [`and ${count(sorted.length - shownServices, "service")} at least as robust`]
+      : []),
     ...(below.length > 0
       ? [
           "",
@@ -93,7 +95,7 @@ function linesBelow(
           ]
         : [],
     );
-    return [visible(title), visible(parts.join("; ") || "nothing is weaker")];
+    return [visible(title), visible(parts.join("; ") || "nothing is affected")];
   });
   return style.columns === undefined ? aligned(rows) : wrapped(rows, style.columns).flat();
 }

@@ -31,7 +31,9 @@ export function forecastText(forecast: Forecast, style: Style = plainStyle, comp
     claimLines(forecast, style),
     ...(compared ? [comparisonLines(compared, style)] : []),
     ...open.slice(0, shownRisks).map((risk) => riskLines(risk, style)),
-    open.length > shownRisks ? [`and ${count(open.length - shownRisks, "more risk")}; --html or --json has all`] : [],
+    open.length > shownRisks
+      ? [`and ${count(open.length - shownRisks, "more risk")}; --html or --json lists them all`]
+      : [],
     closed > 0 ? [style.faint(`${count(closed, "risk")} accepted`)] : [],
     whatIfTable(forecast, style),
   ];
@@ -81,8 +83,5 @@ function comparisonLines({ before, worse, better, newRisks, goneRisks }: Compari
     ...better.map(({ service, says }) => style.held(visible(`better  ${service}: ${says}`))),
     ...goneRisks.map(({ says }) => style.held(visible(`gone    ${says}`))),
   ];
-  return [
-    style.strong(`Since ${utcOf(before)}`),
-    ...(lines.length === 0 ? ["nothing has become worse or better"] : lines),
-  ];
+  return [style.strong(`Since ${utcOf(before)}`), ...(lines.length === 0 ? ["nothing got better or worse"] : lines)];
 }

@@ -35,7 +35,7 @@ export function withoutApiText(cell: ServiceForecast["withoutApi"], wants: numbe
 }
 
 export function controlPlaneText({ nodes, needs }: NonNullable<Forecast["controlPlane"]>): string {
-  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
+  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. To test it: firedrill run control-plane-quorum-loss`;
 }
 
 export function withoutMeshText(cell: ServiceForecast["withoutMesh"], wants: number): string {
@@ -46,8 +46,8 @@ export const daemonName = ({ daemon }: NonNullable<Forecast["mesh"]>): string =>
 
 export function meshText(mesh: NonNullable<Forecast["mesh"]>): string {
   const { namespace, daemon, missingOn } = mesh;
-  const now = missingOn.length === 0 ? "" : `. It does not work on ${listed(missingOn, 3)} now`;
-  return `${daemonName(mesh)} of a node lost: the pods of that node reach no other service until it is started again${now}. firedrill run linkerd-kill-one-node --set ${quoted(`namespace=${namespace}`)} --set ${quoted(`daemon=${daemon}`)} shows it`;
+  const now = missingOn.length === 0 ? "" : `. It is currently down on ${listed(missingOn, 3)}`;
+  return `${daemonName(mesh)} lost on one node: that node's pods can't reach other services until it restarts${now}. To test it: firedrill run linkerd-kill-one-node --set ${quoted(`namespace=${namespace}`)} --set ${quoted(`daemon=${daemon}`)}`;
 }
 
 export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterMs" | "why">): string {
@@ -58,7 +58,7 @@ export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterM
     case "replaced":
       return "back when its group has started a new machine";
     case "stays":
-      return `down until what failed is back${because}`;
+      return `down until the failure is fixed${because}`;
     default:
       return `may or may not come back by itself${because}`;
   }

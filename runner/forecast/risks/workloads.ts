@@ -87,7 +87,7 @@ export function afterwards({ back, why, afterMs = 0 }: Cell): string {
     case "replaced":
       return "No other node can run it: it stays down until a new machine is up.";
     case "stays":
-      return `It stays down until what failed is back${because}.`;
+      return `It stays down until the failure is fixed${because}.`;
     default:
       return `It is not known whether it comes back by itself${because}.`;
   }

@@ -47,7 +47,7 @@ describe("the column for a node's mesh daemon", () => {
     assert.equal(cellOf(made, "alone")!.state, "fine");
     assert.match(
       forecastText(made),
-      /linkerd of a [^]*node lost [^]*shop\/reports .* cut off [^]*linkerd-kill-one-node --set namespace=shop --set daemon=daemonset\/linkerd/,
+      /linkerd lost [^]*one node [^]*shop\/reports .* cut off [^]*linkerd-kill-one-node --set namespace=shop --set daemon=daemonset\/linkerd/,
     );
     assert.match(
       made.risks.find(({ kind }) => kind === "node-daemon")!.says,
