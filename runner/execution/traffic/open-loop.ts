@@ -42,7 +42,7 @@ const togetherMs = 1;
  * After sending for this long, it reads the answers, which frees their connections. Otherwise a loop that is behind
  * would open one for each request, which is slower, and never catch up.
  */
-const longestBurstMs = 2;
+const longestBurstMs = 5;
 /** How long it counts as behind after it had to drop a request. */
 const behindForMs = 500;
 const lateDeadlineMs = 5;

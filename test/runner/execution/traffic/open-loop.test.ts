@@ -183,7 +183,7 @@ describe("an open loop of requests", () => {
       { arrivals: arrivalsAt(5_000), settled: () => (inFlight -= 1) },
     );
     // 200 were overdue after the stall.
-    assert.ok(most <= 42, String(most));
+    assert.ok(most <= 102, String(most));
     assert.ok(service.sentMs.length >= 1_190, String(service.sentMs.length));
     assert.deepEqual([blind, service.behindMs], [[], []]);
   });
