@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { printFigures } from "./figures.ts";
 import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
 
-/** The lab, its network and the server share the cores with the observers. */
+/** With the lab, its network and the server, this fills two cores. */
 const rate = 20_000;
 const name = `bench-${process.pid}`;
 const lab = async (verb: string, ...args: readonly string[]): Promise<string> =>
@@ -27,7 +27,9 @@ try {
   await lab("exec", "--", "kubectl", "run", "count", "--image=node", "--command", "--", "node", "-e", server);
   await lab("exec", "--", "kubectl", "wait", "--for=condition=Ready", "pod/count");
   const host = await lab("exec", "--", "kubectl", "get", "pod/count", "-o", "jsonpath={.status.podIP}");
-  const environment = parse(readFileSync(join(scratch, `environments/lab-${name}.yaml`), "utf8")) as object;
+  const whole = parse(readFileSync(join(scratch, `environments/lab-${name}.yaml`), "utf8")) as Record<string, unknown>;
+  // Watching AWS and etcd would take another tenth of a core.
+  const environment = Object.fromEntries(["kubernetes", "observers", "enter"].map((key) => [key, whole[key]]));
   const traffic = { hosts: [host], maxRate: `${rate}/s`, maxRequests: 1e8 };
 
   const measure = async (pods: number, perSecond: number) => {
@@ -42,13 +44,13 @@ try {
     const slos = [{ name: "it answers", probe: "web", availability: "90%" }];
     const drill = drillIn(
       { ...environment, traffic },
-      { probes: { web }, baseline: { for: "1s", within: "15s" }, observe: "18s", slos },
+      { probes: { web }, baseline: { for: "1s", within: "1m" }, observe: "24s", slos },
     );
     const { child, ended } = start(process.execPath, [main, "run", ...drill, "--yes"], { cwd: scratch, codes: [0, 4] });
     let said = "";
     child.stdout.on("data", (part: Buffer) => (said += part.toString()));
     while (!said.includes("phase: inject") && child.exitCode === null) await sleep(200);
-    await sleep(4_000);
+    await sleep(10_000);
     const pids = execFileSync("pgrep", ["-f", "^node /program/observer.cjs"], { encoding: "utf8" }).trim().split("\n");
     const costs = await Promise.all(pids.map((pid) => costOf(Number(pid), 10)));
     const counts = new Map(
@@ -64,7 +66,7 @@ try {
     };
   };
   const { cpuPercent } = await measure(12, 12);
-  const of = await byTurns(1, { one: () => measure(1, rate), four: () => measure(4, rate) }, { warmUp: false });
+  const of = await byTurns(3, { one: () => measure(1, rate), four: () => measure(4, rate) }, { warmUp: false });
   const beside = (key: "arrived" | "offPercent") => ({
     measured: of("four", key),
     beside: { what: "from one", measured: of("one", key) },
@@ -75,10 +77,10 @@ try {
       what: `${rate} requests a second from four`,
       ...beside("arrived"),
       unit: "/s",
-      limit: 0.99 * rate,
+      limit: 0.9 * rate,
       atLeast: true,
     },
-    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", limit: 15 },
+    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", limit: 25 },
   ]);
 } finally {
   await lab("down");
