@@ -105,7 +105,7 @@ describe("a lab's life", () => {
     await assertGone(first, traces, downAt);
     assert.equal(existsSync(environmentFile(first)), false);
     assert.equal((await labStatus(second)).whole, true);
-    assert.match((await expectExit(2, "lab", "status", "--lab", first)).stderr, /is not up/);
+    assert.match((await expectExit(2, "lab", "status", "--lab", first)).stderr, /there is no lab .*; did you mean/);
 
     const rest = tracesOfLab(second);
     const killedAt = ticks();
