@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Plan } from "../../runner/core/index.ts";
+import { eventually } from "../eventually.ts";
 import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -130,12 +131,14 @@ describe("an etcd of three plain processes", function () {
         env: { ...process.env, ETCDCTL_API: "3" },
       }).trim();
     const running = start("run", drill, "--yes");
-    await running.says(/measures for 10 min/);
+    const [, run] = await running.says(/ run (\S+-watch-\w+):[^]*measures for 10 min/);
+    // The list has the locks of other tests too.
+    const isLocked = async (): Promise<boolean> => (await expect(0, "status", "--locks")).stdout.includes(run!);
     assert.notEqual(keys(), "");
+    assert.ok(await isLocked());
     running.child.kill("SIGKILL");
     await running.ended;
-    while (!/no environment is locked/.test((await expect(0, "status", "--locks")).stdout)) await wait(100);
-    while (keys() !== "") await wait(100);
+    await eventually("no lock and no keys", async () => !(await isLocked()) && keys() === "", 120_000);
   });
 
   it("shows a drill in status from any folder, and as over in history once the run is killed", async () => {
