@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { configKeys, delayAnnotations } from "../../../lab/specimen/linkerd/config.ts";
 import { eventually } from "../../eventually.ts";
-import { deadAddress, MeshUnderTest, type Answered, type Pod } from "./mesh-under-test.ts";
+import { accountsIn, deadAddress, isIdle, MeshUnderTest } from "./mesh-under-test.ts";
 
 describe("the lab’s linkerd", function () {
   this.timeout("20s");
@@ -12,11 +12,7 @@ describe("the lab’s linkerd", function () {
   });
   afterEach(() => mesh.end());
 
-  const ask = (): Promise<Answered> => mesh.ask("http://accounts/");
-  const many = (count: number): Promise<Answered[]> => Promise.all(Array.from({ length: count }, ask));
-  const saying = (text: string) => mesh.pod((_request, response) => response.end(text));
-  const isIdle = ({ server }: Pod) =>
-    new Promise<boolean>((resolve) => server.getConnections((_error, count) => resolve(count === 0)));
+  const { ask, many, saying } = accountsIn(() => mesh);
   const failing = (status = 503) => mesh.pod((_request, response) => response.writeHead(status).end());
 
   describe("retries", () => {

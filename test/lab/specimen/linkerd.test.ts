@@ -5,7 +5,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { configKeys } from "../../../lab/specimen/linkerd/config.ts";
 import { ParseError } from "../../../lab/specimen/linkerd/linkerd.ts";
 import { eventually } from "../../eventually.ts";
-import { deadAddress, MeshUnderTest, type Answered, type Pod } from "./mesh-under-test.ts";
+import { accountsIn, deadAddress, isIdle, MeshUnderTest } from "./mesh-under-test.ts";
 
 describe("the lab’s linkerd", function () {
   this.timeout("20s");
@@ -15,11 +15,7 @@ describe("the lab’s linkerd", function () {
   });
   afterEach(() => mesh.end());
 
-  const ask = (): Promise<Answered> => mesh.ask("http://accounts/");
-  const many = (count: number): Promise<Answered[]> => Promise.all(Array.from({ length: count }, ask));
-  const saying = (text: string) => mesh.pod((_request, response) => response.end(text));
-  const isIdle = ({ server }: Pod) =>
-    new Promise<boolean>((resolve) => server.getConnections((_error, count) => resolve(count === 0)));
+  const { ask, many, saying } = accountsIn(() => mesh);
 
   describe("requests", () => {
     it("are routed by absolute URL or Host header, with or without namespace and port", async () => {

@@ -138,3 +138,16 @@ export class MeshUnderTest {
 
 /** An address at which nobody listens. */
 export const deadAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
+
+/** Requests to the service `accounts`, and pods that answer them, in the mesh of the current test. */
+export function accountsIn(mesh: () => MeshUnderTest) {
+  const ask = (): Promise<Answered> => mesh().ask("http://accounts/");
+  return {
+    ask,
+    many: (count: number): Promise<Answered[]> => Promise.all(Array.from({ length: count }, ask)),
+    saying: (text: string) => mesh().pod((_request, response) => response.end(text)),
+  };
+}
+
+export const isIdle = ({ server }: Pod): Promise<boolean> =>
+  new Promise((resolve) => server.getConnections((_error, count) => resolve(count === 0)));
