@@ -3,6 +3,7 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Writable } from "node:stream";
 import type { Node } from "../../runner/core/index.ts";
 import { realClock } from "../../runner/core/clock.ts";
 import { reachByKubernetes } from "../../runner/platform/machines/kubernetes.ts";
@@ -22,7 +23,7 @@ interface OpenWay extends Pick<MachineWay, "run"> {
 }
 
 /**
- * The product's transports to a machine with its own kernel. `ssh` is real, over a serial line; for AWS and Kubernetes,
+ * The product's transports to a machine with its own kernel. `ssh` is real, over a pipe and a serial line; for AWS and Kubernetes,
  * only what their agent and kubelet do on the machine is.
  */
 export function openWay(way: Way, machine: OwnMachine): Promise<OpenWay> {
@@ -50,24 +51,31 @@ echo 'root:x:0:0:root:/:/bin/sh' | cat - /etc/passwd > /run/own/passwd
 echo 'root:*:::::::' > /run/own/shadow
 cat > /run/own/host <<'end'\n${await readFile(path("host"), "utf8")}end
 cat > /run/own/authorized <<'end'\n${await readFile(path("user.pub"), "utf8")}end
-chmod 600 /run/own/host`);
+chmod 600 /run/own/host
+mkfifo ${machine.lines.map((_, index) => `/run/own/input-${index}`).join(" ")}`);
 
   const free = [...machine.lines.entries()];
   const severing = new AbortController();
   const server = createServer((socket) => {
     const [index, line] = free.shift() ?? [];
     if (!line) return void socket.destroy();
-    const tty = `/dev/tty${index! + 2}`;
+    const [tty, input] = [`/dev/tty${index! + 2}`, `/run/own/input-${index}`];
+    const fail = (error: unknown): void => void socket.destroy(error as Error);
     machine
       .sh(`stty -F ${tty} raw -echo
 exec unshare --mount sh -c 'mount --bind /run/own/passwd /etc/passwd; mount --bind /run/own/shadow /etc/shadow
-exec /usr/sbin/sshd -i -f /dev/null -h /run/own/host -o AuthorizedKeysFile=/run/own/authorized -o StrictModes=no -o UsePAM=no' < ${tty} > ${tty} 2> /run/own/log`)
-      .catch((error: unknown) => socket.destroy(error as Error));
+exec /usr/sbin/sshd -i -f /dev/null -h /run/own/host -o AuthorizedKeysFile=/run/own/authorized -o StrictModes=no -o UsePAM=no' <> ${input} > ${tty} 2> /run/own/log`)
+      .catch(fail);
+    // A serial line of User-mode Linux stops reading for good when some 8 KB come at once.
+    const toMachine = new Writable({
+      write: (bytes: Buffer, _, done) =>
+        void machine.sh(`echo ${bytes.toString("base64")} | base64 -d > ${input}`).then(() => done(), fail),
+    });
     socket.on("error", () => {});
-    socket.pipe(line, { end: false });
+    socket.pipe(toMachine);
     line.pipe(socket);
     severing.signal.addEventListener("abort", () => {
-      socket.unpipe(line);
+      socket.unpipe(toMachine);
       line.unpipe(socket);
     });
   });
