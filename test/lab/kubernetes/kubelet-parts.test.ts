@@ -7,6 +7,7 @@ import { openContainerLog, selectLines } from "../../../lab/kubernetes/kubelet/c
 import { keepProbing, whyNot } from "../../../lab/kubernetes/kubelet/container/probes.ts";
 import { ConfigError, environmentOf, type DataSource } from "../../../lab/kubernetes/kubelet/environment.ts";
 import { renderPorts } from "../../../lab/kubernetes/kubelet/runtime/pod-network.ts";
+import { findInRoot, makeRoot } from "../../../lab/kubernetes/kubelet/runtime/root-folder.ts";
 import { makeVolumes } from "../../../lab/kubernetes/kubelet/volumes.ts";
 import type { Pod, Probe } from "../../../lab/kubernetes/objects.ts";
 import { tempFolder, put, listen } from "../../scratch.ts";
@@ -19,6 +20,15 @@ const facts = { podIp: "10.200.1.20", hostIp: "10.200.1.9", node: "node-1", zone
 const none: DataSource = async () => undefined;
 
 describe("the images of a node", () => {
+  it("bring programs at paths that the host doesn't have", () => {
+    const source = tempFolder();
+    put(source, "tool", "", 0o755);
+    const mounts = [{ source, target: "/opt/brought", readOnly: true }];
+    const root = makeRoot({ folder: tempFolder(), hosts: "", hostname: "web-1", files: {}, mounts });
+    assert.equal(findInRoot(root, "tool", "/usr/bin:/opt/brought"), "/opt/brought/tool");
+    assert.equal(findInRoot(root, "/opt/brought/other", ""), undefined);
+  });
+
   it("are found by their usual names, with any tag", () => {
     const names = [
       "pause",

@@ -3,14 +3,14 @@ import type { ContainerStatus, Pod } from "../../objects.ts";
 import type { KubeletContext } from "../context.ts";
 import type { Cgroup } from "../resource-limits.ts";
 import type { ContainerProcess } from "../runtime/container-process.ts";
-import type { Mount } from "../runtime/root-folder.ts";
+import type { Mount, Root } from "../runtime/root-folder.ts";
 import type { ContainerSpec } from "../spec.ts";
 import type { ContainerView } from "../pod-status.ts";
 
 export interface Inside {
   readonly first: number;
   readonly joins: readonly string[];
-  readonly root: string;
+  readonly root: Root;
   readonly env: Readonly<Record<string, string>>;
   readonly workingDir: string;
 }

@@ -30,7 +30,7 @@ export async function startRun(
     ...(given(spec.args) ?? (spec.command ? [] : from.command)),
   ];
   const [program = ""] = argv;
-  if (findInRoot(root.path, program, env.PATH) === undefined) throw notFound(program);
+  if (findInRoot(root, program, env.PATH) === undefined) throw notFound(program);
   const workingDir = spec.workingDir ?? "/";
   const cgroup = host.context.limits.hold(spec, `${host.pod().metadata.uid}.${spec.name}.${view.restartCount}`);
   const joins = cgroup?.joins ?? [];
@@ -47,7 +47,7 @@ export async function startRun(
       workingDir,
       onOutput: (stream, chunk) => log.write(stream, chunk),
     });
-    return { process, inside: { joins, root: root.path, env, workingDir }, cgroup };
+    return { process, inside: { joins, root, env, workingDir }, cgroup };
   } catch (error) {
     cgroup?.remove();
     throw error;

@@ -29,6 +29,7 @@ export interface Root {
   readonly path: string;
   /** In the form of fstab, for `mount -a -T`. */
   readonly mountTable: string;
+  readonly mounts: readonly Mount[];
 }
 
 /** Taken from the host as they are; where they are links, as links. */
@@ -99,7 +100,7 @@ export function makeRoot({ folder, hosts, hostname, files, mounts }: RootSpec): 
   for (const mount of mounts) lines.push(place(mount, root));
   const mountTable = join(folder, "mounts");
   writeFileSync(mountTable, `${lines.join("\n")}\n`);
-  return { path: root, mountTable };
+  return { path: root, mountTable, mounts };
 }
 
 function place({ source, target, readOnly }: Mount, root: string): string {
@@ -123,8 +124,12 @@ function entry(source: string, target: string, options: string): string {
 }
 
 /** Finds a program by path or in the container's PATH. What is mounted into `root` is looked for on the host. */
-export function findInRoot(root: string, program: string, path: string): string | undefined {
-  const isThere = (candidate: string): boolean => canRun(join(root, candidate)) || canRun(candidate);
+export function findInRoot(root: Root, program: string, path: string): string | undefined {
+  const isThere = (candidate: string): boolean => {
+    const mount = root.mounts.findLast(({ target }) => candidate.startsWith(`${target}/`));
+    if (mount) return canRun(join(mount.source, candidate.slice(mount.target.length)));
+    return canRun(join(root.path, candidate)) || canRun(candidate);
+  };
   if (program.includes("/")) return isThere(program) ? program : undefined;
   return path
     .split(":")
