@@ -1,5 +1,6 @@
 import { copyOfAccess, restoreAccess, type Access } from "./access.ts";
 import { standing } from "./autoscaling/members.ts";
+import { launchTags } from "./autoscaling/reconcile.ts";
 import type { Cloud } from "./cloud.ts";
 import { networkFollows } from "./ec2/enforcement.ts";
 import { vpcsOf } from "./ec2/lookup.ts";
@@ -55,6 +56,10 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
   for (const group of groups.values()) {
     const whole = baseline.groups.get(group.name);
     if (whole !== undefined) Object.assign(group, { ...whole, tags: new Map(whole.tags) });
+    for (const { instanceId } of standing(group)) {
+      const instance = instances.get(instanceId);
+      if (instance) refill(instance.tags, launchTags(group));
+    }
     group.suspended.clear();
     group.pendingCauses = [];
     group.launchFailures = 0;

@@ -135,7 +135,7 @@ function emptiestSubnet(cloud: Cloud, group: Group): Subnet {
   return subnets.reduce((best, subnet) => (load(subnet) < load(best) ? subnet : best));
 }
 
-function launchTags(group: Group): Tags {
+export function launchTags(group: Group): Tags {
   const tags: Tags = new Map([
     ["aws:autoscaling:groupName", group.name],
     ["aws:ec2launchtemplate:id", group.launchTemplate.id],

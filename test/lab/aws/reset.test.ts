@@ -47,6 +47,17 @@ describe("lab AWS: reset, snapshot and close", () => {
     );
   });
 
+  it("takes tags off the machines that stay", async () => {
+    const before = lab.aws.snapshot();
+    await lab.ec2.createTags({
+      Resources: [lab.aws.status().instances[0]!.id],
+      Tags: [{ Key: "drills", Value: "allowed" }],
+    });
+    assert.notDeepEqual(lab.aws.snapshot(), before);
+    lab.aws.reset();
+    assert.doesNotMatch(JSON.stringify(lab.aws.snapshot()), /drills/);
+  });
+
   it("touches nothing before the platform has been set up", async () => {
     const fresh = await startAws();
     await fresh.aws.createSecurityGroup({
