@@ -9,7 +9,7 @@ import { isMet, readFigures, tableOf, tableVariable, type Figure } from "./figur
 import { scratchFile } from "./measure.ts";
 
 const goals = ["clone", "validate", "history", "plan", "pod-kills", "judge", "error-bar", "etcd-writes", "ssh"];
-const names = [...goals, "http", "events", "observers", "observer-pods", "check", "forecast", "lab"];
+const names = [...goals, "http", "events", "observers", "observer-pods", "check", "forecast", "margin", "lab"];
 const takesWords = ["forecast", "error-bar"];
 
 const words = process.argv.slice(2).flatMap((word) => (word === "goals" ? goals : [word]));

@@ -1,19 +1,7 @@
 import assert from "node:assert/strict";
-import { parseRange, valuesIn } from "../../../../runner/campaigns/margin/range.ts";
-import { confidence, mostNoise, startSearch, type Result } from "../../../../runner/campaigns/margin/search.ts";
-import { seeded } from "../../../../runner/core/rng.ts";
-
-function searched(range: string, resultAt: (value: number) => Result, proposed: number[] = []) {
-  const search = startSearch(valuesIn(parseRange(`x=${range}`)), proposed);
-  const tried: number[] = [];
-  for (let value = search.next(); value !== undefined && tried.length < 12; value = search.next()) {
-    tried.push(value);
-    search.record(value, resultAt(value));
-  }
-  return { ...search.interval(), tried };
-}
-
-const breaksFrom = (edge: number) => (value: number) => (value >= edge ? "broken" : "held");
+import { parseRange } from "../../../../runner/campaigns/margin/range.ts";
+import { confidence, mostNoise, startSearch } from "../../../../runner/campaigns/margin/search.ts";
+import { breaksFrom, searched, thousandSearches } from "./searches.ts";
 
 describe("the search for an edge", () => {
   const cases = [
@@ -25,20 +13,9 @@ describe("the search for an edge", () => {
   for (const { range, noise, inconclusive = 0, widest } of cases) {
     it(`has it in its interval in 95% of 1,000 searches of twelve runs: ${range}, noise ${noise}, ${inconclusive} inconclusive`, function () {
       this.timeout("60s");
-      const { from, to } = parseRange(`x=${range}`);
-      const found = Array.from({ length: 1_000 }, (_, seed) => {
-        const { next } = seeded(seed);
-        const edge = from * (to / from) ** next();
-        const normal = (): number => Math.sqrt(-2 * Math.log(1 - next())) * Math.cos(2 * Math.PI * next());
-        const { holdsUpTo, breaksFrom: high } = searched(range, (value) =>
-          next() < inconclusive ? "inconclusive" : breaksFrom(edge * Math.exp(noise * normal()))(value),
-        );
-        return { edge, low: holdsUpTo ?? 0, high: high ?? Infinity };
-      });
-      const right = found.filter(({ edge, low, high }) => low <= edge && edge <= high).length;
+      const { right, median } = thousandSearches(range, noise, inconclusive);
       assert.ok(right >= confidence * 1_000, `${right} of 1,000`);
       // An interval that says nothing is always right.
-      const median = found.map(({ low, high }) => high / low).toSorted((a, b) => a - b)[500]!;
       assert.ok(median <= widest, `the upper end is typically ${median} times the lower`);
     });
   }
