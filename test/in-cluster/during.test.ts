@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { root, startFiredrill } from "../e2e/firedrill.ts";
@@ -58,14 +57,8 @@ describe("firedrill during, in the lab with Kubernetes", function () {
     await cluster.apply(web(node!));
     await cluster.kubectl("-n", "shop", "rollout", "status", "deployment/alone", "--timeout=60s");
     const url = `http://${address}:${port}/`;
-    // The lab's own environment file allows no requests.
-    const environment = join(cluster.runs.drills(), "lab.yaml");
-    const own = textAt(root, "environments", `lab-${cluster.lab}.yaml`);
-    const [, KUBECONFIG] = /kubeconfig: (\S+)/.exec(own)!;
-    writeFileSync(
-      environment,
-      `${own}traffic: { hosts: ['${address}:${port}'], maxRate: 100/s, maxRequests: 1000000 }\n`,
-    );
+    const environment = join(root, "environments", `lab-${cluster.lab}.yaml`);
+    const [, KUBECONFIG] = /kubeconfig: (\S+)/.exec(textAt(environment))!;
     const restart =
       "kubectl rollout restart -n shop deployment/alone && kubectl rollout status -n shop deployment/alone --timeout=60s";
     const {

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { clusterOf, expectCluster } from "../e2e/cluster-state.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
+import { eventually } from "../eventually.ts";
 
 const namespace = "gamedays";
 const scale = "id: f, kind: deployment-scale, for: 3s, to: 2, select: { namespace: shop, owner: deployment/web }";
@@ -59,16 +61,20 @@ describe("a schedule emitted for Kubernetes, in the lab", () => {
       /cronjob.batch\/firedrill-weekly-often (unchanged|configured)/,
     );
 
-    await own("create", "job", "by-hand", "--from=cronjob/firedrill-weekly-often");
+    const firstJob = async () => (
+      await setTimeout(2_000),
+      (await own("get", "jobs", "-o", "name")).trim() || undefined
+    );
+    const job = await eventually("the CronJob's first Job", firstJob, 120_000);
+    await own("patch", "cronjob/firedrill-weekly-often", "-p", '{"spec":{"suspend":true}}');
     try {
-      await own("wait", "--for=condition=complete", "--timeout=240s", "job/by-hand");
+      await own("wait", "--for=condition=complete", "--timeout=240s", job);
     } catch (error) {
-      throw new Error(
-        `${(error as Error).message}\n${await own("describe", "pods")}\n${await own("logs", "job/by-hand")}`,
-        { cause: error },
-      );
+      throw new Error(`${(error as Error).message}\n${await own("describe", "pods")}\n${await own("logs", job)}`, {
+        cause: error,
+      });
     }
-    const log = await own("logs", "job/by-hand");
+    const log = await own("logs", job);
     assert.match(log, /slot often@\d{4}-\d\d-\d\dT\d\d:\d\d\[Europe\/London\]/);
     assert.match(log, /drill \S+ of slot \S+ has ended with exit code 0; \/var\/lib\/firedrill\/runs\//);
     assert.match(log, /ended: often@\S+: exit code 0/);

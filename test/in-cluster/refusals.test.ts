@@ -281,7 +281,10 @@ recovery: { timeout: 60s, stableFor: 1s }
         "--yes",
         ...flags,
       );
-      const lines = stderr.trim().split("\n");
+      const lines = stderr
+        .trim()
+        .replace(/\nwhat this platform can run: .*$/, "")
+        .split("\n");
       assert.ok(
         lines.some((line) => says.test(line)),
         `expected ${says} in\n${stderr}`,

@@ -25,6 +25,9 @@ describe("the lab's network and disks, as AWS changes them", () => {
     (await expectInside(lab, "aws", ...args, "--output", "text")).stdout.trim();
   const addressOf = (name: string): string => status.members.find((each) => each.name === name)!.address!;
   const instanceOf = (name: string): string => status.members.find((each) => each.name === name)!.instanceId!;
+  const about = (instance: string, query: string): Promise<string> =>
+    aws("ec2", "describe-instances", "--instance-ids", instance, "--query", `Reservations[0].Instances[0].${query}`);
+  const volumeOf = (instance: string) => about(instance, "BlockDeviceMappings[?DeviceName=='/dev/xvdf'].Ebs.VolumeId");
   const machine = (name: string): Place => machineAt(lab, addressOf(name));
   const until = (what: string, holds: (now: LabStatus) => boolean | Promise<boolean>) => untilStatus(lab, what, holds);
   const open = async (from: Place, address: string): Promise<Wire> => {
@@ -177,14 +180,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
   /** Takes peer-2's disk away by force, and gives it back. */
   const pullDisk = async (): Promise<void> => {
     const instance = instanceOf("peer-2");
-    const volume = await aws(
-      "ec2",
-      "describe-volumes",
-      "--filters",
-      `Name=attachment.instance-id,Values=${instance}`,
-      "--query",
-      "Volumes[0].VolumeId",
-    );
+    const volume = await volumeOf(instance);
     await aws("ec2", "detach-volume", "--volume-id", volume, "--force");
     await until("peer-2 is down", isDown);
     while (
@@ -265,15 +261,9 @@ describe("the lab's network and disks, as AWS changes them", () => {
       "--query",
       "GroupId",
     );
-    await aws("ec2", "modify-instance-attribute", "--instance-id", instanceOf("peer-4"), "--groups", group);
-    const volume = await aws(
-      "ec2",
-      "describe-volumes",
-      "--filters",
-      `Name=attachment.instance-id,Values=${instanceOf("peer-5")}`,
-      "--query",
-      "Volumes[0].VolumeId",
-    );
+    const card = await about(instanceOf("peer-4"), "NetworkInterfaces[0].NetworkInterfaceId");
+    await aws("ec2", "modify-network-interface-attribute", "--network-interface-id", card, "--groups", group);
+    const volume = await volumeOf(instanceOf("peer-5"));
     await aws("ec2", "detach-volume", "--volume-id", volume, "--force");
     await aws("autoscaling", "suspend-processes", "--auto-scaling-group-name", nameOf("peer-6"));
     await aws("ec2", "stop-instances", "--instance-ids", instanceOf("peer-6"));
