@@ -4,7 +4,7 @@ import { registerHooks } from "node:module";
 registerHooks({
   load(url, context, nextLoad) {
     if (!url.endsWith("/runner/core/mask.ts")) return nextLoad(url, context);
-    const source = `export * from './mask.ts?real'; export const createMask = () => ({ add() {}, text: (text) => text, data: (data) => data });`;
+    const source = `export * from './mask.ts?real'; export const createMask = () => ({ add() {}, text: (text) => text, data: (data) => data }); export const maskForProgram = createMask;`;
     return { format: "module", source, shortCircuit: true };
   },
 });

@@ -176,7 +176,6 @@ const tokens: Record<string, (means: Means) => Place> = {
   }),
 };
 
-/** In four shares: the file itself has its turn every third day, and all are to meet. */
 const mostPlaces = 6;
 
 /** Its characters are valid in all these places, even in a pod's name. */
