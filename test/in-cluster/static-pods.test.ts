@@ -143,9 +143,13 @@ describe("static pods of the lab", function () {
     const own = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as object;
     writeFileSync(environment, stringify({ ...own, etcd: { endpoints, clusterId } }));
     const drill = put(runs.drills(), "small.yaml", smallDrill);
-    await expectExit(0, "run", drill, "--env", environment, "--out", runs.path);
+    // It has to be recreated by hand: the manifest was on the machine's disk.
+    await expectExit(4, "run", drill, "--env", environment, "--out", runs.path);
+    const { faults, slos, verdict } = runs.report();
+    assert.match(verdict.headline, /Not everything was back .*: etcd member eu-west-1. does not answer/);
+    assert.equal(slos[0]!.verdict, "held");
 
-    const [fault] = runs.report().faults;
+    const [fault] = faults;
     const [target] = fault!.targets;
     const host = hosts.find(({ instanceId }) => instanceId === target!.id)!;
     assert.equal(target!.kind, "instance");
@@ -155,7 +159,6 @@ describe("static pods of the lab", function () {
       (await inside("etcdctl", `--endpoints=${endpoint}`, "--command-timeout=5s", "endpoint", "health")).code;
     assert.notEqual(await health(dead), 0, "the member that was killed");
     for (const endpoint of endpoints) if (endpoint !== dead) assert.equal(await health(endpoint), 0, endpoint);
-    // It has to be recreated by hand: the manifest was on the machine's disk.
     const again = await expectExit(3, "run", drill, "--env", environment, "--out", runs.path);
     assert.match(again.stdout + again.stderr, /etcd would lose quorum/);
   });
@@ -200,7 +203,7 @@ baseline: { for: 1s }
 faults:
   - { id: member, kind: etcd-member-kill, at: 0s, select: { leader: true } }
 slos:
-  - { name: writes are back, probe: writes, recoversWithin: 60s }
+  - { name: writes are back, probe: writes, recoversWithin: 20s }
 limits: { zones: 1, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
-recovery: { timeout: 120s, stableFor: 1s }
+recovery: { timeout: 25s, stableFor: 1s }
 `;
