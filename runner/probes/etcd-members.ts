@@ -8,7 +8,7 @@ import { eachProspect } from "./shared/prospects.ts";
 
 export default defineProbe<{ behind: number }>({
   summary: "checks that every etcd voter answers and has caught up",
-  description: "All of them must follow the same leader.",
+  description: "All of them must follow the same leader. Open connections count: etcd-reachable tries new ones.",
   example: { behind: 100 },
   schema: z.strictObject({
     behind: z
