@@ -38,9 +38,12 @@ interface Pod {
  */
 export async function customersOf(lab: string, drill: string): Promise<Question[]> {
   const { kubernetes } = await labStatus(lab);
+  const { text } = await findDrill(drill);
+  // Such a drill tells open connections from new ones, and the witness only makes new ones.
+  const isOfDoors = text.includes("kind: etcd-reachable,");
   const ofEtcd = members.map(({ name, clientUrl }): Question => ({
-    about: { kinds: ["etcd-members"], is: { target: name.split(".")[0]! } },
-    at: [`${clientUrl}/version`],
+    about: { kinds: [isOfDoors ? "etcd-reachable" : "etcd-members"], is: { target: name.split(".")[0]! } },
+    at: [isOfDoors ? clientUrl.replace("http:", "tcp:") : `${clientUrl}/version`],
   }));
   const ofBank: Question[] = [];
   const ofShop: Question[] = [];
@@ -72,7 +75,6 @@ export async function customersOf(lab: string, drill: string): Promise<Question[
     if (kubernetes.specimen)
       ofBank.push({ about: { kinds: ["http"], is: { url: balanced, method: "GET", via: "direct" } }, at: [balanced] });
   }
-  const { text } = await findDrill(drill);
   return [
     etcdWrites(members.map(({ clientUrl }) => clientUrl)),
     ...ofEtcd,
