@@ -1,6 +1,7 @@
 /** In the lab: what 12 observers cost at rest, and how evenly a load arrives from four, beside the same from one. */
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { setPriority } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parse } from "yaml";
@@ -9,6 +10,7 @@ import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
 
 /** With the lab, its network and the server, this fills two cores. */
 const rate = 20_000;
+const serverNice = -20;
 const name = `bench-${process.pid}`;
 const lab = async (verb: string, ...args: readonly string[]): Promise<string> =>
   (await start(process.execPath, [main, "lab", verb, "--lab", name, ...args], { cwd: scratch }).ended).stdout;
@@ -22,10 +24,24 @@ require("net").createServer({ noDelay: true }, (socket) => socket.on("error", ()
   socket.write("HTTP/1.1 200 OK\\r\\ncontent-length: 0\\r\\n\\r\\n");
 })).listen({ port: 8080, backlog: 65535 })`;
 
+const running = (command: string): number[] =>
+  execFileSync("pgrep", ["-f", `^node ${command}`], { encoding: "utf8" })
+    .trim()
+    .split("\n")
+    .map(Number);
+
+/** Stands in for a node of its own: nine etcd members and three control planes would take turns with it. Needs root. */
+function setNice(pid: number, nice: number): void {
+  setPriority(pid, nice);
+  // Where Linux shares the cores among sessions, a process's own priority only counts within its session.
+  if (existsSync(`/proc/${pid}/autogroup`)) writeFileSync(`/proc/${pid}/autogroup`, String(nice));
+}
+
 await lab("up", "--kubernetes");
 try {
   await lab("exec", "--", "kubectl", "run", "count", "--image=node", "--command", "--", "node", "-e", server);
   await lab("exec", "--", "kubectl", "wait", "--for=condition=Ready", "pod/count");
+  setNice(running("-e const counts")[0]!, serverNice);
   const host = await lab("exec", "--", "kubectl", "get", "pod/count", "-o", "jsonpath={.status.podIP}");
   const whole = parse(readFileSync(join(scratch, `environments/lab-${name}.yaml`), "utf8")) as Record<string, unknown>;
   // Watching AWS and etcd would take another tenth of a core.
@@ -49,21 +65,30 @@ try {
     const { child, ended } = start(process.execPath, [main, "run", ...drill, "--yes"], { cwd: scratch, codes: [0, 4] });
     let said = "";
     child.stdout.on("data", (part: Buffer) => (said += part.toString()));
-    while (!said.includes("phase: inject") && child.exitCode === null) await sleep(200);
+    const reached = async (phase: string): Promise<void> => {
+      while (!said.includes(`phase: ${phase}`) && child.exitCode === null) await sleep(200);
+    };
+    await reached("baseline");
+    const pids = running("/program/observer.cjs");
+    // Linux gives each step of nice a quarter more: together, any number of them weigh as much as the server.
+    for (const pid of pids) setNice(pid, Math.round(serverNice + Math.log(pods) / Math.log(1.25)));
+    await reached("inject");
     await sleep(10_000);
-    const pids = execFileSync("pgrep", ["-f", "^node /program/observer.cjs"], { encoding: "utf8" }).trim().split("\n");
-    const costs = await Promise.all(pids.map((pid) => costOf(Number(pid), 10)));
+    const costs = await Promise.all(pids.map((pid) => costOf(pid, 10)));
     const counts = new Map(
       JSON.parse(await lab("exec", "--", "curl", "-s", `${host}:8080/counts`)) as [number, number][],
     );
     await ended;
     const last = [...counts.keys()].at(-1)!;
     const tenths = Array.from({ length: 100 }, (_, index) => counts.get(last - 10 - index) ?? 0);
-    return {
+    const found = {
       cpuPercent: costs.reduce((sum, { cpuPercent }) => sum + cpuPercent, 0),
       arrived: tenths.reduce((sum, count) => sum + count, 0) / 10,
       offPercent: (10 * tenths.reduce((sum, count) => sum + Math.abs(count - perSecond / 10), 0)) / perSecond,
     };
+    if (perSecond === rate)
+      process.stdout.write(`from ${pods}: ${found.arrived}/s, deviation ${found.offPercent.toFixed(1)}%\n`);
+    return found;
   };
   const { cpuPercent } = await measure(12, 12);
   const of = await byTurns(3, { one: () => measure(1, rate), four: () => measure(4, rate) }, { warmUp: false });
