@@ -116,12 +116,14 @@ async function loseZone(): Promise<void> {
   const zone = chance.of(made.zones);
   const subnets = (await ec2.subnets({})).filter((subnet) => subnet.zone === zone);
   const acls = await ec2.networkAcls({ "association.subnet-id": subnets.map(({ id }) => id) });
-  const ties = acls.flatMap(({ id, associations }) =>
+  // An ACL belongs to one VPC, and the vault has its own.
+  const closed = new Map<string, string>();
+  for (const vpc of new Set(subnets.map((subnet) => subnet.vpc))) closed.set(vpc, await ec2.createNetworkAcl(vpc, {}));
+  const ties = acls.flatMap(({ id, vpc, associations }) =>
     associations
       .filter(({ subnet }) => subnets.some((one) => one.id === subnet))
-      .map((tie) => ({ tie: tie.id, acl: id })),
+      .map((tie) => ({ tie: tie.id, acl: id, vpc })),
   );
-  const closed = await ec2.createNetworkAcl(subnets[0]!.vpc, {});
   let cut: { tie: string; acl: string }[] = [];
   await measure(
     zone,
@@ -129,7 +131,7 @@ async function loseZone(): Promise<void> {
     ({ zones }) => zones[made.zones.indexOf(zone)],
     async () => {
       cut = await Promise.all(
-        ties.map(async ({ tie, acl }) => ({ tie: await ec2.replaceAclAssociation(tie, closed), acl })),
+        ties.map(async ({ tie, acl, vpc }) => ({ tie: await ec2.replaceAclAssociation(tie, closed.get(vpc)!), acl })),
       );
     },
   );
