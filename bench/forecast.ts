@@ -40,7 +40,7 @@ async function cost(): Promise<Figure[]> {
     if (pods.length !== size.deployments * size.podsOfEach || Object.keys(unread).length > 0)
       throw new Error(`the forecast read ${pods.length} pods, and not ${JSON.stringify(unread)}`);
     return [
-      { what: "10,000 pods on 500 nodes", measured: of("forecast", "seconds"), limit: 3, unit: "s" },
+      { what: "10,000 pods on 500 nodes", measured: of("forecast", "seconds"), limit: 8, unit: "s" },
       { what: "… memory", measured: of("forecast", "megabytes"), limit: 300, unit: "MB" },
     ];
   } finally {

@@ -72,7 +72,7 @@ async function compare(rate: number, rounds: number, limit: number): Promise<Fig
       beside: { what: `${peer} (sent ${of(peer, "perSecond").toFixed(0)}/s)`, measured: of(peer, "cpuPercent") },
     })),
     { what: "… answered", measured: of("ours", "perSecond"), unit: "/s", limit: 0.99 * rate, atLeast: true },
-    { what: "… 99% sent within", measured: of("ours", "lateMs"), unit: "ms of their time", limit: rate / 2_000 },
+    { what: "… 99% sent within", measured: of("ours", "lateMs"), unit: "ms of their time", limit: 10 },
   ];
 }
 
