@@ -3,7 +3,6 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Writable } from "node:stream";
 import type { Node } from "../../runner/core/index.ts";
 import { realClock } from "../../runner/core/clock.ts";
 import { reachByKubernetes } from "../../runner/platform/machines/kubernetes.ts";
@@ -67,15 +66,15 @@ exec unshare --mount sh -c 'mount --bind /run/own/passwd /etc/passwd; mount --bi
 exec /usr/sbin/sshd -i -f /dev/null -h /run/own/host -o AuthorizedKeysFile=/run/own/authorized -o StrictModes=no -o UsePAM=no' <> ${input} > ${tty} 2> /run/own/log`)
       .catch(fail);
     // A serial line of User-mode Linux stops reading for good when some 8 KB come at once.
-    const toMachine = new Writable({
-      write: (bytes: Buffer, _, done) =>
-        void machine.sh(`echo ${bytes.toString("base64")} | base64 -d > ${input}`).then(() => done(), fail),
-    });
+    let written: Promise<unknown> = Promise.resolve();
+    const toMachine = (bytes: Buffer): void => {
+      written = written.then(() => machine.sh(`echo ${bytes.toString("base64")} | base64 -d > ${input}`)).catch(fail);
+    };
     socket.on("error", () => {});
-    socket.pipe(toMachine);
+    socket.on("data", toMachine);
     line.pipe(socket);
     severing.signal.addEventListener("abort", () => {
-      socket.unpipe(toMachine);
+      socket.off("data", toMachine);
       line.unpipe(socket);
     });
   });
