@@ -133,7 +133,6 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     "kubernetes-bad-weather",
     "kubernetes-faults",
     "kubernetes-kill-at-every-step",
-
     "kubernetes-lab",
     "kubernetes-permissions",
     "kubernetes-watchdog-job",

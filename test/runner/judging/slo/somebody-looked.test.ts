@@ -151,7 +151,8 @@ describe("an error budget", () => {
 const happenings = fc.array(
   fc.record({
     what: fc.constantFrom("refuse", "error", "hang", "hold", "stall", "hidden"),
-    afterMs: fc.double({ min: 25, max: 700, noNaN: true }),
+    // Long enough for one whole question: an interval, 1 ms of lateness, 3 ms by which legs differ, 6 ms back.
+    afterMs: fc.double({ min: 31, max: 700, noNaN: true }),
     forMs: fc.double({ min: 70, max: 900, noNaN: true }),
   }),
   { minLength: 1, maxLength: 6 },

@@ -205,7 +205,7 @@ describe("the HTTP response parser", () => {
           if (is !== "reset" || byNode !== "wrong answer") assert.equal(is, byNode);
         },
       ),
-      { numRuns: 3_000, seed: Number(process.env["SEED"] ?? 1) },
+      { numRuns: 3_000 },
     );
   });
 });
