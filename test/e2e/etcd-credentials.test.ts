@@ -190,6 +190,36 @@ for (const { name, program, etcdctl: client } of someEtcds)
     });
   });
 
+describe("the newest etcd, which gives no status without a token", () => {
+  const { program, etcdctl: client } = etcds.at(-1)!;
+  let etcd: LocalEtcd;
+  before(async () => {
+    // About two seconds of CPU time for each password.
+    etcd = await startLocalEtcd(1, { program, flags: ["--bcrypt-cost", "15"] });
+    ask(client, etcd, ["--command-timeout", "2m", "user", "add", `root:${password}`]);
+    ask(client, etcd, ["auth", "enable"]);
+  });
+  after(() => etcd.close());
+
+  it("is not silent while it checks the password, but is when it is paused", async () => {
+    const fleet = await worldOf({
+      etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
+    }).etcd();
+    const heard = async (timeoutMs: number): Promise<string[]> =>
+      (await fleet.statuses(timeoutMs, 1_000)).map((one) => (one instanceof EtcdFailure ? one.message : "status"));
+    try {
+      await fleet.warm(60_000);
+      assert.deepEqual(await heard(120_000), ["status"]);
+      await etcd.pause(0);
+      // Only its silence can end this wait before the test's own timeout.
+      assert.deepEqual(await heard(3_600_000), ["no answer"]);
+    } finally {
+      etcd.resume(0);
+      await fleet.close();
+    }
+  });
+});
+
 for (const { name, program, etcdctl: client } of etcds)
   describe(`${name} whose tokens are signed`, () => {
     let etcd: LocalEtcd;

@@ -23,6 +23,8 @@ export interface EtcdConnection {
   /** Takes a `PutRequest`, and returns the `PutResponse`. */
   put(request: Buffer, timeoutMs: number): Promise<Buffer>;
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T>;
+  /** See {@link Tokens.loginMs}. */
+  loginMs(): number;
   isLost(): boolean;
   /** Calls in flight still get their answers. */
   close(): void;
@@ -124,6 +126,7 @@ export async function etcdDialler(
       put: (request, timeoutMs) => toOurs(timeoutMs, (leftMs, token) => session.ask(paths.put, request, leftMs, token)),
       ask: (timeoutMs, work) =>
         toOurs(timeoutMs, (leftMs, token) => library.call(leftMs, token === undefined ? {} : withToken(token), work)),
+      loginMs: () => tokens.loginMs(),
       isLost: () => session.isLost(),
       close() {
         session.close();
@@ -162,6 +165,8 @@ export interface Tokens {
   always<T>(timeoutMs: number, question: Question<T>): Promise<T>;
   /** Uses the existing token, if any; requests a new one only if the member demands it. */
   whereWanted<T>(timeoutMs: number, question: Question<T>): Promise<T>;
+  /** When a login that the member demanded was last under way: now if it still is, -Infinity if there was none. */
+  loginMs(): number;
 }
 
 /** Shared by all connections to a cluster: any member accepts a token issued by another. */
@@ -189,12 +194,13 @@ export function tokensOf(
 ): Tokens {
   if (username === undefined) {
     const bare = <T>(timeoutMs: number, question: Question<T>): Promise<T> => question(timeoutMs, undefined);
-    return { always: bare, whereWanted: bare };
+    return { always: bare, whereWanted: bare, loginMs: () => -Infinity };
   }
   /** This connection's newest request for a token, which several calls may be waiting for. */
   let asked: Promise<string> | undefined;
   /** The last token that this member accepted: if it is cut off from the others, it never learns of a newer one. */
   let own: string | undefined;
+  const demanded = { open: 0, endedMs: -Infinity };
 
   const renewed = async (timeoutMs: number): Promise<string> => {
     const untilMs = clock.now() + timeoutMs;
@@ -215,6 +221,15 @@ export function tokensOf(
       if (asked === mine) asked = undefined;
     }
   };
+  const renewedOnDemand = async (timeoutMs: number): Promise<string> => {
+    demanded.open += 1;
+    try {
+      return await renewed(timeoutMs);
+    } finally {
+      demanded.open -= 1;
+      demanded.endedMs = clock.now();
+    }
+  };
   const put = async <T>(question: Question<T>, timeoutMs: number, first: string | undefined): Promise<T> => {
     const untilMs = clock.now() + timeoutMs;
     const ask = async (token: string | undefined): Promise<T> => {
@@ -229,7 +244,7 @@ export function tokensOf(
       // Somebody else may have renewed it meanwhile.
       if (own === first) own = undefined;
       if (login.given === first) login.given = undefined;
-      return ask(own ?? login.given ?? (await renewed(untilMs - clock.now())));
+      return ask(own ?? login.given ?? (await renewedOnDemand(untilMs - clock.now())));
     }
   };
   return {
@@ -239,5 +254,6 @@ export function tokensOf(
       return put(question, untilMs - clock.now(), token);
     },
     whereWanted: (timeoutMs, question) => put(question, timeoutMs, own ?? login.given),
+    loginMs: () => (demanded.open > 0 ? clock.now() : demanded.endedMs),
   };
 }

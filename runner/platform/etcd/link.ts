@@ -113,9 +113,14 @@ export class EtcdLink {
     });
   }
 
-  /** How long all requests have gone unanswered; 0 if none is pending. */
+  /**
+   * How long all requests have gone unanswered; 0 if none is pending. A member that demands a login has answered, and
+   * may take seconds to check the password.
+   */
   silentMs(): number {
-    return this.#open === 0 ? 0 : this.#input.clock.now() - this.#silentSinceMs;
+    if (this.#open === 0) return 0;
+    const sinceMs = Math.max(this.#silentSinceMs, this.#connection?.loginMs() ?? -Infinity);
+    return this.#input.clock.now() - sinceMs;
   }
 
   knocks(): Knocks {

@@ -64,6 +64,21 @@ describe("etcd tokens", () => {
     assert.deepEqual(await clock.until(Promise.all(all.map(ask))), ["token-2", "token-2"]);
     assert.equal(logins(), 2);
   });
+
+  it("tell when a login that the member demanded was last under way", async () => {
+    const { clock, good, member, ask } = cluster({ loginMs: 900 });
+    const tokens = member();
+    await clock.until(ask(tokens));
+    assert.equal(tokens.loginMs(), -Infinity, "a dead member could have kept us waiting just as long");
+    good.clear();
+    const answer = ask(tokens);
+    await clock.until(clock.sleep(500));
+    assert.equal(tokens.loginMs(), clock.now());
+    await clock.until(answer);
+    const endedMs = clock.now();
+    await clock.until(clock.sleep(500));
+    assert.equal(tokens.loginMs(), endedMs);
+  });
 });
 
 describe("a request to etcd", () => {
