@@ -61,6 +61,16 @@ export function patienceFor(failures: readonly Failure[]): {
   };
 }
 
+/** An SLO that must break and is inconclusive. The exit code doesn't show that if another SLO broke. */
+export function undecidedOf({ slos }: Pick<JudgedRun, "slos">, failures: readonly Failure[]): string | undefined {
+  for (const { slo } of failures) {
+    const named = slos.filter(({ name }) => [slo].flat().includes(name));
+    const open = named.find(({ verdict }) => verdict === "inconclusive");
+    if (open && !named.some(({ verdict }) => verdict === "broken")) return `${open.name}: ${open.reason}`;
+  }
+  return undefined;
+}
+
 export function expectReasons(
   { slos, verdict }: Pick<JudgedRun, "slos" | "verdict">,
   failures: readonly Failure[],
@@ -72,7 +82,7 @@ export function expectReasons(
     if (undo === undefined)
       assert.ok(
         named.length > 0,
-        `broken: ${broken.map(({ name }) => name).join(", ") || "nothing"}; ${verdict.headline}`,
+        [verdict.headline, ...slos.map((one) => `${one.verdict}: ${one.name}: ${one.reason}`)].join("\n"),
       );
     else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand: `), "what a human must do is told");
     // The headline also mentions responses that had no effect.

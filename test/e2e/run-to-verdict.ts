@@ -3,7 +3,15 @@ import { setTimeout as wait } from "node:timers/promises";
 import { labReset, labSabotage } from "../../lab/index.ts";
 import { exitCodes } from "../../runner/core/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
-import { catalogueSeed, expectReasons, patienceFor, setAll, type SabotagedDrill } from "./catalogue-drills.ts";
+import type { Failure } from "../../scenarios/schema.ts";
+import {
+  catalogueSeed,
+  expectReasons,
+  patienceFor,
+  setAll,
+  undecidedOf,
+  type SabotagedDrill,
+} from "./catalogue-drills.ts";
 import { witnessed } from "../witness/beside-witness.ts";
 import { expectEnded, firedrill, type Ended, type RunsFolder } from "./firedrill.ts";
 
@@ -12,6 +20,8 @@ interface JudgedDrill {
   readonly runs: RunsFolder;
   readonly drill: string;
   readonly sabotage?: readonly string[];
+  /** What the sabotage must break. */
+  readonly failures?: readonly Failure[];
   readonly set?: readonly string[];
   readonly options?: readonly string[];
 }
@@ -28,11 +38,11 @@ const hiddenByWitness = "mesh-no-retries";
 
 /**
  * Runs a drill next to a witness, and checks its verdict. An inconclusive run is retried and logged, since a stalled
- * machine can cause it. A wrong verdict is never retried.
+ * machine can cause it; so is one in which the SLO that must break is inconclusive. A wrong verdict is never retried.
  */
 export async function runToVerdict(
   exit: number,
-  { lab, runs, drill, sabotage = [], set = [], options = [] }: JudgedDrill,
+  { lab, runs, drill, sabotage = [], failures = [], set = [], options = [] }: JudgedDrill,
 ): Promise<Ended> {
   const args = [
     "run",
@@ -50,8 +60,14 @@ export async function runToVerdict(
     for (const one of sabotage) await labSabotage(lab, one, true);
     const run = (): Promise<Ended> => firedrill(...args);
     const ended = await (sabotage.includes(hiddenByWitness) ? run() : witnessed({ lab, runs, drill }, run));
-    if (ended.code !== inconclusive || tries === mostTries) return expectEnded(exit, args, ended);
-    process.stdout.write(`      ${drill} could not tell, and is run again: ${runs.report().verdict.headline}\n`);
+    const doubt =
+      ended.code === inconclusive
+        ? runs.report().verdict.headline
+        : ended.code === exitCodes.broken
+          ? undecidedOf(runs.report(), failures)
+          : undefined;
+    if (doubt === undefined || tries === mostTries) return expectEnded(exit, args, ended);
+    process.stdout.write(`      ${drill} could not tell, and is run again: ${doubt}\n`);
     await labReset(lab);
   }
 }
@@ -73,6 +89,7 @@ export async function expectToFail(
     runs,
     drill: drill.name,
     sabotage,
+    failures,
     set,
     options,
   });
