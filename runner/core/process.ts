@@ -10,6 +10,10 @@ import { ExpectedError, hasCode, messageOf } from "./errors.ts";
  * @throws ExpectedError when it can't be inspected
  */
 export function startTimeOf(pid: number): number | undefined {
+  return statOf(pid)?.startTime;
+}
+
+function statOf(pid: number): { readonly state: string; readonly startTime: number } | undefined {
   let stat: string;
   try {
     stat = readFileSync(`/proc/${pid}/stat`, "utf8");
@@ -18,11 +22,12 @@ export function startTimeOf(pid: number): number | undefined {
     throw new ExpectedError(`process ${pid} can't be inspected: ${messageOf(error)}`);
   }
   // The second field is the program's name in parentheses, which may contain spaces, so count from its end.
-  return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]);
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return { state: fields[0]!, startTime: Number(fields[19]) };
 }
 
 /**
- * Whether a local process still exists.
+ * Whether a local process still runs. A zombie doesn't: in a container without an init, it stays one forever.
  *
  * @param startTime from {@link startTimeOf}, if it was known: the PID may have been reused
  */
@@ -35,7 +40,8 @@ export function isProcessAlive(pid: number, startTime: number | undefined): bool
   }
   // /proc may be mounted to hide other users' processes.
   if (startTime === undefined || !seesProcesses() || !existsSync(`/proc/${pid}/stat`)) return true;
-  return startTimeOf(pid) === startTime;
+  const stat = statOf(pid);
+  return stat?.startTime === startTime && stat.state !== "Z";
 }
 
 /** Whether `/proc` shows this process's own PID namespace. In a lab it shows the lab's. */

@@ -54,7 +54,7 @@ while read -r pid since comm; do
   if [ "$(state_of "$pid")" = T ]; then stopped=$pid; else running=$pid; fi
 done < "$d/processes"
 if [ -n "$stopped" ] && { [ -z "$running" ] || [ -e "$d/turns" ]; }; then echo "took process $stopped is stopped"
-elif [ -e "$d/turns" ] && kill -0 "$(cat "$d/turns")" 2>/dev/null; then echo 'idle all processes are running between two pauses'
+elif [ -e "$d/turns" ] && is_alive "$(cat "$d/turns")"; then echo 'idle all processes are running between two pauses'
 elif [ -n "$running" ]; then echo "not process $running is running"
 else echo 'idle the stopped processes were killed'; fi`,
     };

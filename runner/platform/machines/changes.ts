@@ -141,14 +141,14 @@ export const restoredBefore = "restored by the machine itself";
 /**
  * Definitions for all scripts, using shell built-ins: every program started delays the fault by milliseconds. Root's
  * programs aren't in every user's PATH. `runs` uses a process's start time to distinguish it from a later one with the
- * same pid.
+ * same pid; a zombie doesn't run.
  */
 const common = `PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin LC_ALL=C; export PATH LC_ALL
 while read -r field real uid rest; do if [ "$field" = Uid: ]; then break; fi; done < /proc/self/status
 if [ "$uid" = 0 ]; then home=/run/firedrill-faults; else home=\${XDG_RUNTIME_DIR:-/tmp}/firedrill-faults-$uid; fi
 nap() { sleep 0.1 2>/dev/null || sleep 1; }
 tell() { if [ -S /dev/log ]; then logger -t firedrill -- "$*" < /dev/null > /dev/null 2>&1 & fi; }
-start_of() { start=; read -r stat 2>/dev/null < "/proc/$1/stat" || return 1; set -- \${stat##*) }; start=\${20}; }
+start_of() { start=; read -r stat 2>/dev/null < "/proc/$1/stat" || return 1; set -- \${stat##*) }; start=\${20}; [ "$1" != Z ]; }
 runs() { [ -n "$1" ] && start_of "$1" && [ "$start" = "$2" ]; }`;
 
 const inFolder = (key: string): string => `${common}\nkey=${quoted(key)}\nd=$home/$key`;

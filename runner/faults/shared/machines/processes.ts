@@ -100,13 +100,15 @@ state_of() { read -r stat 2>/dev/null < "/proc/$1/stat" && stat=\${stat##*) } &&
 started() { read -r stat 2>/dev/null < "/proc/$1/stat" || return 1; set -- \${stat##*) }; echo "\${20}"; }
 parent_of() { read -r stat 2>/dev/null < "/proc/$1/stat" || return 1; set -- \${stat##*) }; echo "$2"; }
 is_same() { [ "$(started "$1")" = "$2" ]; }
-runs() { is_same "$1" "$2" && [ "$(state_of "$1")" != Z ]; }
+is_alive() { [ -n "$1" ] && case $(state_of "$1") in '' | Z) false ;; esac; }
+runs() { is_same "$1" "$2" && is_alive "$1"; }
 unit_of() { sed -n 's|.*/\\([^/]*\\.service\\).*|\\1|p' "/proc/$1/cgroup" 2>/dev/null | head -n 1; }`;
 
-/** Adds shell functions for the selected processes. `processes` prints one line for each: PID, start time, name. */
+/** Adds shell functions for the selected processes, without zombies. `processes` prints PID, start time and name. */
 export const processLibrary = (process: ProcessRef): string => `${identityLibrary}
-pids() {${pidsOf(process)}
+listed_pids() {${pidsOf(process)}
 }
+pids() { for pid in $(listed_pids); do if is_alive "$pid"; then echo "$pid"; fi; done; }
 processes() {
   for pid in $(pids); do
     since=$(started "$pid") && read -r comm < "/proc/$pid/comm" && echo "$pid $since $comm"

@@ -87,15 +87,17 @@ attach() {
   strace=$!
 }
 has_changed() {
+  # Checked first: strace also exits with its processes, which may happen at any time.
+  if is_alive "$strace"; then tracing=yes; else tracing=; fi
   while read -r pid since comm; do
-    if ! is_same "$pid" "$since"; then
+    if ! runs "$pid" "$since"; then
       processes > found
       if [ -s found ]; then mv found processes; return 0; fi
       return 1
     fi
   done < processes
   # If someone killed strace, they want the fault to end.
-  kill -0 "$strace" 2>/dev/null || exit
+  [ -n "$tracing" ] || exit
   ${onFiles ? "open_files > found; grep -qvxFf files found" : "return 1"}
 }
 attach
@@ -132,7 +134,7 @@ while read -r pid since comm; do
   # It may crash at its first call, before we see it being traced.
   until is_ours "$pid" || ! runs "$pid" "$since"; do
     tries=$((tries + 1))
-    if [ "$tries" = 200 ] || ! kill -0 "$(cat keeper)" 2>/dev/null; then echo "strace can't trace $comm ($pid): $(cat trouble)"; exit 1; fi
+    if [ "$tries" = 200 ] || ! is_alive "$(cat keeper)"; then echo "strace can't trace $comm ($pid): $(cat trouble)"; exit 1; fi
     nap
   done
 done < processes`,
@@ -156,7 +158,7 @@ if [ ! -e "$d" ]; then
     if is_ours "$pid"; then echo "took strace is still attached to process $pid"; exit; fi
   done
   echo 'not it is not being traced'
-elif ! kill -0 "$(cat "$d/keeper")" 2>/dev/null; then echo 'not strace was killed'
+elif ! is_alive "$(cat "$d/keeper")"; then echo 'not strace was killed'
 elif [ -e "$d/hit" ] || ${hit} "$d/calls" 2>/dev/null; then echo ${quoted(`took calls were hit: ${does}${onFiles ? ", on files that it keeps open" : ""}`)}
 else echo 'idle no call was hit'; fi`,
   };
