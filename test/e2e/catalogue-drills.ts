@@ -61,14 +61,17 @@ export function patienceFor(failures: readonly Failure[]): {
   };
 }
 
-/** An SLO that must break and is inconclusive. The exit code doesn't show that if another SLO broke. */
+/**
+ * An SLO that must break and is inconclusive, unless another that must break has held. The exit code doesn't show that
+ * if a third one broke.
+ */
 export function undecidedOf({ slos }: Pick<JudgedRun, "slos">, failures: readonly Failure[]): string | undefined {
-  for (const { slo } of failures) {
-    const named = slos.filter(({ name }) => [slo].flat().includes(name));
-    const open = named.find(({ verdict }) => verdict === "inconclusive");
-    if (open && !named.some(({ verdict }) => verdict === "broken")) return `${open.name}: ${open.reason}`;
-  }
-  return undefined;
+  const open = failures
+    .filter(({ undo }) => undo === undefined)
+    .map(({ slo }) => slos.filter(({ name }) => [slo].flat().includes(name)))
+    .filter((named) => !named.some(({ verdict }) => verdict === "broken"))
+    .map((named) => named.find(({ verdict }) => verdict === "inconclusive"));
+  return open[0] && !open.includes(undefined) ? `${open[0].name}: ${open[0].reason}` : undefined;
 }
 
 export function expectReasons(

@@ -39,8 +39,12 @@ if (hasOwnKernel) {
     });
 
     const states = (names: string): Promise<string> => machine.sh(`systemctl is-active ${names} | xargs`);
+    /** Gives up before the test's timeout, to show what the unit and the fault are doing. */
     const untilFailed = (name: string, meanwhile = ":"): Promise<string> =>
-      machine.sh(`until systemctl is-failed --quiet ${name}; do ${meanwhile}; sleep 0.1; done`);
+      machine.sh(
+        `timeout 200 sh -c 'until systemctl is-failed --quiet ${name}; do ${meanwhile}; sleep 0.1; done' ||
+          { systemctl status ${name}; ps -eLo pid,tid,stat,comm; tail -n 3 /run/firedrill-faults/*/*; false; }`,
+      );
     /** Fills /run/data. */
     async function filled(run = "run-1", more = {}) {
       const fault = faultHere(diskFill, machine.machines);

@@ -36,6 +36,11 @@ const mostTries = 3;
  */
 const hiddenByWitness = "mesh-no-retries";
 
+function doubtOf({ code }: Ended, runs: RunsFolder, failures: readonly Failure[]): string | undefined {
+  if (code === inconclusive) return runs.report().verdict.headline;
+  return code === exitCodes.broken ? undecidedOf(runs.report(), failures) : undefined;
+}
+
 /**
  * Runs a drill next to a witness, and checks its verdict. An inconclusive run is retried and logged, since a stalled
  * machine can cause it; so is one in which the SLO that must break is inconclusive. A wrong verdict is never retried.
@@ -60,12 +65,7 @@ export async function runToVerdict(
     for (const one of sabotage) await labSabotage(lab, one, true);
     const run = (): Promise<Ended> => firedrill(...args);
     const ended = await (sabotage.includes(hiddenByWitness) ? run() : witnessed({ lab, runs, drill }, run));
-    const doubt =
-      ended.code === inconclusive
-        ? runs.report().verdict.headline
-        : ended.code === exitCodes.broken
-          ? undecidedOf(runs.report(), failures)
-          : undefined;
+    const doubt = doubtOf(ended, runs, failures);
     if (doubt === undefined || tries === mostTries) return expectEnded(exit, args, ended);
     process.stdout.write(`      ${drill} could not tell, and is run again: ${doubt}\n`);
     await labReset(lab);
