@@ -128,7 +128,7 @@ describe("faults of Kubernetes, in the lab", () => {
   });
 
   it("container-signal ends a process that handles the signal, and refuses one that PID 1 ignores", async () => {
-    await held(run(`id: end, kind: container-signal, at: 0s, signal: TERM, ${web}, pick: 1 }`));
+    await held(run(`id: end, kind: container-signal, at: 0s, signal: TERM, ${web}, pick: 1 }`, servedAgain));
     assert.match(
       seen()
         .map(({ took, says }) => `${took} ${says}`)

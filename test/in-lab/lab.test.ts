@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { labList, labStatus, type LabStatus } from "../../lab/index.ts";
+import { labList, labSabotage, labStatus, type LabStatus } from "../../lab/index.ts";
 import { familyOf, readProc } from "../../lab/procfs.ts";
 import { expectExit, firedrill, main } from "../e2e/firedrill.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
@@ -86,8 +86,11 @@ describe("the lab", () => {
     await etcdctl("put", "majority", "kept");
     const before = await labStatus(lab);
     const lost = ["peer-1", "peer-2", "peer-4", "peer-5", "peer-7"].map((name) => member(before, name).instanceId);
+    // On a busy machine they would be back before the loss is seen.
+    await labSabotage(lab, "no-replacement", true);
     await terminate(...lost);
     await until("quorum is lost", (status) => status.members.every((each) => !each.healthy));
+    await labSabotage(lab, "no-replacement", false);
     await until(
       "all nine are back",
       (status) => status.whole && status.members.every((each) => !lost.includes(each.instanceId ?? "")),
