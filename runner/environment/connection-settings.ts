@@ -39,17 +39,12 @@ export const etcdSchema = z
   .transform((etcd, context) => {
     const isList = Array.isArray(etcd.endpoints);
     const endpoints = [etcd.endpoints].flat().flatMap((text, index) => {
-      const parts = text.split(",").map((part) => part.trim());
-      return parts.map((part) => {
-        const endpoint = endpointOf(part, etcd.tls !== undefined);
-        if (typeof endpoint === "string") return endpoint;
-        context.addIssue({
-          code: "custom",
-          path: ["endpoints", ...(isList ? [index] : [])],
-          message: endpoint.problem,
-        });
-        return part;
-      });
+      const parts = text.split(",").map((part) => endpointOf(part.trim(), etcd.tls !== undefined));
+      // Only the first: each issue's message is made from the whole text.
+      const wrong = parts.find((part) => typeof part !== "string");
+      if (wrong)
+        context.addIssue({ code: "custom", path: ["endpoints", ...(isList ? [index] : [])], message: wrong.problem });
+      return parts.filter((part) => typeof part === "string");
     });
     return { ...etcd, endpoints };
   });

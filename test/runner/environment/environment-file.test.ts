@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { etcdSchema } from "../../../runner/environment/connection-settings.ts";
 import { parseEnvironment, readEnvironment } from "../../../runner/environment/environment-file.ts";
 import { isCluster } from "../../../runner/platform/etcd/failure.ts";
 import { maskSecrets } from "../../../runner/environment/environment-values.ts";
@@ -149,6 +150,16 @@ describe("an environment file", () => {
       );
     });
   }
+
+  it("reports only the first of many wrong endpoints in one string", () => {
+    const endpoints = ["peer-1:2379", `peer-2:2379,unix://etcd${",peer".repeat(10_000)}`];
+    assert.deepEqual(
+      etcdSchema
+        .safeParse({ endpoints, clusterId: "cafe01" })
+        .error?.issues.map(({ path, message }) => [path, message]),
+      [[["endpoints", 1], "unix:// is not supported; give http://, https://, or just the address"]],
+    );
+  });
 
   it("accepts a cluster id in every form that etcdctl prints", async () => {
     for (const id of ["cdf818194e3a8c32", "CDF818194E3A8C32", "0xcdf818194e3a8c32", "14841639068965178418"]) {
