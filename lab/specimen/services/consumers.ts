@@ -102,8 +102,10 @@ export function consume(
 
   async function workOff(bus: EventBus): Promise<void> {
     while (!ending || inHand.length > 0) {
+      // The sabotaged consumer stays a batch behind. Otherwise a kill right after a batch would lose nothing.
+      const size = wrong.has("acks-early") ? inHand.length : Infinity;
       await pause(everyMs);
-      const batch = inHand.splice(0);
+      const batch = inHand.splice(0, size);
       await Promise.all(batch.map((message) => takeOne(message, bus)));
       if (!wrong.has("acks-early")) for (const message of batch) message.ack();
     }
