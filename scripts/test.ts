@@ -1,7 +1,7 @@
 // Runs every check and every test, and ends with the plain line "N passed, N failed". Each check counts as one.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fetchKubeAssets, usualRelease, type Release } from "../lab/host/fetch-kube-assets.ts";
@@ -19,6 +19,8 @@ interface Counts {
 interface Section {
   readonly title: string;
   run(output: Output): Promise<Counts>;
+  /** Sections that start as soon as this one has ended, one after another. */
+  readonly followedBy?: readonly Section[];
 }
 
 type Output = number | "inherit";
@@ -53,7 +55,15 @@ const sections: readonly (readonly Section[])[] = [
     },
   ],
   [
-    { title: "In the lab", run: (output) => mocha("test:in-lab", output, without("test/in-lab")) },
+    {
+      title: "In the lab",
+      run: (output) => mocha("test:in-lab", output, without("test/in-lab")),
+      // They fill the time until the other lab's tests end.
+      followedBy: (all ? releases : []).map((release) => ({
+        title: `On Kubernetes ${release.version}`,
+        run: (output) => onRelease(release, output),
+      })),
+    },
     {
       title: "In the lab with Kubernetes",
       run: (output) => mocha("test:in-cluster", output, without("test/in-cluster")),
@@ -61,11 +71,6 @@ const sections: readonly (readonly Section[])[] = [
   ],
   // Run alone, as these tests depend on timely answers.
   ...(all ? [[{ title: "In the lab, alone", run: (output: Output) => mocha("test:alone", output) }]] : []),
-  ...(all
-    ? releases.map((release) => [
-        { title: `On Kubernetes ${release.version}`, run: (output: Output) => onRelease(release, output) },
-      ])
-    : []),
 ];
 
 /**
@@ -229,7 +234,10 @@ const summary: string[] = [];
 const failed: string[] = [];
 const total: Counts = { passed: 0, failed: 0 };
 
-async function runSection({ title, run }: Section, output: Output): Promise<void> {
+async function runSection({ title, run, followedBy = [] }: Section, output: Output): Promise<void> {
+  const headline = `\n── ${title} ${"─".repeat(60 - title.length)}\n`;
+  if (output === "inherit") process.stdout.write(headline);
+  else writeSync(output, headline);
   const startedAt = performance.now();
   const counts = await run(output);
   total.passed += counts.passed;
@@ -240,14 +248,12 @@ async function runSection({ title, run }: Section, output: Output): Promise<void
   summary.push(
     `${counts.failed === 0 ? "✔" : "✘"} ${title.padEnd(28)}${`${counts.passed} passed, ${counts.failed} failed`.padEnd(24)}${seconds.padStart(7)} s`,
   );
+  for (const next of followedBy) await runSection(next, output);
 }
-
-const headline = ({ title }: Section): void => console.log(`\n── ${title} ${"─".repeat(60 - title.length)}`);
 
 /** The first one's output is shown live, the others' at the end. */
 async function runTogether([first, ...others]: readonly Section[]): Promise<void> {
   const files = others.map((_, index) => join(scratch, `output-${index}`));
-  headline(first!);
   await Promise.all([
     runSection(first!, "inherit"),
     ...others.map(async (section, index) => {
@@ -256,10 +262,7 @@ async function runTogether([first, ...others]: readonly Section[]): Promise<void
       closeSync(output);
     }),
   ]);
-  for (const [index, section] of others.entries()) {
-    headline(section);
-    process.stdout.write(readFileSync(files[index]!));
-  }
+  for (const file of files) process.stdout.write(readFileSync(file));
 }
 
 try {
