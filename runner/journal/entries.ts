@@ -29,10 +29,11 @@ import {
 /** The journal's format; readers take this and every older one. */
 export const journalVersion = 1;
 /**
- * From 2 on, a run records what its services answered, and what its faults did until they ended. Older runs are judged
- * by the rules of their time.
+ * From 2 on, a run records what its services answered, and what its faults did until they ended. From 3 on, it keeps a
+ * record of each target, and an outage that its own undo ended proves no failover. Older runs are judged by the rules
+ * of their time.
  */
-export const judgingRules = 2;
+export const judgingRules = 3;
 
 export const valueOf = { g: "good", b: "bad", u: "unknown" } as const satisfies Record<string, Value>;
 export const letterOf = { good: "g", bad: "b", unknown: "u" } as const satisfies Record<Value, string>;
