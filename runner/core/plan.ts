@@ -42,6 +42,11 @@ export interface FaultPlan {
    * changes with every restart.
    */
   readonly before?: Readonly<Record<string, unknown>>;
+  /**
+   * By target id: the TCP ports that its processes listened on at planning time. Like `before`, it is not part of the
+   * approval.
+   */
+  readonly ports?: Readonly<Record<string, readonly number[]>>;
   /** How long after the injection its effect may take to show, if that is longer than usual. */
   readonly effectWithinMs?: number;
 }

@@ -158,7 +158,7 @@ export class Injector {
     const all = this.#faults()
       .filter(({ isOpen }) => !isOpen)
       .map(async (one) => (await one.kind.missing?.(asHit(one), { world, clock, run, signal })) ?? []);
-    return (await Promise.all(all)).flat();
+    return (await Promise.all(all)).flat().map(({ says }) => says);
   }
 
   isLooking(): boolean {

@@ -87,7 +87,6 @@ export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
 });
 
 interface ProcessesToKill extends HitProcesses {
-  readonly target: string;
   readonly name: string;
   readonly processes: readonly string[];
 }

@@ -26,6 +26,13 @@ export interface Sighting {
   readonly exitCode?: number;
 }
 
+/** A target that has not come back. */
+export interface MissingTarget {
+  readonly id: string;
+  /** A clause: `nothing listens on port 80 of peer-3`. */
+  readonly says: string;
+}
+
 /** Nothing here changes the platform, except through `world`. */
 export interface PlanContext {
   readonly inventory: Inventory;
@@ -182,10 +189,10 @@ export interface Fault<P extends object = object> {
    */
   observe?(plan: FaultPlan, context: ObserveContext): Promise<readonly Sighting[]>;
   /**
-   * What the fault hit that has not come back and that no API or etcd reports, one clause each: `nothing listens on
-   * port 80 of peer-3`. Called once the probes are good again, for faults that the platform has to heal.
+   * What the fault hit that has not come back and that no API or etcd reports. Called once the probes are good
+   * again, for faults that the platform has to heal.
    */
-  missing?(plan: FaultPlan, context: Omit<ObserveContext, "undoneMs">): Promise<readonly string[]>;
+  missing?(plan: FaultPlan, context: Omit<ObserveContext, "undoneMs">): Promise<readonly MissingTarget[]>;
   /**
    * For a fault that another system carries out: logs its progress to the journal from injection until undo. Ends by
    * itself or when the signal aborts.

@@ -5,6 +5,7 @@ export {
   type Fault,
   type FaultContext,
   type InjectContext,
+  type MissingTarget,
   type ObserveContext,
   type Permissions,
   type PlanContext,

@@ -234,8 +234,8 @@ export function changesMachines<P extends object, S extends object = P>(
       notRunning(
         record
           .parse(undo)
-          .places.flatMap(({ machine, process, facts }) =>
-            process ? [{ machine, process, services: facts?.["services"] }] : [],
+          .places.flatMap(({ target, machine, process, facts }) =>
+            process ? [{ target, machine, process, services: facts?.["services"] }] : [],
           ),
         context,
       ),

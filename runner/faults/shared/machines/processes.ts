@@ -2,7 +2,7 @@ import { isIPv4, isIPv6 } from "node:net";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { shortName } from "../../../core/index.ts";
-import type { ObserveContext } from "../../../kinds/index.ts";
+import type { MissingTarget, ObserveContext } from "../../../kinds/index.ts";
 import { asRoot, MachineUnreachable, onMachineByHand, type MachineRef } from "../../../platform/index.ts";
 
 const processShape = {
@@ -141,6 +141,7 @@ done`;
 type Context = Pick<ObserveContext, "world" | "signal">;
 
 export interface HitProcesses {
+  readonly target: string;
   readonly machine: MachineRef;
   readonly process: ProcessRef;
   /** As reported by `findsProcesses`. */
@@ -151,7 +152,7 @@ export interface HitProcesses {
  * Implements `Fault.missing`: the processes that were not restarted, with the command to start them if systemd has
  * given up.
  */
-export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<string[]> {
+export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<MissingTarget[]> {
   const { world, signal } = context;
   const machines = await world.machines();
   const looks = all.map(async ({ machine, process, services }) => {
@@ -179,7 +180,9 @@ export async function notRunning(all: readonly HitProcesses[], context: Context)
         : `nothing listens on port ${process.port} of ${name}`,
     ];
   });
-  return (await Promise.all(looks)).flat();
+  return (await Promise.all(looks)).flatMap((clauses, index) =>
+    clauses.map((says) => ({ id: all[index]!.target, says })),
+  );
 }
 
 /** Whether a machine did not answer because EC2 terminated it, along with everything on it. */
