@@ -1,0 +1,82 @@
+import type { WellAgain } from "../core/index.ts";
+import { effectOf } from "./effect.ts";
+import type { Doubt } from "./facts/run.ts";
+import { faultBar } from "./history.ts";
+import type { FaultFacts, ResponsesFacts } from "./judged-run.ts";
+import type { FaultHistory, History } from "./run-history.ts";
+import { windowOf } from "./slo/finding.ts";
+import { recoveryOf } from "./slo/recovery.ts";
+import { undoBeganMs } from "./until-undo.ts";
+
+/**
+ * The responses, and when all was well again; undefined for a drill without any. A run that left them out has an empty
+ * list, and serves as the comparison.
+ */
+export function judgedResponses(
+  history: History,
+  judged: (fault: FaultHistory) => FaultFacts,
+): ResponsesFacts | undefined {
+  const {
+    started: { scenario },
+    faults,
+    responses,
+    counterparts,
+  } = history;
+  if (scenario.respond === undefined || faults.length === 0) return undefined;
+  const given = responses.map((response) => {
+    const fault = faults.find(({ id }) => id === response.respondsTo);
+    const seen = effectOf(response)?.at;
+    const begun = fault && faultBar(fault);
+    return {
+      ...judged(response),
+      to: response.respondsTo!,
+      inForce:
+        seen && begun ? { min: Math.max(0, seen.min - begun.max), max: Math.max(0, seen.max - begun.min) } : null,
+    };
+  });
+  return { given, leftOut: scenario.respond.length === 0, well: wellAgain(history), counterparts };
+}
+
+/** Responses prove nothing if no probe went bad, either in this run or in one without them. */
+export function idleResponses(history: History): Doubt[] {
+  const {
+    faults,
+    responses,
+    counterparts,
+    started: { scenario },
+  } = history;
+  if (faults.length === 0 || responses.length === 0) return [];
+  const well = wellAgain(history).filter(({ probe }) => probe in scenario.probes);
+  const wasBad = (some: readonly WellAgain[]): boolean => some.some(({ maxMs }) => maxMs !== 0);
+  if (well.length === 0 || wasBad(well) || counterparts.some((run) => wasBad(run.well))) return [];
+  return [{ code: "idle-responses", responses: responses.map(({ id }) => id), probes: well.map(({ probe }) => probe) }];
+}
+
+/** Per probe, counted from the first fault; probes without data are left out. */
+function wellAgain(history: History): WellAgain[] {
+  const {
+    started: { scenario },
+    faults,
+    probes,
+  } = history;
+  const begun = faultBar(faults[0]!);
+  const undoneMs = Math.min(...faults.map((fault) => undoBeganMs(fault, history)));
+  return probes.flatMap((probe): WellAgain[] => {
+    const recovery = recoveryOf(
+      probe,
+      { fromMs: begun.min, toMs: windowOf(history).toMs },
+      scenario.recovery.stableFor,
+    );
+    if (!recovery) return [];
+    const { at, wasBad } = recovery;
+    if (!wasBad) return [{ probe: probe.name, minMs: 0, maxMs: 0 }];
+    const whole = {
+      minMs: Math.max(0, at.min - begun.max),
+      ...(at.max === Infinity ? {} : { maxMs: Math.max(0, at.max - begun.min) }),
+    };
+    // A check that was waiting when the undo began may owe its answer to it.
+    return [
+      { probe: probe.name, ...whole, ...(at.max > undoneMs - probe.timeoutMs ? { onceUndone: true as const } : {}) },
+    ];
+  });
+}
