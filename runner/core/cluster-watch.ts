@@ -1,4 +1,4 @@
-import type { PodQuestion } from "./inventory.ts";
+import type { HealthCheck } from "./inventory.ts";
 
 export type CollectionName =
   | "pods"
@@ -47,12 +47,14 @@ export interface WatchedPod extends WatchedObject {
    */
   readonly waits?: { readonly reason: string; readonly message: string | undefined };
   readonly address: string | undefined;
-  /** Undefined if it declares neither a port nor a readiness check on one. */
-  readonly question: PodQuestion | undefined;
+  /** The names of its containers, including native sidecars. */
+  readonly containers: readonly string[];
+  /** One for each of them that has a port; absent if none has. */
+  readonly healthChecks?: readonly HealthCheck[];
   /** How long its readiness check may have been failing before Kubernetes marked it unready. */
   readonly noticedMs: number;
-  /** How often its first container has restarted; absent if never. */
-  readonly restarts?: number;
+  /** How often each container has restarted, by name; absent if none has. */
+  readonly restarts?: Readonly<Record<string, number>>;
 }
 
 export interface WatchedNode extends WatchedObject {
@@ -185,8 +187,10 @@ export interface PodAnswer {
   readonly isProof: boolean;
   /** It may have been asked from its own node, which can get through when others can't. */
   readonly isNear: boolean;
-  /** Its first container restarted after this time; absent if it has not. */
-  readonly restartedMs?: number;
+  /** The checks that it passed. They say nothing about its other containers. */
+  readonly passed?: readonly HealthCheck[];
+  /** By container: it last restarted after this time. Absent if none has. */
+  readonly restartedMs?: Readonly<Record<string, number>>;
 }
 
 /** A load balancer target that can be asked like a pod. */
@@ -199,7 +203,7 @@ export interface AskedTarget {
   /** The id of its machine, if known. */
   readonly machine: string | undefined;
   readonly address: string;
-  readonly question: PodQuestion;
+  readonly healthChecks: readonly HealthCheck[];
 }
 
 /** The pods and targets that are asked directly, each at most once a second, shared by all probes of a run. */

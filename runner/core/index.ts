@@ -90,7 +90,7 @@ export {
   type Namespace,
   type Node,
   type Pod,
-  type PodQuestion,
+  type HealthCheck,
   type TagPatterns,
   type Volume,
   type WayToPods,

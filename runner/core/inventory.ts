@@ -195,20 +195,24 @@ export interface Pod {
   readonly apart?: true;
   readonly hostNetwork: boolean;
   readonly containers: readonly string[];
+  /** Its native sidecars: init containers that keep running. Absent if it has none. */
+  readonly sidecars?: readonly string[];
   readonly address: string | undefined;
   /** Its addresses in all IP families; absent if it only has one. */
   readonly addresses?: readonly string[];
   /** The termination grace period from its spec. */
   readonly graceSeconds?: number | undefined;
-  /** Absent if it declares no port. */
-  readonly question?: PodQuestion;
+  /** One for each container or sidecar that has a port; absent if none has. */
+  readonly healthChecks?: readonly HealthCheck[];
 }
 
 /**
- * How to check whether a pod answers: its readiness check, or a connection to its first port. For a load balancer
+ * How to check whether a container answers: its readiness probe, or a connection to its first port. For a load balancer
  * target, its group's health check.
  */
-export interface PodQuestion {
+export interface HealthCheck {
+  /** Absent for a load balancer target. */
+  readonly container?: string;
   readonly port: number;
   /** If absent, a connection is enough. */
   readonly http?: {

@@ -58,6 +58,7 @@ export const targetSchema = z
     namespace: text.optional().describe("The namespace of a pod or a workload"),
     workload: text.optional().describe("The owner of a pod, such as deployment/web; for a workload, itself"),
     node: text.optional().describe("The Kubernetes node that a pod runs on, or that an instance hosts"),
+    container: text.optional().describe("The container that is hit, if it isn't the whole pod"),
     addresses: list(text).optional().describe("The addresses of a pod that has its own"),
     takes: number.optional().describe("How many of a workload's pods are removed"),
     tags: z.record(text, text).optional().describe("A load balancer's tags, which no inventory has"),

@@ -6,7 +6,6 @@ import {
   type Moment,
   type PodAnswer,
   type PodAnswers,
-  type PodQuestion,
   type Target,
   type WatchedNode,
   type WatchedPod,
@@ -14,13 +13,12 @@ import {
 } from "../core/index.ts";
 import type { EntryBodies, Journal, RunNote } from "../journal/index.ts";
 import { podsAtRisk, workloadKey } from "../kinds/index.ts";
-import type { PodsClient, PodSays } from "../platform/index.ts";
+import type { PodsClient } from "../platform/index.ts";
+import { failureThreshold, HealthChecker, type CheckedPod, type CheckResult } from "./health-checks.ts";
 
 /** Minimum intervals between requests: to one pod, and to all pods together. */
 const everyMs = 1_000;
 const spacingMs = 20;
-/** One lost packet, or a moment without CPU, doesn't count as silence. */
-const failuresToBelieve = 2;
 const mostTold = 50;
 
 export interface AskingInput {
@@ -34,8 +32,8 @@ export interface AskingInput {
 }
 
 /** Load balancer targets have an empty namespace. */
-type Known = Pick<WatchedPod, "uid" | "namespace" | "name" | "workload" | "node" | "question">;
-type Askable = Known & { readonly address: string; readonly question: PodQuestion };
+type Known = Pick<WatchedPod, "uid" | "namespace" | "name" | "workload" | "node" | "healthChecks">;
+type Askable = Known & CheckedPod;
 
 interface Asked {
   pod: Askable;
@@ -57,28 +55,25 @@ export class PodAsker implements PodAnswers {
   /** The waiting pods that go first. */
   readonly #urgent = new Set<string>();
   readonly #answers = new Map<string, PodAnswer>();
-  readonly #restartedMs = new Map<string, number>();
-  readonly #ways = new Map<string, WayToPods>();
-  readonly #proxies = new Map<string, Promise<boolean>>();
-  /** Pods that did not answer even before the fault. */
-  readonly #dropped = new Set<string>();
+  readonly #restartedMs = new Map<string, Readonly<Record<string, number>>>();
+  readonly #checker: HealthChecker;
   readonly #probes: { readonly probe: string; pods(): readonly Known[] }[] = [];
   /** By probe: the targets it selects, and the groups that the drill may take down. */
   readonly #targets = new Map<string, { readonly groups: ReadonlySet<string>; now: readonly Askable[] }>();
   readonly #listeners = new Set<(moment: Moment & { readonly uid: string }) => void>();
   readonly #ends: (() => void)[] = [];
-  #hasBegun = false;
   #lastMs = -Infinity;
   #takeBack = (): void => {};
 
   constructor(input: AskingInput) {
     this.#input = input;
+    this.#checker = new HealthChecker(input.client);
   }
 
   ask: PodAnswers["ask"] = (probe, pods, isMeant) => {
     const isAtRisk = podsAtRisk(this.#input.planned, this.#input.nodes, pods.items.values());
     const consider = (pod: WatchedPod): void => {
-      if (isAskable(pod) && isMeant(pod) && isAtRisk(pod) && !this.#dropped.has(pod.uid)) this.#add(pod, probe);
+      if (isAskable(pod) && isMeant(pod) && isAtRisk(pod) && this.#hasChecks(pod)) this.#add(pod, probe);
       else this.#leave(pod.uid, probe);
     };
     for (const pod of pods.items.values()) consider(pod);
@@ -92,7 +87,10 @@ export class PodAsker implements PodAnswers {
           this.#restartedMs.delete(before!.uid);
           return this.#leave(before!.uid, probe);
         }
-        if (before && (after.restarts ?? 0) > (before.restarts ?? 0)) this.#restartedMs.set(after.uid, notYetMs);
+        for (const [container, count] of Object.entries(after.restarts ?? {})) {
+          if (before && count > (before.restarts?.[container] ?? 0))
+            this.#restartedMs.set(after.uid, { ...this.#restartedMs.get(after.uid), [container]: notYetMs });
+        }
         consider(after);
       }),
     );
@@ -108,7 +106,7 @@ export class PodAsker implements PodAnswers {
     if (!before) this.#probes.push({ probe, pods: () => this.#targets.get(probe)!.now });
     const uids = new Set(now.map(({ uid }) => uid));
     for (const { uid } of before?.now ?? []) if (!uids.has(uid)) this.#leave(uid, probe);
-    for (const target of now) if (!this.#dropped.has(target.uid)) this.#add(target, probe);
+    for (const target of now) if (this.#hasChecks(target)) this.#add(target, probe);
   };
 
   of(uid: string): PodAnswer | undefined {
@@ -129,14 +127,19 @@ export class PodAsker implements PodAnswers {
 
   /** Ends the baseline: from now on, a pod that stops answering is down. Returns which pods each probe can ask. */
   begin(): EntryBodies["asked"][] {
-    this.#hasBegun = true;
+    this.#checker.begin();
     return this.#probes.map(({ probe, pods }) => {
       const groups = [
-        ...Map.groupBy(pods(), (pod) => `${workloadKey(pod)} ${this.#answers.has(pod.uid)}`).values(),
+        ...Map.groupBy(pods(), (pod) => `${workloadKey(pod)} ${JSON.stringify(this.#coverage(pod))}`).values(),
       ].map(([pod, ...others]) => {
-        const { namespace, workload = `pod/${pod!.name}`, question, uid } = pod!;
-        const way = this.#answers.has(uid) ? this.#ways.get(workloadKey(pod!)) : undefined;
-        return { namespace, workload, pods: 1 + others.length, ...(question && { question }), ...(way && { way }) };
+        const { namespace, workload = `pod/${pod!.name}`, healthChecks } = pod!;
+        return {
+          namespace,
+          workload,
+          pods: 1 + others.length,
+          ...(healthChecks && { healthChecks }),
+          ...this.#coverage(pod!),
+        };
       });
       return { probe, workloads: groups.slice(0, mostTold) };
     });
@@ -147,6 +150,20 @@ export class PodAsker implements PodAnswers {
     this.#asked.clear();
     this.#queue.clear();
     for (const end of this.#ends) end();
+  }
+
+  /** How a pod is reached, and which of its containers aren't; empty if none is. */
+  #coverage({ uid }: Known): { readonly way?: WayToPods; readonly unchecked?: readonly string[] } {
+    const pod = this.#asked.get(uid)?.pod;
+    if (!pod || !this.#answers.has(uid)) return {};
+    const working = this.#checker.checksOf(pod).filter((check) => this.#checker.wayOf(pod, check) !== undefined);
+    const way = working[0] && this.#checker.wayOf(pod, working[0]);
+    const unchecked = pod.healthChecks.flatMap((check) => (working.includes(check) ? [] : (check.container ?? [])));
+    return way ? { way, ...(unchecked.length > 0 && { unchecked }) } : {};
+  }
+
+  #hasChecks(pod: Askable): boolean {
+    return this.#checker.checksOf(pod).length > 0;
   }
 
   #add(pod: Askable, probe: string): void {
@@ -161,7 +178,7 @@ export class PodAsker implements PodAnswers {
     this.#asked.set(pod.uid, one);
     this.#queue.set(pod.uid, one);
     // If the other pods of its workload answer, this one only counts once it has answered too.
-    if (this.#hasBegun && this.#ways.has(workloadKey(pod))) {
+    if (this.#checker.mustAnswer(pod)) {
       this.#answers.set(pod.uid, { askedMs: nowMs, answers: undefined, isProof: false, isNear: false });
       this.#urgent.add(pod.uid);
     }
@@ -203,42 +220,26 @@ export class PodAsker implements PodAnswers {
 
   async #put(one: Asked, startMs: number): Promise<void> {
     const { pod } = one;
-    const known = this.#ways.get(workloadKey(pod));
-    let way = known ?? "direct";
-    let says = await this.#said(pod, way);
-    if (known === undefined && says !== "answers" && pod.namespace !== "" && (await this.#hasProxy(pod.namespace))) {
-      way = "proxy";
-      says = await this.#said(pod, way);
-    }
+    const { says, passed } = await this.#checker.run(pod);
     if (this.#asked.get(pod.uid) !== one) return;
     one.dueMs = startMs + everyMs;
     this.#queue.set(pod.uid, one);
-    if (says === "answers") this.#answered(one, startMs, way);
+    if (says === "answers") this.#answered(one, startMs, passed);
     else if (says === "silent") this.#failed(one, startMs);
     this.#arm();
   }
 
-  #said(pod: Askable, way: WayToPods): Promise<PodSays> {
-    return this.#input.client.ask(pod, way).catch(() => "unsure");
-  }
-
-  #hasProxy(namespace: string): Promise<boolean> {
-    const known = this.#proxies.get(namespace) ?? this.#input.client.hasProxy(namespace).catch(() => false);
-    this.#proxies.set(namespace, known);
-    return known;
-  }
-
-  #answered(one: Asked, askedMs: number, way: WayToPods): void {
-    const { uid, question } = one.pod;
+  #answered(one: Asked, askedMs: number, passed: readonly CheckResult[]): void {
+    const { uid } = one.pod;
     const before = this.#answers.get(uid);
-    if (!this.#ways.has(workloadKey(one.pod))) this.#ways.set(workloadKey(one.pod), way);
     Object.assign(one, { goodMs: askedMs, failures: 0 });
-    const isNear = this.#isNear(one.pod, way);
+    const isNear = passed.some(({ way }) => this.#isNear(one.pod, way));
     const restartedMs = this.#restartedMs.get(uid);
     this.#answers.set(uid, {
       askedMs,
       answers: true,
-      isProof: question.http !== undefined && !isNear,
+      isProof: passed.some(({ check }) => check.http !== undefined) && !isNear,
+      passed: passed.map(({ check }) => check),
       isNear,
       ...(restartedMs !== undefined && { restartedMs }),
     });
@@ -249,15 +250,14 @@ export class PodAsker implements PodAnswers {
     const { uid } = one.pod;
     if (one.failures === 0) one.badMs = askedMs;
     one.failures += 1;
-    if (one.failures < failuresToBelieve) return void this.#urgent.add(uid);
-    if (this.#hasBegun && this.#ways.has(workloadKey(one.pod))) {
-      const before = this.#answers.get(uid);
-      this.#answers.set(uid, { askedMs, answers: false, isProof: true, isNear: false });
-      // Further silence says nothing about when it began.
-      return before?.answers === false ? this.#tell(uid, before.askedMs) : this.#tell(uid, one.goodMs, one.badMs);
-    }
-    this.#dropped.add(uid);
-    this.#forget(uid);
+    if (!this.#hasChecks(one.pod)) return this.#forget(uid);
+    if (one.failures < failureThreshold) return void this.#urgent.add(uid);
+    if (!this.#checker.mustAnswer(one.pod)) return;
+    const before = this.#answers.get(uid);
+    this.#answers.set(uid, { askedMs, answers: false, isProof: true, isNear: false });
+    // Further silence says nothing about when it began.
+    if (before?.answers === false) this.#tell(uid, before.askedMs);
+    else this.#tell(uid, one.goodMs, one.badMs);
   }
 
   #tell(uid: string, notYetMs: number, sureMs?: number): void {
@@ -284,7 +284,7 @@ export class PodAsker implements PodAnswers {
 }
 
 function isAskable(pod: WatchedPod): pod is WatchedPod & Askable {
-  return pod.ready && !pod.terminating && pod.address !== undefined && pod.question !== undefined;
+  return pod.ready && !pod.terminating && pod.address !== undefined && pod.healthChecks !== undefined;
 }
 
 /** The groups with a target that the drill plans to hit; all groups if no such target is known. */

@@ -11,7 +11,7 @@ import {
   targetSchema,
   text,
   type Plan,
-  type PodQuestion,
+  type HealthCheck,
   type UndoRecord,
   type Value,
 } from "../core/index.ts";
@@ -289,7 +289,11 @@ const entrySchemas = {
         namespace: text,
         workload: text,
         pods: number,
-        question: passedOn<PodQuestion>({}).optional(),
+        healthChecks: list(passedOn<HealthCheck>({})).optional(),
+        /** Containers whose checks failed even then, while others of the same pod passed. */
+        unchecked: list(text).optional(),
+        /** The only health check, in journals with rules before 3. */
+        question: passedOn<HealthCheck>({}).optional(),
         way: z.enum(["direct", "proxy"]).optional(),
       }),
     ),

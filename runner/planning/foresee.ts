@@ -6,7 +6,7 @@ import {
   type Inventory,
   type Plan,
   type PlannedFault,
-  type PodQuestion,
+  type HealthCheck,
 } from "../core/index.ts";
 import {
   matchPods,
@@ -111,8 +111,8 @@ function askedPods(
   });
   const asked = new Map(
     meant.flatMap((pod) =>
-      pod.question && isAtRisk(pod)
-        ? [[workloadKey(pod), `${pod.workload ?? pod.name} (${questionText(pod.question)})`]]
+      pod.healthChecks && isAtRisk(pod)
+        ? [[workloadKey(pod), `${pod.workload ?? pod.name} (${pod.healthChecks.map(healthCheckText).join(", ")})`]]
         : [],
     ),
   );
@@ -120,7 +120,7 @@ function askedPods(
   return `${listed([...asked.values()], mostNamed)}: whether each pod answers, at most once a second`;
 }
 
-function questionText({ port, http }: PodQuestion): string {
+function healthCheckText({ port, http }: HealthCheck): string {
   return http ? `GET ${http.isTls ? "https" : "http"}://…:${port}${http.path}` : `port ${port}`;
 }
 

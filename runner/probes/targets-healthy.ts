@@ -166,7 +166,7 @@ function askable(
         workload: `target group ${group.name}`,
         machine,
         address,
-        question: { ...check, port: target.checkPort },
+        healthChecks: [{ ...check, port: target.checkPort }],
       },
     ];
   });

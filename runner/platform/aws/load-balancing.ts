@@ -1,5 +1,5 @@
 import type { TargetGroup as SdkTargetGroup } from "@aws-sdk/client-elastic-load-balancing-v2";
-import { exitCodes, ExpectedError, messageOf, type PodQuestion } from "../../core/index.ts";
+import { exitCodes, ExpectedError, messageOf, type HealthCheck } from "../../core/index.ts";
 import { codeOf } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
 import { actionIn, allPages, openService, tagsOf, wasAnswered, type AwsHooks, type Service } from "./sdk.ts";
@@ -12,7 +12,7 @@ export interface TargetGroup {
   /** The ARNs of the load balancers that send to it. */
   readonly balancers: readonly string[];
   /** Its health check, without the port; omitted if it isn't reported, or isn't TCP-based. */
-  readonly check?: Omit<PodQuestion, "port">;
+  readonly check?: Omit<HealthCheck, "port">;
   /** How long a target may be down before it is reported unhealthy, in milliseconds; omitted if unknown. */
   readonly noticedMs?: number;
 }

@@ -11,7 +11,7 @@ import type {
   V1ReplicaSet,
   V1StatefulSet,
 } from "@kubernetes/client-node";
-import type { Labels, Namespace, Node, Pod, PodQuestion, Workload, WorkloadKind } from "../../core/index.ts";
+import type { Labels, Namespace, Node, Pod, HealthCheck, Workload, WorkloadKind } from "../../core/index.ts";
 import { ownerOf } from "./api.ts";
 
 /**
@@ -38,7 +38,8 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
   const node = spec?.nodeName || undefined;
   const addresses = (status?.podIPs ?? []).map(({ ip }) => ip);
   const mirror = metadata?.annotations?.["kubernetes.io/config.mirror"] !== undefined;
-  const question = questionOf(spec);
+  const healthChecks = healthChecksOf(spec);
+  const sidecars = sidecarsOf(spec).map(({ name }) => name);
   const endsByItself = (spec?.restartPolicy ?? "Always") !== "Always";
   return {
     namespace: metadata?.namespace ?? "",
@@ -55,10 +56,11 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
     ...(mirror || endsByItself ? { apart: true } : {}),
     hostNetwork: spec?.hostNetwork ?? false,
     containers: (spec?.containers ?? []).map(({ name }) => name),
+    ...(sidecars.length > 0 && { sidecars }),
     address: status?.podIP || undefined,
     ...(addresses.length > 1 ? { addresses } : {}),
     graceSeconds: spec?.terminationGracePeriodSeconds,
-    ...(question && { question }),
+    ...(healthChecks && { healthChecks }),
   };
 }
 
@@ -112,31 +114,45 @@ function isTrue(conditions: readonly { type: string; status: string }[] | undefi
   return conditions?.some((condition) => condition.type === type && condition.status === "True") ?? false;
 }
 
-const leastMs = 1_000;
+const minTimeoutMs = 1_000;
 
 /** There may be ten thousand pods but hardly more distinct checks than workloads, so equal ones are shared. */
-const known = new Map<string, PodQuestion>();
+const known = new Map<string, readonly HealthCheck[]>();
 
-/** How a pod can be checked: like its readiness probe, or else by connecting to its first port. */
-export function questionOf(spec: V1PodSpec | undefined): PodQuestion | undefined {
-  const containers = spec?.containers ?? [];
-  const [checked] = containers.flatMap((container) => checkOf(container) ?? []);
-  const open = containers.flatMap(({ ports = [] }) => ports).find(({ protocol = "TCP" }) => protocol === "TCP");
-  const question = checked ?? (open && { port: open.containerPort, timeoutMs: leastMs });
-  if (!question) return undefined;
-  const key = JSON.stringify(question);
-  const same = known.get(key) ?? question;
+function sidecarsOf(spec: V1PodSpec | undefined): V1Container[] {
+  return (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always");
+}
+
+/** The containers that run as long as the pod does. */
+export function containersOf(spec: V1PodSpec | undefined): V1Container[] {
+  return [...(spec?.containers ?? []), ...sidecarsOf(spec)];
+}
+
+/** How each container can be checked: like its readiness probe, or else by connecting to its first port. */
+export function healthChecksOf(spec: V1PodSpec | undefined): readonly HealthCheck[] | undefined {
+  const checks = containersOf(spec).flatMap((container) => {
+    const check = readinessCheckOf(container) ?? portCheckOf(container);
+    return check ? [{ container: container.name, ...check }] : [];
+  });
+  if (checks.length === 0) return undefined;
+  const key = JSON.stringify(checks);
+  const same = known.get(key) ?? checks;
   known.set(key, same);
   return same;
 }
 
-function checkOf({ readinessProbe, ports = [] }: V1Container): PodQuestion | undefined {
+function portCheckOf({ ports = [] }: V1Container): HealthCheck | undefined {
+  const first = ports.find(({ protocol = "TCP" }) => protocol === "TCP");
+  return first && { port: first.containerPort, timeoutMs: minTimeoutMs };
+}
+
+function readinessCheckOf({ readinessProbe, ports = [] }: V1Container): HealthCheck | undefined {
   const { httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = readinessProbe ?? {};
   const asked = httpGet?.port ?? tcpSocket?.port ?? grpc?.port;
   if (asked === undefined) return undefined;
   const port = ports.find(({ name }) => name === asked)?.containerPort ?? Number(asked);
   if (!Number.isInteger(port)) return undefined;
-  const timeoutMs = Math.max(leastMs, timeoutSeconds * 1_000);
+  const timeoutMs = Math.max(minTimeoutMs, timeoutSeconds * 1_000);
   if (!httpGet) return { port, timeoutMs };
   const host = httpGet.httpHeaders?.find(({ name }) => name.toLowerCase() === "host")?.value;
   return {
@@ -153,7 +169,7 @@ function checkOf({ readinessProbe, ports = [] }: V1Container): PodQuestion | und
 export function noticedMs(spec: V1PodSpec | undefined): number {
   return Math.max(
     0,
-    ...(spec?.containers ?? []).flatMap(({ readinessProbe }) => (readinessProbe ? [timeOf(readinessProbe)] : [])),
+    ...containersOf(spec).flatMap(({ readinessProbe }) => (readinessProbe ? [timeOf(readinessProbe)] : [])),
   );
 }
 

@@ -1,4 +1,4 @@
-import { DeadlineExceeded, withDeadline, type Clock, type PodQuestion, type WayToPods } from "../../core/index.ts";
+import { DeadlineExceeded, withDeadline, type Clock, type HealthCheck, type WayToPods } from "../../core/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { mayWe, requestFor, resources } from "./api.ts";
 import { KubernetesFailure } from "./failure.ts";
@@ -9,7 +9,7 @@ export interface AskablePod {
   readonly namespace: string;
   readonly name: string;
   readonly address: string;
-  readonly question: PodQuestion;
+  readonly healthChecks: readonly HealthCheck[];
 }
 
 /** `unsure`: the proxy that should have forwarded the request failed. */
@@ -20,6 +20,7 @@ export type PodSays = "answers" | "silent" | "unsure";
  * verifying no certificate.
  */
 export interface PodsClient {
+  /** It answers only if all the given checks pass, and is silent if any fails. */
   ask(pod: AskablePod, way: WayToPods): Promise<PodSays>;
   /** Whether the API server proxies to pods for these credentials. */
   hasProxy(namespace: string): Promise<boolean>;
@@ -32,11 +33,11 @@ interface PodsOptions {
 }
 
 export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): PodsClient {
-  const directly = async ({ address, question }: AskablePod): Promise<PodSays> => {
+  const directly = async ({ address }: AskablePod, check: HealthCheck): Promise<PodSays> => {
     try {
-      return await withDeadline(clock, question.timeoutMs, address, async (signal) => {
-        if (question.http) return get(address, question, { userAgent, signal });
-        await knock(address, question.port, signal);
+      return await withDeadline(clock, check.timeoutMs, address, async (signal) => {
+        if (check.http) return get(address, check, { userAgent, signal });
+        await knock(address, check.port, signal);
         return "answers";
       });
     } catch {
@@ -45,8 +46,8 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
     }
   };
 
-  const byProxy = async ({ namespace, name, question }: AskablePod): Promise<PodSays> => {
-    const { port, http: asked, timeoutMs } = question;
+  const byProxy = async ({ namespace, name }: AskablePod, check: HealthCheck): Promise<PodSays> => {
+    const { port, http: asked, timeoutMs } = check;
     const pods = requestFor("get", { resource: resources.pods, namespace }).path;
     const path = `${pods}/${asked?.isTls ? "https:" : ""}${name}:${port}/proxy${asked?.path ?? "/"}`;
     const { connection } = await kubernetes();
@@ -65,7 +66,13 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
     }
   };
   return {
-    ask: (pod, way) => (way === "direct" ? directly(pod) : byProxy(pod)),
+    async ask(pod, way) {
+      const results = await Promise.all(
+        pod.healthChecks.map((check) => (way === "direct" ? directly : byProxy)(pod, check)),
+      );
+      if (results.includes("silent")) return "silent";
+      return results.length === 0 || results.includes("unsure") ? "unsure" : "answers";
+    },
     hasProxy: async (namespace) =>
       mayWe({ apiGroup: "", resource: "pods/proxy", verb: "get", namespace }, (await kubernetes()).connection),
   };
@@ -83,7 +90,7 @@ function proxySays({ status, reason, message, cause }: KubernetesFailure, isHttp
 
 function get(
   address: string,
-  { port, http: asked }: PodQuestion,
+  { port, http: asked }: HealthCheck,
   { userAgent, signal }: { readonly userAgent: string; readonly signal: AbortSignal },
 ): Promise<PodSays> {
   const { isTls, path, host, codes = "100-399" } = asked!;

@@ -20,7 +20,7 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
-import { nodeOf, noticedMs, podOf } from "./objects.ts";
+import { containersOf, nodeOf, noticedMs, podOf } from "./objects.ts";
 import { ownerOf } from "./api.ts";
 
 /** Reduces each collection's objects to the fields we need: there may be ten thousand, of several kilobytes each. */
@@ -46,13 +46,17 @@ function identityOf(metadata: V1ObjectMeta | undefined): WatchedObject {
 }
 
 function watchedPod(raw: V1Pod): WatchedPod {
-  const { node, phase, ready, terminating, apart, address, question } = podOf(raw, () => "");
-  const containers = raw.status?.containerStatuses ?? [];
+  const { node, phase, ready, terminating, apart, address, healthChecks } = podOf(raw, () => "");
+  const names = containersOf(raw.spec).map(({ name }) => name);
+  const sidecars = (raw.status?.initContainerStatuses ?? []).filter(({ name }) => names.includes(name));
+  const containers = [...(raw.status?.containerStatuses ?? []), ...sidecars];
   const hasRun = containers.every(
     ({ state, restartCount }) => restartCount > 0 || state?.running !== undefined || state?.terminated !== undefined,
   );
   const waits = whyKept(raw) ?? (ready ? undefined : whyWaiting(raw));
-  const restarts = containers.find(({ name }) => name === raw.spec?.containers[0]?.name)?.restartCount;
+  const restarts = containers.flatMap(({ name, restartCount }) =>
+    restartCount > 0 ? [[name, restartCount] as const] : [],
+  );
   return {
     ...identityOf(raw.metadata),
     node,
@@ -62,12 +66,13 @@ function watchedPod(raw: V1Pod): WatchedPod {
     terminating,
     started: containers.length > 0 && hasRun,
     address,
-    question,
+    containers: names,
+    ...(healthChecks && { healthChecks }),
     // A container that has exited is noticed at once.
     noticedMs: containers.every(({ state }) => state?.running) ? noticedMs(raw.spec) : 0,
     ...(apart && { apart }),
     ...(waits === undefined ? {} : { waits }),
-    ...(restarts && { restarts }),
+    ...(restarts.length > 0 && { restarts: Object.fromEntries(restarts) }),
   };
 }
 

@@ -207,7 +207,8 @@ describe("nodes-ready, with node leases", () => {
 
 it("a readiness probe with a named port uses that port", async () => {
   const on = await openOnCluster(podsReady, { select }, allAnswer());
-  assert.deepEqual(on.asked![0]!.workloads[0]!.question, {
+  assert.deepEqual(on.asked![0]!.workloads[0]!.healthChecks![0], {
+    container: rawPod("web-1").spec.containers[0]!.name,
     port: httpCheck.httpGet.port,
     http: { isTls: false, path: "/health" },
     timeoutMs: 1_000,

@@ -73,11 +73,11 @@ export async function planSignals(
   const stops = signal === "STOP";
   const unobservable = unseenSignal(signal);
   return {
-    // The first container is taken to be the one that serves the pod's traffic.
-    targets: picked.map((pod) => ({
+    targets: picked.map((pod, index) => ({
       ...podTarget(pod),
+      container: pods[index]!.container,
       survives: true as const,
-      ...(stops && (container ?? pod.containers[0]) === pod.containers[0] && { silenced: true as const }),
+      ...(stops && { silenced: true as const }),
     })),
     says: `send ${signal} to ${podNames(picked)}${where} through exec (${stops ? "undone by CONT" : "not undone: the kubelet restarts a container that exits"})`,
     undo: stops ? { fault: id, lastsMs, pods } : null,

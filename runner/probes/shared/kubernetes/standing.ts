@@ -161,11 +161,23 @@ export class Standings {
  * Whether a pod answers despite an active fault that should silence it: either someone ended the fault, or it never
  * took effect.
  */
-function answeredBy(answer: PodAnswer | undefined, { isCutOff }: HitTarget, struckMs: number): boolean | undefined {
-  if (!answer?.answers || answer.askedMs < struckMs) return false;
-  // The frozen process has exited, and a new one is answering.
-  if (!isCutOff && answer.restartedMs !== undefined && answer.restartedMs > struckMs) return true;
-  return answer.isNear ? undefined : answer.isProof || isCutOff === true;
+function answeredBy(
+  answer: PodAnswer | undefined,
+  { isCutOff, container }: HitTarget,
+  struckMs: number,
+): boolean | undefined {
+  if (!answer?.answers) return false;
+  const { passed = [], restartedMs = {}, isNear, askedMs } = answer;
+  const own = passed.filter((check) => container === undefined || check.container === container);
+  const hit = container === undefined ? own.map((check) => check.container ?? "") : [container];
+  // The frozen process has exited, and a new one has taken its place.
+  if (!isCutOff && hit.every((name) => (restartedMs[name] ?? -Infinity) > struckMs)) return true;
+  // Its neighbours say nothing about it, not even whether clients need it.
+  if (own.length === 0) return undefined;
+  if (askedMs < struckMs) return false;
+  const isPortShared = passed.some((other) => !own.includes(other) && other.port === own[0]!.port);
+  if (isNear || isPortShared) return undefined;
+  return isCutOff === true || own.some(({ http }) => http !== undefined);
 }
 
 function isHeardSince(struckMs: number, beat: ReturnType<Heartbeats["of"]>): boolean {

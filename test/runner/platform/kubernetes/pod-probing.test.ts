@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { DeadlineExceeded, realClock } from "../../../../runner/core/clock.ts";
 import { refusal, silence } from "../../../../runner/platform/kubernetes/failure.ts";
-import { questionOf } from "../../../../runner/platform/kubernetes/objects.ts";
+import { healthChecksOf } from "../../../../runner/platform/kubernetes/objects.ts";
 import { connectPods } from "../../../../runner/platform/kubernetes/pod-probing.ts";
 import { listen, stop } from "../../loopback.ts";
 
@@ -32,7 +32,7 @@ function behind(answer: () => Promise<AsyncIterable<Uint8Array>>) {
   });
 }
 
-const pod = { namespace: "shop", name: "web-1", address: "127.0.0.1", question: { port: 1, timeoutMs: 300 } };
+const pod = { namespace: "shop", name: "web-1", address: "127.0.0.1", healthChecks: [{ port: 1, timeoutMs: 300 }] };
 
 describe("a pod's health check", () => {
   it("passes when the kubelet's would, and is silent when the pod refuses, fails or hangs", async () => {
@@ -45,11 +45,13 @@ describe("a pod's health check", () => {
       client.ask(
         {
           ...pod,
-          question: {
-            port,
-            timeoutMs: 300,
-            ...(path !== undefined && { http: { isTls: false, path, host: "web.shop" } }),
-          },
+          healthChecks: [
+            {
+              port,
+              timeoutMs: 300,
+              ...(path !== undefined && { http: { isTls: false, path, host: "web.shop" } }),
+            },
+          ],
         },
         "direct",
       );
@@ -60,6 +62,8 @@ describe("a pod's health check", () => {
       "silent",
       "silent",
     ]);
+    const healthChecks = ["/200", "/503"].map((path) => ({ port, timeoutMs: 300, http: { isTls: false, path } }));
+    assert.equal(await client.ask({ ...pod, healthChecks }, "direct"), "silent", "one container fails");
     await stop(server);
     assert.equal(await ask(), "silent");
   });
@@ -95,7 +99,10 @@ describe("a pod's health check", () => {
     it(`through the API server ${what}`, async () => {
       const client = behind(() => Promise.reject(error));
       assert.equal(
-        await client.ask({ ...pod, question: { ...pod.question, http: { isTls: false, path: "/" } } }, "proxy"),
+        await client.ask(
+          { ...pod, healthChecks: [{ ...pod.healthChecks[0]!, http: { isTls: false, path: "/" } }] },
+          "proxy",
+        ),
         ofHttp,
       );
       assert.equal(await client.ask(pod, "proxy"), ofOther);
@@ -109,8 +116,8 @@ describe("how a pod is checked", () => {
     { containerPort: 8080, name: "http" },
   ];
   const ofContainer = (readinessProbe?: object) =>
-    questionOf({ containers: [{ name: "app", ports, ...(readinessProbe && { readinessProbe }) }] });
-  for (const [check, question] of [
+    healthChecksOf({ containers: [{ name: "app", ports, ...(readinessProbe && { readinessProbe }) }] });
+  for (const [check, expected] of [
     [
       {
         httpGet: {
@@ -131,10 +138,11 @@ describe("how a pod is checked", () => {
     [undefined, { port: 8080, timeoutMs: 1_000 }],
   ] as const) {
     it(`follows ${check ? Object.keys(check)[0] : "its first TCP port"}`, () => {
-      assert.deepEqual(ofContainer(check), question);
+      assert.deepEqual(ofContainer(check), [{ container: "app", ...expected }]);
       assert.equal(ofContainer(check), ofContainer(check), "equal ones are one");
     });
   }
 
-  it("is unknown if it declares no port", () => assert.equal(questionOf({ containers: [{ name: "app" }] }), undefined));
+  it("is unknown if it declares no port", () =>
+    assert.equal(healthChecksOf({ containers: [{ name: "app" }] }), undefined));
 });
