@@ -247,6 +247,8 @@ function basisOf(slo: SloFacts): string {
     }
     case "slower-target":
       return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
+    case "no-leases":
+      return `Kubernetes takes ${time(basis.gracePeriodMs)} to notice a dead node, and these credentials may not watch the leases in ${basis.namespace} that would show it sooner`;
     case "clock":
       return `too close to call: an observer's clock may have been off by ${time(basis.clockMs, "up")}`;
     case "no-history":

@@ -14,6 +14,11 @@ export interface Answer {
   readonly detail?: Readonly<Record<string, string | number | boolean>>;
   /** It is bad and can't recover, as with lost data, so there is no point in waiting. */
   readonly forGood?: true;
+  /**
+   * It is good, but a change such as a rollout is still in progress, and `why` says which. That is no downtime, but
+   * neither is it a steady state or a recovery.
+   */
+  readonly inProgress?: true;
 }
 
 /** The reason of a probe that ran into its timeout, which is written as in the drill. */

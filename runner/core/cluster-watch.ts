@@ -85,6 +85,15 @@ export interface WatchedWorkload extends WatchedObject {
   readonly observed: boolean;
   /** The labels of the pods that it creates. */
   readonly podLabels: Readonly<Record<string, string>>;
+  readonly template: PodTemplate;
+}
+
+/** What decides which containers a workload's pods get. */
+export interface PodTemplate {
+  /** Without those that a webhook injects. */
+  readonly containers: readonly string[];
+  /** The labels and annotations that may switch such an injection on or off, as a text to compare. */
+  readonly injection: string;
 }
 
 /** Some of the addresses of a Service. */

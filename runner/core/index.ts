@@ -43,6 +43,7 @@ export type {
   Moment,
   PodAnswer,
   PodAnswers,
+  PodTemplate,
   WatchedCollection,
   WatchedLease,
   WatchedNode,

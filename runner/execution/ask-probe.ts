@@ -120,10 +120,10 @@ function recordTo(
   const write = (
     startMs: number,
     endMs: number,
-    { value, why, detail: told, forGood }: Answer,
+    { value, why, detail: told, forGood, inProgress }: Answer,
     requests?: RawRequests,
   ): void => {
-    const detail = forGood ? { ...told, forGood } : told;
+    const detail = forGood ? { ...told, forGood } : inProgress ? { ...told, inProgress } : told;
     const observation: RawObservation = [journal.runTime(startMs), journal.runTime(endMs), letterOf[value]];
     if (why !== undefined || detail !== undefined || requests) observation.push(why ?? "");
     if (detail !== undefined || requests) observation.push(detail ?? {});
@@ -138,6 +138,7 @@ function recordTo(
   return {
     record(startMs: number, endMs: number, answer: Answer): void {
       state.observe(startMs, endMs, answer.value, answer.why ?? "", answer.forGood);
+      if (answer.inProgress) state.markInProgress();
       askedMs = Math.max(askedMs, startMs);
       write(startMs, endMs, answer);
     },
@@ -158,6 +159,7 @@ function recordTo(
     /** As two observations, at the edges of the interval in which it happened. */
     turned({ was, notYetMs, is, seenMs, sureMs = seenMs }: Turn): void {
       state.observe(seenMs, seenMs, is.value, is.why ?? "");
+      if (is.inProgress) state.markInProgress();
       if (seenMs >= turnsUntilMs) [turnsUntilMs, turns] = [seenMs + 1_000, 0];
       turns += 1;
       // Flapping already shows in the answers: the journal must not grow with it.

@@ -250,6 +250,12 @@ export class StreamState {
     if (value === "bad") this.badSince ??= startMs;
   }
 
+  /** Its latest answer was good, but a change is in progress: that starts no streak, and trips no stop condition. */
+  markInProgress(): void {
+    this.goodSince = undefined;
+    this.value = "bad";
+  }
+
   /** As in the judge, a streak lasts from the arrival of its first answer to the arrival of its last. */
   isSteady(forMs: number, nowMs: number): boolean {
     if (nowMs - this.#knownMs > this.#toleratedMs + this.#handoverMs) return false;

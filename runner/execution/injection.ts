@@ -62,7 +62,11 @@ export class Injection {
     this.spec = spec;
     this.plan = plan;
     this.kind = input.kinds.faults[spec.kind]!;
-    this.strikes = new Strikes(plan.targets, () => input.clock.now());
+    this.strikes = new Strikes(
+      plan.targets,
+      () => input.clock.now(),
+      () => this.effect?.isSeen() === true,
+    );
     this.record = plan.undo ?? {};
     this.#input = input;
     this.#checks = checks;
@@ -236,6 +240,7 @@ export class Injection {
 export class Strikes {
   readonly #targets: readonly Target[];
   readonly #now: () => number;
+  readonly #isEffectSeen: () => boolean;
   readonly #hits = new Map<string, { fromMs: number; toMs: number | undefined }>();
   readonly #spared = new Map<string, string>();
   readonly #alive = new Set<string>();
@@ -243,9 +248,10 @@ export class Strikes {
   #undoingMs: number | undefined;
   #restoredMs: number | undefined;
 
-  constructor(targets: readonly Target[], now: () => number) {
+  constructor(targets: readonly Target[], now: () => number, isEffectSeen = () => false) {
     this.#targets = targets;
     this.#now = now;
+    this.#isEffectSeen = isEffectSeen;
   }
 
   async strike<T>(ids: readonly string[], call: () => Promise<T>): Promise<T> {
@@ -297,6 +303,7 @@ export class Strikes {
       return {
         ...target,
         ...(isUnsure ? { isUnsure } : {}),
+        ...(target.kind === "pod" && target.isCutOff && !this.#isEffectSeen() && { isUnconfirmed: true }),
         ...(sentMs === undefined ? {} : { sentMs }),
         ...(this.#undoingMs === undefined ? {} : { undoingMs: this.#undoingMs }),
         ...(this.#restoredMs === undefined ? {} : { restoredMs: this.#restoredMs }),

@@ -17,6 +17,7 @@ import { byObservers, judgedObservers } from "./observers.ts";
 import { scoreOf } from "./score.ts";
 import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
+import { allowingForNoLeases } from "./slo/node-leases.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
 
@@ -132,7 +133,10 @@ function judgeSlos(
     const found = probe?.streams[0]?.by
       ? byObservers(slo, probe, part, history, judgeIn)
       : allowingForDelay(probe, part, history, judgeIn);
-    const judged = unwatched(noBetterThanTable(found, probe, history, recoveries), history);
+    const judged = unwatched(
+      noBetterThanTable(allowingForNoLeases(found, probe, history), probe, history, recoveries),
+      history,
+    );
     const causedBy = causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);
     const unexpected = expectation && surpriseOf(judged, expectation);

@@ -22,6 +22,8 @@ export interface StreamHistory extends Outages {
   readonly indirect?: true;
   /** Its last answer was bad for good, so the run did not wait for it. */
   readonly isLost?: true;
+  /** The same answers, with those given while a change was in progress counted as bad; absent if there are none. */
+  readonly settled?: StreamHistory;
   /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
   /** For a probe with observers. The outages allow for `clockMs`; those in `own` are on the observer's clock. */

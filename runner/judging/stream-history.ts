@@ -20,6 +20,8 @@ export interface StreamRead {
   indirect: boolean;
   delayMs: number;
   isLost: boolean;
+  /** See {@link StreamHistory.settled}. */
+  settled?: ObservationColumns;
   by?: AskedBy;
 }
 
@@ -50,7 +52,10 @@ export function readObservation(
   if (window) windows.push({ window, value });
   // A bad window is bad from its first failure on: it may have begun before the fault.
   const startMs = (value === "bad" ? window?.bad?.firstMs : undefined) ?? start - zeroMs;
-  observations.add(startMs, end - zeroMs, value, why ?? "");
+  const inProgress = detail?.["inProgress"] === true;
+  if (inProgress) stream.settled ??= ObservationColumns.of(observations.toArray());
+  stream.settled?.add(startMs, end - zeroMs, inProgress ? "bad" : value, why ?? "");
+  observations.add(startMs, end - zeroMs, value, inProgress ? "" : (why ?? ""));
 }
 
 /** The drill's probes, the environment's walls, and any other probe in the journal. */
@@ -76,29 +81,31 @@ export function probesOf(
       timeoutMs,
       ...(delayMs > 0 ? { delayMs } : {}),
       ...(name in walls ? { wall: name.slice(name.indexOf(" ") + 1) } : {}),
-      streams: streams.map(([stream, { observations, windows, members, told, indirect, isLost, by }]) =>
-        withClockOf(by, {
-          name: stream,
-          observations,
-          ...(isLost ? { isLost } : {}),
-          ...(indirect ? { indirect } : {}),
-          // As long as etcd has a quorum, fewer than half of its members are silent.
-          ...delayedBy(
-            delayMs,
-            onlyWhatWasSeen(
-              windows.length > 0
-                ? ofRequests(windows)
-                : findOutages(observations, everyMs, {
-                    mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
-                    told,
-                    indirect,
-                  }),
-              observations,
-              toleratedMs({ everyMs, timeoutMs }),
+      streams: streams.map(([stream, { observations: all, settled, windows, members, told, indirect, isLost, by }]) => {
+        const historyOf = (observations: ObservationColumns): StreamHistory =>
+          withClockOf(by, {
+            name: stream,
+            observations,
+            ...(isLost ? { isLost } : {}),
+            ...(indirect ? { indirect } : {}),
+            // As long as etcd has a quorum, fewer than half of its members are silent.
+            ...delayedBy(
+              delayMs,
+              onlyWhatWasSeen(
+                windows.length > 0
+                  ? ofRequests(windows)
+                  : findOutages(observations, everyMs, {
+                      mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
+                      told,
+                      indirect,
+                    }),
+                observations,
+                toleratedMs({ everyMs, timeoutMs }),
+              ),
             ),
-          ),
-        }),
-      ),
+          });
+        return { ...historyOf(all), ...(settled && { settled: historyOf(settled) }) };
+      }),
     };
   });
 }

@@ -157,7 +157,9 @@ function weightOf({ form, measure }: SloFacts): number {
 
 /** Target groups have no namespace. */
 function notAskedOf({ asked }: History, slos: readonly SloFacts[]): VerdictFacts["notAsked"] {
-  const all = slos.flatMap(({ probe }) => (asked.get(probe) ?? []).filter(({ way }) => way === undefined));
+  const all = slos.flatMap(({ probe }) =>
+    (asked.get(probe) ?? []).filter(({ way, unchecked }) => way === undefined || unchecked !== undefined),
+  );
   const named = (areTargets: boolean): string[] => [
     ...new Set(all.flatMap(({ namespace, workload }) => ((namespace === "") === areTargets ? [workload] : []))),
   ];

@@ -242,6 +242,8 @@ export interface TrafficDemand {
 /** What a fault has hit or is about to hit. Until the call returns, or if the injection failed, that is uncertain. */
 export type HitTarget = Target & {
   readonly isUnsure?: true;
+  /** A pod that should be cut off, but wasn't seen to be: the API accepts a policy even if nothing enforces it. */
+  readonly isUnconfirmed?: true;
   /**
    * The clock time when that call was sent; the target was unaffected until then. Absent if it had no call of its own.
    */

@@ -123,5 +123,6 @@ function readyOf(service: string, slices: Iterable<WatchedSlice>, standings: Sta
 function judged(all: readonly Standing[], atLeast: number, whyUnknown: string): Answer {
   const lost = all.filter((one) => one === "silent" || one === "away").length;
   if (lost > 0) return { value: "bad", why: `${lost} of ${all.length} ready endpoints do not answer` };
-  return answerOf(countOf(all), atLeast, "ready", whyUnknown);
+  const answer = answerOf(countOf(all), atLeast, "ready", whyUnknown);
+  return answer.value === "good" && all.includes("suspect") ? { value: "unknown", why: whyUnknown } : answer;
 }

@@ -90,6 +90,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       context,
       pods,
       nodes,
+      workloads: () => workloads?.collections.flatMap(({ items }) => [...items.values()]) ?? [],
       keyOf: (pod) => (counts(pod) && matches(pod, select, zones) ? keyOf(pod) : undefined),
     });
 
@@ -101,7 +102,8 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const count = { good: sum(counted.map(({ good }) => good)), unknown: sum(counted.map(({ unknown }) => unknown)) };
       const there = desired ? sum([...desired.values()]) : before.length;
       const wanted = first > 0 && there === 0 ? 0 : wantedOfThoseThere(spec.atLeast, there);
-      return answerOf(count, wanted, "ready", tally.why);
+      const answer = answerOf(count, wanted, "ready", tally.why);
+      return answer.value === "bad" ? { ...answer, why: [answer.why, ...tally.incomplete()].join("; ") } : answer;
     };
     return {
       streams: [

@@ -25,7 +25,7 @@ import { podsIfAllowed, requireKubernetes, wantedSince, watchedStream } from "./
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods available",
   description:
-    "Watches Deployments, StatefulSets and DaemonSets. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, the new count applies.",
+    "Watches Deployments, StatefulSets and DaemonSets. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, the new count applies. A rollout is only downtime while replicas are missing, but the workload has not recovered until it is complete.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema
@@ -73,10 +73,11 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       new PodTally({
         context,
         ...there,
+        workloads: meant,
         keyOf: ({ namespace, workload = "" }) => [`${namespace} ${workload}`].find((key) => refs.has(key)),
       });
 
-    const judge = () => {
+    const judge = (): Answer => {
       const now = meant();
       const counts = tally?.counts();
       const gone = atFirst
@@ -91,8 +92,15 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         ),
       );
       const complaints = [...gone, ...found.flatMap(({ value, why = "" }) => (value === "bad" ? [why] : []))];
-      if (complaints.length > 0) return { value: "bad" as const, why: namesOf(complaints) };
-      return found.find(({ value }) => value === "unknown") ?? { value: "good" as const };
+      if (complaints.length > 0)
+        return { value: "bad", why: [namesOf(complaints), ...(tally?.incomplete() ?? [])].join("; ") };
+      const rollouts = now.flatMap((workload) => rolloutOf(workload, spec.atLeast) ?? []);
+      return (
+        found.find(({ value }) => value === "unknown") ?? {
+          value: "good",
+          ...(rollouts.length > 0 && { inProgress: true, why: namesOf(rollouts) }),
+        }
+      );
     };
     return {
       streams: [
@@ -135,19 +143,26 @@ function keyOf({ namespace, ref }: WatchedWorkload): string {
   return `${namespace} ${ref}`;
 }
 
+/** What `kubectl rollout status` would still wait for; with `atLeast`, any version will do. */
+function rolloutOf(
+  { ref, desired, updated, all, observed }: WatchedWorkload,
+  atLeast: AtLeast | undefined,
+): string | undefined {
+  if (!observed) return `${ref}: its controller has not processed the latest change`;
+  if (atLeast !== undefined) return undefined;
+  if (updated < desired) return `${ref}: ${countText(updated, desired, "up to date")}`;
+  return all > updated ? `${ref}: ${all - updated} still on an older version` : undefined;
+}
+
 /** @param count its pods by standing; undefined if we may not watch them */
 function stateOf(
-  { ref, desired, updated, all, ready, available, observed }: WatchedWorkload,
+  { ref, desired, ready, available }: WatchedWorkload,
   atLeast: AtLeast | undefined,
   count: Count | undefined,
   whyUnknown = "",
 ): Answer {
   const bad = (what: string): Answer => ({ value: "bad", why: `${ref}: ${what}` });
-  if (!observed) return bad("its controller has not processed the latest change");
   const wanted = wantedOf(atLeast, desired);
-  if (atLeast === undefined && updated < desired) return bad(countText(updated, desired, "up to date"));
-  // As in `kubectl rollout status`: the ready pods may be the old ones.
-  if (atLeast === undefined && all > updated) return bad(`${all - updated} still on an older version`);
   if (ready < wanted) return bad(countText(ready, wanted, "ready"));
   if (available < wanted) return bad(countText(available, wanted, "available"));
   const stands = answerOf(count ?? { good: available, unknown: 0 }, wanted, "ready", whyUnknown);

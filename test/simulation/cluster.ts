@@ -55,6 +55,8 @@ export class SimulatedCluster {
   readonly #happenings: Happenings;
   readonly #kubelets: Kubelets;
   readonly #shortages: Truth = { fails: [], mayFail: [] };
+  /** The shortages, and the rollouts. */
+  readonly #unsettled: Truth = { fails: [], mayFail: [] };
   /** The desired replicas of Deployment web. */
   #wanted = 0;
   readonly #ready: Truth = { fails: [], mayFail: [] };
@@ -93,6 +95,7 @@ export class SimulatedCluster {
   truths(): ReadonlyMap<string, Truth> {
     return new Map([
       ["deployment/web", this.#shortages],
+      ["deployment/web settled", this.#unsettled],
       ...this.#lacks.map((truth, index) => [`web ${index + 1}`, truth] as const),
       ...this.traffic.truths(),
       [ofShop, this.#ready] as const,
@@ -224,22 +227,18 @@ export class SimulatedCluster {
     const { metadata, spec, status } = this.#fake.get("deployments", "web");
     // A count that the harness set is not the desired one.
     if (metadata.managedFields || this.#wanted === 0) this.#wanted = spec.replicas;
-    const isShort =
-      status.updatedReplicas < this.#wanted ||
-      status.replicas > status.updatedReplicas ||
-      status.readyReplicas < this.#wanted;
+    const isRolling = status.updatedReplicas < this.#wanted || status.replicas > status.updatedReplicas;
+    const isShort = status.readyReplicas < this.#wanted;
     const ready = this.#fake.all("pods").filter((pod) => pod.metadata.labels.app === "web" && isReady(pod));
     const lacks = (counts: (pod: Raw) => boolean): boolean => isShort || ready.filter(counts).length < this.#wanted;
-    note(
-      this.#shortages.fails,
-      lacks((pod) => this.answers(pod.metadata)),
-      this.#input.clock.now(),
-    );
-    note(
-      this.#shortages.mayFail,
-      lacks((pod) => !this.#isSilent(pod)),
-      this.#input.clock.now(),
-    );
+    const lacking = {
+      fails: lacks((pod) => this.answers(pod.metadata)),
+      mayFail: lacks((pod) => !this.#isSilent(pod)),
+    };
+    for (const how of ["fails", "mayFail"] as const) {
+      note(this.#shortages[how], lacking[how], this.#input.clock.now());
+      note(this.#unsettled[how], lacking[how] || isRolling, this.#input.clock.now());
+    }
   }
 
   /** The API still lists pods whose machine is gone; probes know about those that the drill killed. */

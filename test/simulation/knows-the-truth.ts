@@ -132,6 +132,7 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
       spec,
       lived,
       run.probes.find(({ name }) => name === slo.probe)?.streams.map(({ name }) => name) ?? [],
+      slo.form,
     );
     // A request to silent pods may wait until one answers, and then succeeds late.
     const isBridged = spec.kind === "http" && lived.scenario.faults.some(({ kind }) => silencing.has(kind));
@@ -173,6 +174,7 @@ function truthsOf(
   spec: ProbeSpec,
   { life, pauses, absences, lags, truths }: Lived,
   streams: readonly string[],
+  form: JudgedSlo["form"],
 ): Truth[] {
   const certain = (spans: readonly Span[]): Truth[] => [{ fails: [...spans], mayFail: [...spans] }];
   const select = spec.select ?? {};
@@ -184,7 +186,7 @@ function truthsOf(
     case "etcd-members":
       return [{ fails: [...absences], mayFail: [...lags] }];
     case "workload-available":
-      return found([select.owner ?? ""]);
+      return found([`${select.owner}${form === "recoversWithin" ? " settled" : ""}`]);
     case "pods-ready":
       return knowsReadyPods(life, spec) ? found([ofShop]) : [];
     case "asg-capacity":

@@ -351,8 +351,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a frozen container that was started again counts as frozen until the undo",
     file: "runner/probes/shared/kubernetes/standing.ts",
-    code: "answer.restartedMs > struckMs) return true;",
-    instead: "answer.restartedMs > struckMs) return false;",
+    code: "-Infinity) > struckMs)) return true;",
+    instead: "-Infinity) > struckMs)) return false;",
   },
   {
     name: "lines that stand twice in a journal count twice",

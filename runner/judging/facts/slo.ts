@@ -126,6 +126,11 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     took: bar,
     reported: bar,
   }),
+  fact(
+    "no-leases",
+    "The nodes' leases could not be watched, so an outage of up to `gracePeriodMs` may have been missed",
+    { namespace: text, gracePeriodMs: number },
+  ),
   fact("clock", "The verdict depends on an observer's clock, which may be off by `clockMs`", { clockMs: number }),
   fact("no-history", "The probe recorded no complete history"),
   fact("checked", "What the consistency checks found", { found: list(findingBasisSchema) }),

@@ -209,7 +209,7 @@ export function noBetterThanTable(
 /** The pods' own answers are better evidence than what Kubernetes reported. */
 function wereAsked({ name }: ProbeHistory, { asked }: History): boolean {
   const workloads = asked.get(name) ?? [];
-  return workloads.length > 0 && workloads.every(({ way }) => way !== undefined);
+  return workloads.length > 0 && workloads.every(({ way, unchecked }) => way !== undefined && unchecked === undefined);
 }
 
 /** How long each thing that a probe counts was down; empty if the probe accepts fewer than all. */

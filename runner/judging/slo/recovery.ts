@@ -80,7 +80,8 @@ export function recoveryOf(probe: ProbeHistory, since: Since, stableForMs: numbe
 const measured = new WeakMap<ProbeHistory, Map<string, ProbeRecovered | null>>();
 
 function measureAll(probe: ProbeHistory, since: Since, stableForMs: number): ProbeRecovered | null {
-  const found = probe.streams.map((stream) => {
+  const found = probe.streams.map((asked) => {
+    const stream = asked.settled ?? asked;
     const one = measure(stream.by ? { ...stream, ...stream.by.own } : stream, probe, since, stableForMs);
     if (!stream.by || !one?.wasBad) return one;
     const { clockMs } = stream.by;

@@ -6,12 +6,14 @@ import type {
   V1Node,
   V1ObjectMeta,
   V1Pod,
+  V1PodTemplateSpec,
   V1ReplicaSet,
   V1StatefulSet,
 } from "@kubernetes/client-node";
 import {
   keptByFinalizer,
   type CollectionName,
+  type PodTemplate,
   type WatchedLease,
   type WatchedNode,
   type WatchedObject,
@@ -127,8 +129,22 @@ function watchedWorkload(
     ready: status?.readyReplicas ?? 0,
     available: status?.availableReplicas ?? 0,
     observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    template: templateOf(spec?.template),
     podLabels: spec?.template?.metadata?.labels ?? {},
     ...(scaledBy === undefined ? {} : { scaledBy }),
+  };
+}
+
+function templateOf({ metadata, spec }: V1PodTemplateSpec = {}): PodTemplate {
+  const switches = [...Object.entries(metadata?.labels ?? {}), ...Object.entries(metadata?.annotations ?? {})].filter(
+    ([key, value]) => /inject|^istio\.io\//.test(key) || /^(true|false|enabled|disabled)$/i.test(value),
+  );
+  return {
+    containers: containersOf(spec).map(({ name }) => name),
+    injection: switches
+      .map(([key, value]) => `${key}=${value}`)
+      .sort()
+      .join(),
   };
 }
 
@@ -156,6 +172,7 @@ function watchedDaemonSet({ metadata, spec, status }: V1DaemonSet): WatchedWorkl
     ready: status?.numberReady ?? 0,
     available: status?.numberAvailable ?? 0,
     observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    template: templateOf(spec?.template),
     podLabels: spec?.template.metadata?.labels ?? {},
   };
 }

@@ -230,7 +230,12 @@ it("of hundreds of pods, only those that changed are looked at again", async () 
     looks += 1;
     return "all";
   };
-  const tally = new PodTally({ context: { name: "mine", clock, hit: () => hits }, pods, nodes, keyOf });
+  const tally = new PodTally({
+    context: { name: "mine", clock, inForce: () => undefined, hit: () => hits },
+    pods,
+    nodes,
+    keyOf,
+  });
   const goodAfter = async (change: () => void): Promise<[good: number, looks: number]> => {
     looks = 0;
     change();

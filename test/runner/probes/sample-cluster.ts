@@ -104,7 +104,7 @@ export const rawLease = (node: string) => ({
   spec: { leaseDurationSeconds: 40 },
 });
 
-/** The sample cluster's pods, with a readiness probe on a port; all answer except those named here. */
+/** The sample cluster's pods, with a readiness probe on a port; all answer except these pods, or `pod/container`s. */
 export interface Listening {
   readonly silent: Set<string>;
 }
@@ -136,7 +136,10 @@ export async function openOnCluster<P extends object>(
   const kubernetes = watchCluster({ api: async () => api, clock, note: (text) => context.notes.push(text) });
   const heartbeats = listening && (await clock.until(followHeartbeats(kubernetes, clock)));
   const client = {
-    ask: async ({ name }: AskablePod) => (listening?.silent.has(name) ? ("silent" as const) : ("answers" as const)),
+    ask: async ({ name, healthChecks }: AskablePod) =>
+      [name, ...healthChecks.map(({ container }) => `${name}/${container}`)].some((one) => listening?.silent.has(one))
+        ? ("silent" as const)
+        : ("answers" as const),
     hasProxy: async () => false,
   };
   const answers =

@@ -14,13 +14,10 @@ describe("workload-available", () => {
   };
 
   walks(() => openOnCluster(workloadAvailable, { select: web }), {
-    "waits for the controller": [
-      "good",
-      reports({ generation: 2, observed: 1 }),
-      "deployment/web: its controller has not processed the latest change",
+    "is bad while a rollout leaves too few replicas": [
+      reports({ updated: 1, ready: 2 }),
+      "deployment/web: 2 of 3 ready",
     ],
-    "wants all pods up to date": [reports({ updated: 1 }), "deployment/web: 1 of 3 up to date"],
-    "wants the old pods gone": [reports({ all: 4 }), "deployment/web: 1 still on an older version"],
     "wants all pods ready": [reports({ ready: 2 }), "deployment/web: 2 of 3 ready"],
     "wants all pods available": [reports({ available: 1 }), "deployment/web: 1 of 3 available", reports({}), "good"],
     "misses a workload that is deleted": [remove("deployment-web"), "deployment/web is gone"],
@@ -35,6 +32,21 @@ describe("workload-available", () => {
       "deployment/web: 1 of 2 ready",
     ],
   });
+
+  for (const [status, expected] of [
+    [{ generation: 2, observed: 1 }, "its controller has not processed the latest change"],
+    [{ updated: 1 }, "1 of 3 up to date"],
+    [{ all: 4 }, "1 still on an older version"],
+  ] as const) {
+    it(`reports a rollout as in progress, not as downtime: ${expected}`, async () => {
+      const on = await openOnCluster(workloadAvailable, { select: web });
+      on.api.put("deployments", rawDeployment("web", 3, status));
+      await on.clock.advance(1);
+      const { value, inProgress, why } = await on.ask();
+      assert.deepEqual([value, inProgress, why], ["good", true, `deployment/web: ${expected}`]);
+      await on.close();
+    });
+  }
 
   it("refuses a selection that matches nothing", async () => {
     await assert.rejects(

@@ -6,16 +6,18 @@ import type {
   WatchedCollection,
   WatchedNode,
   WatchedPod,
+  WatchedWorkload,
 } from "../../../core/index.ts";
 import { isNodeOf, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
 import { countText } from "../counts.ts";
+import { missingContainersSince } from "./missing-containers.ts";
 
 /**
  * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it
- * is back. `answers`, `silent`: we asked it directly. `unknown`: the reports on it are too old to count. `ready`, `not
- * ready`: as Kubernetes reports it.
+ * is back. `suspect`: a fault may be silencing it, and there is no way to tell. `answers`, `silent`: we asked it
+ * directly. `unknown`: the reports on it are too old to count. `ready`, `not ready`: as Kubernetes reports it.
  */
-export type Standing = "killed" | "away" | "answers" | "silent" | "unknown" | "ready" | "not ready";
+export type Standing = "killed" | "away" | "suspect" | "answers" | "silent" | "unknown" | "ready" | "not ready";
 
 /** A heartbeat this soon after a fault may have been sent before it. */
 const underWayMs = 2_000;
@@ -135,9 +137,15 @@ export class Standings {
   }
 
   get why(): string {
-    return this.#seen.some(({ isUnsure }) => isUnsure)
-      ? "a fault is being injected"
-      : "too few are known to be ready: the reports on the others are too old";
+    if (this.#seen.some(({ isUnsure }) => isUnsure)) return "a fault is being injected";
+    const inForce = this.#seen.filter(
+      ({ silenced, undoingMs, restoredMs }) => silenced && (undoingMs ?? restoredMs) === undefined,
+    );
+    if (inForce.some(({ isUnconfirmed }) => isUnconfirmed)) return "nothing shows whether the pods are cut off";
+    const frozen = inForce.find(({ container }) => container !== undefined)?.container;
+    return frozen === undefined
+      ? "too few are known to be ready: the reports on the others are too old"
+      : `no health check shows whether container ${frozen} answers`;
   }
 
   /**
@@ -152,6 +160,7 @@ export class Standings {
     if (!ready) return "not ready";
     const inForce = sure.filter(({ target }) => target.restoredMs === undefined);
     if (inForce.some((hit) => hit.target.undoingMs === undefined && isBack(hit) === false)) return "away";
+    if (inForce.some((hit) => hit.target.undoingMs === undefined && isBack(hit) === undefined)) return "suspect";
     if (sure.length < harmful.length || inForce.some((hit) => !isBack(hit))) return "unknown";
     return Math.max(-Infinity, ...sure.map(({ target }) => target.restoredMs ?? -Infinity));
   }
@@ -163,9 +172,11 @@ export class Standings {
  */
 function answeredBy(
   answer: PodAnswer | undefined,
-  { isCutOff, container }: HitTarget,
+  { isCutOff, isUnconfirmed, container }: HitTarget,
   struckMs: number,
 ): boolean | undefined {
+  if (answer?.answers === false) return false;
+  if (isUnconfirmed && (!answer?.answers || answer.askedMs < struckMs)) return undefined;
   if (!answer?.answers) return false;
   const { passed = [], restartedMs = {}, isNear, askedMs } = answer;
   const own = passed.filter((check) => container === undefined || check.container === container);
@@ -189,6 +200,7 @@ function isSame(one: HitTarget, other: HitTarget): boolean {
     one === other ||
     (one.id === other.id &&
       one.isUnsure === other.isUnsure &&
+      one.isUnconfirmed === other.isUnconfirmed &&
       one.undoingMs === other.undoingMs &&
       one.restoredMs === other.restoredMs &&
       one.survives === other.survives &&
@@ -220,7 +232,7 @@ export function countOf(standings: Iterable<Standing>): Count {
 
 function addStanding(count: { good: number; unknown: number }, standing: Standing, by: 1 | -1): void {
   if (standing === "answers" || standing === "ready") count.good += by;
-  else if (standing === "unknown") count.unknown += by;
+  else if (standing === "unknown" || standing === "suspect") count.unknown += by;
 }
 
 export function isAlive({ phase, terminating }: WatchedPod): boolean {
@@ -228,9 +240,11 @@ export function isAlive({ phase, terminating }: WatchedPod): boolean {
 }
 
 interface TallyInput {
-  readonly context: StandingContext & Pick<ProbeContext, "name">;
+  readonly context: StandingContext & Pick<ProbeContext, "name" | "inForce">;
   readonly pods: WatchedCollection<WatchedPod>;
   readonly nodes: WatchedCollection<WatchedNode>;
+  /** Their workloads, if those are watched. */
+  workloads?(): readonly WatchedWorkload[];
   /** The key that a pod counts towards; undefined if it doesn't count. */
   keyOf(pod: WatchedPod): string | undefined;
 }
@@ -242,16 +256,24 @@ export class PodTally {
   readonly #standings: Standings;
   readonly #counted = new Map<string, { readonly key: string; readonly standing: Standing }>();
   readonly #counts = new Map<string, { good: number; unknown: number }>();
+  readonly #missingFrom: (pod: WatchedPod) => readonly string[];
+  /** By uid: why a ready pod doesn't count. */
+  readonly #incomplete = new Map<string, string>();
   /** Pods whose standing may have changed. */
   #touched = new Set<string>();
   readonly #ends: (() => void)[];
 
   constructor(input: TallyInput) {
-    const { context, pods, nodes, keyOf } = input;
+    const { context, pods, nodes, keyOf, workloads = () => [] } = input;
     const { heartbeats, answers, name } = context;
     this.#input = input;
     this.#standings = new Standings(context, nodes.items, (node) =>
       [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])),
+    );
+    this.#missingFrom = missingContainersSince(
+      [...pods.items.values()].filter(isAlive),
+      workloads,
+      context.inForce("rollout-restart") === undefined,
     );
     answers?.ask(name, pods, (pod) => isAlive(pod) && keyOf(pod) !== undefined);
     this.collections = [noticedLate(pods, context), ...[nodes, heartbeats, answers].filter((one) => one !== undefined)];
@@ -278,6 +300,11 @@ export class PodTally {
     return this.#counts;
   }
 
+  /** Which containers are missing from ready pods, as of the last count. */
+  incomplete(): readonly string[] {
+    return [...new Set(this.#incomplete.values())];
+  }
+
   close(): void {
     for (const end of this.#ends) end();
   }
@@ -291,10 +318,14 @@ export class PodTally {
     const key = pod && isAlive(pod) ? this.#input.keyOf(pod) : undefined;
     const before = this.#counted.get(uid);
     if (before) addStanding(this.#counts.get(before.key)!, before.standing, -1);
+    this.#incomplete.delete(uid);
     if (key === undefined) return void this.#counted.delete(uid);
     const count = this.#counts.get(key) ?? { good: 0, unknown: 0 };
     this.#counts.set(key, count);
-    const standing = this.#standings.pod(pod!);
+    const missing = pod!.ready ? this.#missingFrom(pod!) : [];
+    if (missing.length > 0)
+      this.#incomplete.set(uid, `a new pod of ${pod!.workload} has no container ${missing.join(" or ")}`);
+    const standing = missing.length > 0 ? "not ready" : this.#standings.pod(pod!);
     addStanding(count, standing, 1);
     this.#counted.set(uid, { key, standing });
   }

@@ -1,0 +1,29 @@
+import type { SloFacts } from "../judged-run.ts";
+import type { History, ProbeHistory } from "../run-history.ts";
+import { notMeasured } from "./finding.ts";
+
+/** How long Kubernetes reports a silent node as ready: the default of `--node-monitor-grace-period`. */
+const gracePeriodMs = 50_000;
+
+/**
+ * Without the nodes' leases, `nodes-ready` misses any outage shorter than the grace period, and the start of a longer
+ * one. An SLO then only holds if it has room for that.
+ */
+export function allowingForNoLeases(
+  found: SloFacts,
+  probe: ProbeHistory | undefined,
+  { rules, notes }: Pick<History, "rules" | "notes">,
+): SloFacts {
+  if (rules < 3 || probe?.kind !== "nodes-ready" || found.verdict !== "held" || found.form === "never") return found;
+  const denied = notes.map(({ fact }) => fact).find((fact) => fact.code === "leases-denied");
+  if (!denied) return found;
+  const { times = [], ...untimed } = found;
+  const { longestOutage = 0, recoversWithin = 0 } = found.slo;
+  // A recovery counts from the fault, however late the outage was noticed.
+  if (recoversWithin >= gracePeriodMs) return found;
+  if ((times[0]?.length.max ?? 0) + gracePeriodMs > longestOutage)
+    return { ...untimed, ...notMeasured({ code: "no-leases", namespace: denied.namespace, gracePeriodMs }) };
+  return found.measure.code === "no-outage"
+    ? { ...found, measure: { ...found.measure, resolutionMs: Math.max(gracePeriodMs, found.measure.resolutionMs) } }
+    : found;
+}
