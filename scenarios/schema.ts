@@ -16,7 +16,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "Undo it after this time, by default when the recovery phase begins; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment",
+      "Undo it after this time. By default it stays for as long as an SLO allows an outage to last, and is undone at once if none names such a time; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment",
     ),
   rolling: z
     .literal(true)
@@ -108,6 +108,12 @@ export const sloSchema = z
         "How long it may take after each fault until the probe is good again and stays good for at least recovery.stableFor",
       ),
     from: identifier.optional().describe("With recoversWithin: counts from this fault alone"),
+    outageUntilUndo: z
+      .literal("expected")
+      .optional()
+      .describe(
+        "`expected` for an SLO about the return after a fault is undone. Otherwise an outage that lasts until the undo proves no failover, and is inconclusive",
+      ),
     latency: latencyObjective.optional().describe("How long good answers may take"),
     during: z
       .enum(sloWindows)

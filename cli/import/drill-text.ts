@@ -17,6 +17,11 @@ export function drillText({ name, title, why, tags, faults, probes, remarks }: E
   const titles = distinct(watched.map((one) => one.name));
   const lengthsMs = faults.map(lengthOf);
   const withinMs = recoversWithinMs + Math.max(...lengthsMs);
+  // Other tools make their final checks once the faults are over.
+  const finalCheck = {
+    recoversWithin: formatDuration(withinMs),
+    ...(faults.some(({ piece }) => !isOverAtOnce(piece)) && { outageUntilUndo: "expected" }),
+  };
   const drill = {
     probes: Object.fromEntries(watched.map(({ piece }, index) => [names[index], piece])),
     baseline: { for: "10s" },
@@ -32,7 +37,7 @@ export function drillText({ name, title, why, tags, faults, probes, remarks }: E
     slos: watched.map((one, index) => ({
       name: titles[index],
       probe: names[index],
-      ...("objective" in one && one.objective ? one.objective : { recoversWithin: formatDuration(withinMs) }),
+      ...("objective" in one && one.objective ? one.objective : finalCheck),
     })),
     recovery: { timeout: formatDuration(withinMs + recoversWithinMs), stableFor: "10s" },
   };

@@ -55,6 +55,9 @@ export async function variedDrill(
       drill.probes = { ...(drill.probes as Mapping), ...(margin.probes as Mapping) };
       drill.slos = [drill.slos, margin.slos].flat();
     }
+    // The question is then how long a fault may last, so the shorter ones are meant to be ended by their undo.
+    if (places.some((place) => /^faults.*\.for$/.test(place)))
+      drill.slos = (drill.slos as Mapping[]).map((slo) => ({ ...slo, outageUntilUndo: "expected" }));
     if (limits) drill.limits = limits;
     const declared = Object.entries(parameters).map(([key, one]) => [
       key,

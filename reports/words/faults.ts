@@ -217,7 +217,9 @@ function isRolling(id: string): boolean {
 }
 
 function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
-  const [{ kind, id, lastsMs }] = faults as [FaultFacts];
+  const [{ kind, id, lastsMs: plannedMs, lastedMs }] = faults as [FaultFacts];
+  const lastsMs =
+    plannedMs ?? (lastedMs === undefined ? undefined : Math.min(...faults.map((fault) => fault.lastedMs ?? lastedMs)));
   const targets = mainTargets(faults);
   const { who, isOne } = targets.length === 0 ? { who: "the platform", isOne: true } : whoIn(targets, faults, run);
   // Only STOP lasts.
@@ -225,7 +227,7 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const known = (isFrozen ? "frozen" : deeds[kind]) ?? (() => `fault “${id}” hit ${who}`);
   const deed =
     typeof known === "string" ? `${who} ${was(isOne ? 1 : 2)} ${known}` : known({ who, its: isOne ? "its" : "their" });
-  const lasted = lastsMs !== undefined && faults.every((fault) => fault.lastsMs === lastsMs && fault.undone);
+  const lasted = lastsMs !== undefined && faults.every((fault) => fault.lastsMs === plannedMs && fault.undone);
   return `${deed}${isRolling(id) && targets.length > 1 ? " one at a time" : ""}${lasted ? ` for ${roughTime(lastsMs)}` : ""}`;
 }
 

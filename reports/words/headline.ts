@@ -10,6 +10,7 @@ import { amongInWords, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
 import { clock } from "./times.ts";
+import { untilUndoInWords } from "./until-undo.ts";
 
 const verdictWords = { held: "Held", broken: "Broken", inconclusive: "Inconclusive" } as const;
 
@@ -135,6 +136,7 @@ function held(run: RunFacts, withinMs = 0): string[] {
     sentence(clause),
     ...outcome,
     ...[
+      ...untilUndoInWords(run.slos, run),
       ...causes,
       ...caveatsOf(run),
       ...onlyReported(pods, "Kubernetes", "pods"),
@@ -171,10 +173,18 @@ function decidedBy(slo: SloFacts, others: number, doubt: string, run: RunFacts):
     run.observers?.all.some(({ saw }) => saw.some(({ probe, unknownMs }) => probe === slo.probe && unknownMs > 0));
   const told =
     verdict === "broken"
-      ? [whatBroke(slo, run), amongInWords(slo), ...cause, ...more, doubt && `note that ${doubt}`]
+      ? [
+          whatBroke(slo, run),
+          amongInWords(slo),
+          ...untilUndoInWords([slo], run),
+          ...cause,
+          ...more,
+          doubt && `note that ${doubt}`,
+        ]
       : [
           `can't tell whether “${name}” held`,
           !isGapSaid && clauses(measure.code === "no-recovery" && measuredOf(slo), reasonFor(slo)),
+          ...untilUndoInWords([slo], run),
           ...cause,
           ...more,
         ];

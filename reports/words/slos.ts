@@ -7,6 +7,7 @@ import { amongInWords, forWhom } from "./observers.ts";
 import { basisInWords, causeInWords, violationInWords } from "./findings.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 import { offset } from "./times.ts";
+import { whyNoFailover } from "./until-undo.ts";
 
 export function sloInWords(slo: SloFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
@@ -166,7 +167,7 @@ export function reasonFor(slo: SloFacts): string {
 
 function withDetails(slo: SloFacts): string {
   const { worstOf, relapse, basis } = slo;
-  if (basis.code === "unwatched" || basis.code === "slower-target") return basisOf(slo);
+  if (basis.code === "unwatched" || basis.code === "until-undo" || basis.code === "slower-target") return basisOf(slo);
   const worst =
     worstOf &&
     `the worst of ${worstOf.faults} was ${worstOf.fault}${worstOf.took ? `, when it hit ${listed(worstOf.took)}` : ""}: `;
@@ -191,6 +192,8 @@ function basisOf(slo: SloFacts): string {
       return `checks were already failing when the measurement began (probe ${basis.stream}${because(basis.why)})`;
     case "unwatched":
       return `nobody watched it to the end: ${basis.hasEnded ? "the run was cut short" : "the run did not end"}`;
+    case "until-undo":
+      return whyNoFailover(slo);
     case "no-data":
       return `no data from probe ${basis.stream}${because(basis.why)}`;
     case "no-good-answer":

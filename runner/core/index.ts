@@ -124,6 +124,7 @@ export {
   type QuorumSum,
   type UndoRecord,
 } from "./plan.ts";
+export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export { isProcessAlive, keepHeapSmall, seesProcesses, startTimeOf } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
 export {

@@ -28,6 +28,10 @@ export interface FaultPlan {
   readonly settings?: Readonly<Record<string, unknown>>;
   /** The targets that were not selected but are hit anyway; allowed by role in the drill's limits. */
   readonly bystanders?: readonly Target[];
+  /** By its settings it hits a service as a whole, which leaves no replica to fail over to. */
+  readonly hitsWholeService?: true;
+  /** It doesn't hold its targets down: they are meant to start elsewhere, and then it has done its work. */
+  readonly movesTargets?: true;
   /** The names of the Auto Scaling Groups that it changes, besides those of its targets. */
   readonly groups?: readonly string[];
   /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
@@ -62,6 +66,8 @@ export interface Plan {
   readonly quorum: QuorumSum | null;
   /** The zone chosen for each `any`, by parameter. */
   readonly zones: Readonly<Record<string, string>>;
+  /** The probes that need the very targets that are hit; absent if there are none. */
+  readonly targetProbes?: readonly string[];
   /** Absent if no probe has observers. */
   readonly observers?: readonly ObserverGroup[];
 }
@@ -92,6 +98,8 @@ export interface PlannedFault extends FaultPlan {
   readonly when: string;
   /** Its targets are hit one at a time, each once the previous one is healthy again. */
   readonly rolling?: true;
+  /** For a fault without `for`: how long it stays in force so that its SLOs can be judged. */
+  readonly hold?: { readonly minMs: number; readonly maxMs: number };
 }
 
 export interface BlastRadius {

@@ -199,6 +199,8 @@ export class StreamState {
   readonly isWall: boolean;
   /** How far its answers may lag behind the platform. */
   readonly delayMs: number;
+  /** How long it may take until a change shows in its answers. */
+  readonly resolutionMs: number;
   /**
    * The longest gaps without a definite answer, and without a good one, that the judge tolerates in a streak.
    */
@@ -222,6 +224,7 @@ export class StreamState {
     },
   ) {
     this.delayMs = pace.delayMs ?? 0;
+    this.resolutionMs = toleratedMs(pace) + this.delayMs;
     this.isWall = pace.isWall ?? false;
     this.#handoverMs = pace.handoverMs ?? 0;
     this.#kind = pace.kind ?? "";

@@ -23,6 +23,8 @@ import {
 } from "../planning/index.ts";
 import type { UnverifiedLink } from "../platform/index.ts";
 import { markedIn } from "../undoing/index.ts";
+import type { StreamState } from "./ask-repeatedly.ts";
+import { holdFaults } from "./hold-faults.ts";
 import { Injection, type InjectionInput } from "./injection.ts";
 import { noteFact } from "./record.ts";
 
@@ -120,6 +122,11 @@ export class Injector {
     } finally {
       this.#stalls.end();
     }
+  }
+
+  /** Keeps the faults without `for` in force for as long as their SLOs need. Throws the reason of `stopping`. */
+  hold(streams: readonly StreamState[]): Promise<void> {
+    return holdFaults(this.#input, this.#injections, streams, this.#input.stopping);
   }
 
   /**
@@ -265,10 +272,12 @@ export class Injector {
     return { fault, inventory, lookedMs };
   }
 
-  #plan(spec: FaultSpec, inventory: Inventory): Promise<PlannedFault> {
+  async #plan(spec: FaultSpec, inventory: Inventory): Promise<PlannedFault> {
     const { scenario, plan, world, kinds, seed } = this.#input;
     const lastsMs = maxFaultDurationMs(spec, scenario, world.environment);
-    return planFault({ spec, zones: plan.zones, world, kinds, inventory, seed, lastsMs });
+    const fault = await planFault({ spec, zones: plan.zones, world, kinds, inventory, seed, lastsMs });
+    const hold = plan.faults.find(({ id }) => id === spec.id)?.hold;
+    return { ...fault, ...(hold && { hold }) };
   }
 
   /**

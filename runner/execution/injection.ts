@@ -139,6 +139,7 @@ export class Injection {
     // A response that took effect after this point would have nothing to respond to.
     for (const response of responses) await response.effect?.stop();
     strikes.undoing();
+    const beganMs = clock.now();
     const undone = await undoFault({
       id: spec.id,
       fault: this.kind,
@@ -153,7 +154,7 @@ export class Injection {
       lives: (ids) => strikes.lives(ids),
     });
     await this.#stopFollowing?.();
-    journal.append("fault.undone", { fault: spec.id, ...undone });
+    journal.append("fault.undone", { fault: spec.id, ...undone, tookMs: Math.ceil(clock.now() - beganMs) });
     if (undone.verified) strikes.restored();
     return undone;
   }

@@ -207,6 +207,7 @@ async function goThroughPhases(
     else await injector.injectAll();
     // A fault that is undone before it takes effect proves nothing.
     if (injector.hasOpen()) await injector.effectsSeen(stopping.signal);
+    await injector.hold(streams);
     await injector.undoAll();
     enter(journal, "recover");
     const isWhole = await becomesHealthy({ scenario, clock }, streams, hit, stopping.signal);

@@ -63,6 +63,7 @@ export default defineFault<{ to: number }>({
         ...workloadTarget(one, Math.max(0, one.desired - spec.to)),
         survives: true as const,
       })),
+      ...(spec.to === 0 && { hitsWholeService: true as const }),
       says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(", ")} to ${spec.to} (undone by restoring the original count)`,
       undo: {
         fault: spec.id,

@@ -118,6 +118,7 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
           : `${name} already has a delay set by someone else: ${annotations[delayKeys.delay]}`)
       );
     });
+    const isEveryProxy = Object.keys(spec.select ?? {}).every((key) => key === "namespace" || key === "owner");
     const what = `${spec.share === "100%" ? "" : `${spec.share} of `}requests${spec.of.length > 0 ? ` for ${spec.of.join(", ")}` : ""}`;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
@@ -128,6 +129,7 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
         delay: delayText(spec),
         pods: picked.map(({ namespace, name, uid }) => ({ namespace, name, uid })),
       },
+      ...(isEveryProxy && { hitsWholeService: true as const }),
       waitsMs: proxyMs,
       objections: objections.flatMap((one) => one ?? []),
     };

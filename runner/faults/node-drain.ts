@@ -84,6 +84,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
             : `; ${podNames(alone)} ${alone.length === 1 ? "stays" : "stay"}, as nothing would bring ${alone.length === 1 ? "it" : "them"} back (force: true evicts)`) +
         (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
+      movesTargets: true,
       waitsMs: spec.within,
       effectWithinMs: goneWithinMs(pods),
       settings: { withinMs: spec.within },

@@ -252,7 +252,7 @@ const entrySchemas = {
   /** Replaces the fault's undo record. */
   "fault.amended": z.object({ fault: text, undo }),
   "fault.failed": z.object({ fault: text, error: text }),
-  "fault.undone": undoneSchema.extend({ fault: text }),
+  "fault.undone": undoneSchema.extend({ fault: text, tookMs: number.optional() }),
   /**
    * What was still missing once all probes were good again, or time was up: as clauses, and as facts in `absent`.
    * `unknown`: why the check failed.

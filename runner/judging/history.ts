@@ -203,7 +203,8 @@ export function readHistory(entries: Iterable<Entry>): History {
       }
       case "fault.undone": {
         const fault = faults.get(entry.fault);
-        const { verified, said, notAsBefore, hadEnded } = entry;
+        const { verified, said, notAsBefore, hadEnded, tookMs } = entry;
+        if (fault && tookMs !== undefined) fault.undoingMs = atMs - tookMs;
         if (fault)
           fault.undone = {
             atMs,

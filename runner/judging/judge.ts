@@ -18,6 +18,7 @@ import { scoreOf } from "./score.ts";
 import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
 import { allowingForNoLeases } from "./slo/node-leases.ts";
+import { allowingForUndo } from "./until-undo.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
 
@@ -116,7 +117,7 @@ function judgeSlos(
     const probe = history.probes.find(({ name }) => name === slo.probe);
     const nothing = { name: slo.probe, kind: "unknown", everyMs: 1_000, timeoutMs: 1_000, streams: [] };
     const part = partOf(history, recoveries, slo.during);
-    const judgeIn = (window: Window | null, asked: ProbeHistory = probe ?? nothing, blind = history.blind): SloFacts =>
+    const measureIn = (window: Window | null, asked: ProbeHistory, blind: History["blind"]): SloFacts =>
       judgeSlo({
         slo,
         probe: asked,
@@ -130,6 +131,8 @@ function judgeSlos(
         consistency: consistency.find((one) => one.probe === slo.probe),
         events: history.events.get(slo.probe),
       });
+    const judgeIn = (window: Window | null, asked: ProbeHistory = probe ?? nothing, blind = history.blind): SloFacts =>
+      allowingForUndo(measureIn(window, asked, blind), asked, history, (other) => measureIn(other, asked, blind));
     const found = probe?.streams[0]?.by
       ? byObservers(slo, probe, part, history, judgeIn)
       : allowingForDelay(probe, part, history, judgeIn);
@@ -137,7 +140,8 @@ function judgeSlos(
       noBetterThanTable(allowingForNoLeases(found, probe, history), probe, history, recoveries),
       history,
     );
-    const causedBy = causeOf(judged, { history, recoveries, consistency });
+    const causedBy =
+      judged.basis.code === "until-undo" ? undefined : causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);
     const unexpected = expectation && surpriseOf(judged, expectation);
     return {
@@ -165,6 +169,9 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     undone,
     open: isOpen(fault),
     ...(lastsMs !== undefined && { lastsMs }),
+    ...(lastsMs === undefined &&
+      fault.undoingMs !== undefined &&
+      injectedMs !== null && { lastedMs: Math.max(0, fault.undoingMs - injectedMs) }),
     ...(among !== undefined && { among }),
     ...(effect && { effect }),
   };

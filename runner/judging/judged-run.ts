@@ -48,7 +48,7 @@ import {
   stretch,
   verdictBasisSchema,
 } from "./facts/run.ts";
-import { causeSchema, measureSchema, recoveryDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
+import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 
 export type {
   InstanceLife,
@@ -112,19 +112,7 @@ const slo = part({
     counts: z.enum(["answers", "requests", "attempts"]).describe("What its probe counts"),
     measure: measureSchema,
     basis: sloBasisSchema,
-    ...recoveryDetails,
-    lag: z
-      .object({
-        delayMs: number,
-        doubt: z
-          .enum(["ended-too-soon", "other-part"])
-          .optional()
-          .describe(
-            "Why that makes it inconclusive: the run ended too soon, or what was bad may belong to another part of it",
-          ),
-      })
-      .optional()
-      .describe("How far its probe's answers may lag behind the platform"),
+    ...sloDetails,
     among: z
       .object({ observer: text, needed: number, held: number, of: number })
       .optional()
@@ -181,6 +169,7 @@ const fault = part({
   facts: {
     spared: sparedSchema.describe("The targets that weren't hit after all"),
     lastsMs: number.optional().describe("How long it was meant to last"),
+    lastedMs: number.optional().describe("For a fault without `for`: how long it was in force"),
     among: number.optional().describe("How many pods the workload had, if it hit pods of just one"),
   },
   words: {},

@@ -6,7 +6,7 @@ import type { FaultFacts, ResponsesFacts } from "./judged-run.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";
 import { recoveryOf } from "./slo/recovery.ts";
-import { undoBeganMs } from "./until-undo.ts";
+import { failuresAtUndo } from "./until-undo.ts";
 
 /**
  * The responses, and when all was well again; undefined for a drill without any. A run that left them out has an empty
@@ -60,7 +60,6 @@ function wellAgain(history: History): WellAgain[] {
     probes,
   } = history;
   const begun = faultBar(faults[0]!);
-  const undoneMs = Math.min(...faults.map((fault) => undoBeganMs(fault, history)));
   return probes.flatMap((probe): WellAgain[] => {
     const recovery = recoveryOf(
       probe,
@@ -74,9 +73,12 @@ function wellAgain(history: History): WellAgain[] {
       minMs: Math.max(0, at.min - begun.max),
       ...(at.max === Infinity ? {} : { maxMs: Math.max(0, at.max - begun.min) }),
     };
-    // A check that was waiting when the undo began may owe its answer to it.
     return [
-      { probe: probe.name, ...whole, ...(at.max > undoneMs - probe.timeoutMs ? { onceUndone: true as const } : {}) },
+      {
+        probe: probe.name,
+        ...whole,
+        ...(failuresAtUndo(probe, history).length > 0 ? { onceUndone: true as const } : {}),
+      },
     ];
   });
 }

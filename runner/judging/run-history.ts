@@ -72,6 +72,8 @@ export interface FaultHistory {
   injectedMs: number | null;
   failedMs: number | null;
   error: string | null;
+  /** When the run began to undo it; older journals lack this. */
+  undoingMs?: number;
   undone: FaultFacts["undone"];
   /** Targets that were not hit after all, with the platform's reason if it gave one. */
   spared: readonly { readonly target: Target; readonly why: string }[];

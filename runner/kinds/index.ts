@@ -42,6 +42,7 @@ export {
   vantageSchema,
   type EventFates,
   type Foresight,
+  type PlannedHits,
   type HitTarget,
   type OpenProbe,
   type Probe,

@@ -133,6 +133,8 @@ export interface Foresight {
   readonly quorum: QuorumSum | null;
 }
 
+export type PlannedHits = Pick<Foresight, "inventory" | "hit"> & Pick<ProbeContext, "world">;
+
 /** Whether what a probe watches will be down, judging by the platform's current state. */
 export interface Prospect {
   readonly down: "no" | "yes" | "perhaps";
@@ -204,6 +206,11 @@ export interface Probe<P extends object = object> {
    * @returns undefined if that can't be predicted
    */
   foresee?(spec: ProbeSpec & P, foresight: Foresight): Prospect | undefined;
+  /**
+   * Whether it needs the very targets that are hit, as a count of all members does. No failover can make it good, so its
+   * SLOs are about their return. Without this, an outage that lasts until the undo is inconclusive.
+   */
+  watchesTargets?(spec: ProbeSpec & P, hits: PlannedHits): boolean | Promise<boolean>;
   /** Whether it asks pods directly where it can, and takes the age of node reports into account. */
   readonly asksPods?: true;
   /** The same for load balancer targets. */

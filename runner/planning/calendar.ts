@@ -113,13 +113,18 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
     return (before ? injectedMs(before) : 0) + (spec.at ?? 0) + injectionMs(plannedAs.get(spec.id), recovery);
   };
   return (
-    baseline.within + Math.max(observe, ...specs.map((spec) => injectedMs(spec) + (spec.for ?? 0))) + recovery.timeout
+    baseline.within +
+    Math.max(
+      observe,
+      ...specs.map((spec) => injectedMs(spec) + (spec.for ?? plannedAs.get(spec.id)?.hold?.maxMs ?? 0)),
+    ) +
+    recovery.timeout
   );
 }
 
 /** The longest time from just before one fault is injected to the end of the recovery from it, in milliseconds. */
 export function longestFaultMs(spec: Pick<FaultSpec, "for">, fault: PlannedFault, recovery: Drill["recovery"]): number {
-  return injectionMs(fault, recovery) + (spec.for ?? 0) + recovery.timeout;
+  return injectionMs(fault, recovery) + (spec.for ?? fault.hold?.maxMs ?? 0) + recovery.timeout;
 }
 
 /** Between two targets of a rolling fault everything has to be healthy again. */

@@ -33,6 +33,7 @@ import { placeObservers } from "./observers.ts";
 import { notToChoose } from "./target-policy.ts";
 import { ownZone } from "./affected-resources.ts";
 import { largestDraw, machineOf, zonesLost } from "./blast-radius.ts";
+import { withHolds } from "./fault-duration.ts";
 
 interface PlanInput {
   readonly scenario: Scenario;
@@ -107,14 +108,30 @@ export async function makePlan({ scenario, world, kinds, inventory, seed, clock 
   const quorum = quorumSum(faults.flatMap(takenAtOnce), inventory);
   const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
   const observers = placeObservers(scenario, inventory, seed);
+  const targetProbes = await probesOfTargets({ scenario, world, kinds, inventory }, { faults, zones });
   return {
-    faults,
+    faults: withHolds({ faults, targetProbes }, scenario, world.environment),
+    ...(targetProbes.length > 0 && { targetProbes }),
     ...(responses.length > 0 && { responses }),
     zones,
     blastRadius: { ...reachOf(faults, inventory), etcdMembersDown },
     quorum,
     ...(observers.length > 0 && { observers }),
   };
+}
+
+/** See {@link Plan.targetProbes}. Without an undo, it makes no difference. */
+async function probesOfTargets(
+  { scenario, kinds, ...platform }: Omit<PlanInput, "seed">,
+  { faults, zones }: Pick<Plan, "faults" | "zones">,
+): Promise<string[]> {
+  if (faults.every(({ undo }) => undo === null)) return [];
+  const hit = faults.flatMap(({ targets, movesTargets }) => (movesTargets ? [] : targets));
+  const names: string[] = [];
+  for (const [name, spec] of Object.entries(scenario.probes))
+    if (await kinds.probes[spec.kind]?.watchesTargets?.({ ...spec, ...withZones(spec, zones) }, { ...platform, hit }))
+      names.push(name);
+  return names;
 }
 
 function hitAlready(

@@ -39,6 +39,7 @@ import { observerRefusals, observersInWords, suitObservers } from "./observers.t
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { makePlan, quorumSum, withZones } from "./plan.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
+import { durationWarnings } from "./fault-duration.ts";
 import { vantageWarnings } from "./foresee.ts";
 
 const lookDeadlineMs = 30_000;
@@ -152,7 +153,12 @@ export async function prepare(input: {
     ...ofResponses,
     ...observerRefusals(scenario, plan, world.environment, inventory),
   ];
-  const warnings = [...vantageWarnings(scenario, plan), ...atEtcd.warnings, ...ofCredentials.warnings];
+  const warnings = [
+    ...vantageWarnings(scenario, plan),
+    ...durationWarnings(scenario, plan),
+    ...atEtcd.warnings,
+    ...ofCredentials.warnings,
+  ];
   const untried = untriedOf(plan, kinds, lacks);
   return {
     identity,

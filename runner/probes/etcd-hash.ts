@@ -4,12 +4,14 @@ import { defineProbe } from "../kinds/index.ts";
 import type { EtcdHash } from "../platform/index.ts";
 import { EtcdVoters } from "./shared/etcd/voters.ts";
 import { namesOf } from "./shared/counts.ts";
+import { hitsEtcdMember } from "./shared/hit-targets.ts";
 
 export default defineProbe({
   summary: "checks that all etcd voters have the same data",
   description: "Compares their hashes at the same revision. Unknown while a voter is down.",
   example: { every: "2s" },
   schema: z.strictObject({}),
+  watchesTargets: hitsEtcdMember,
   selects: [],
   permissions: { iam: [] },
   needs: ["etcd"],

@@ -5,6 +5,7 @@ import { defineProbe, type ProbeContext } from "../kinds/index.ts";
 import { agreedOn, EtcdVoters, type VoterAnswer } from "./shared/etcd/voters.ts";
 import { namesOf } from "./shared/counts.ts";
 import { eachProspect } from "./shared/prospects.ts";
+import { hitsEtcdMember } from "./shared/hit-targets.ts";
 
 export default defineProbe<{ behind: number }>({
   summary: "checks that every etcd voter answers and has caught up",
@@ -17,6 +18,7 @@ export default defineProbe<{ behind: number }>({
       .default(50)
       .describe("How many log entries a member may be behind and still count as caught up"),
   }),
+  watchesTargets: hitsEtcdMember,
   selects: [],
   permissions: { iam: [] },
   needs: ["etcd"],

@@ -3,6 +3,7 @@ import { ExpectedError, type Answer } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import type { EtcdMemberClient } from "../platform/index.ts";
 import { namesOf } from "./shared/counts.ts";
+import { hitsEtcdMember } from "./shared/hit-targets.ts";
 
 /** Tries new connections, since open ones may survive whatever blocks those. */
 export default defineProbe({
@@ -10,6 +11,7 @@ export default defineProbe({
   description: "Opens a new TCP connection to each.",
   example: { every: "1s" },
   schema: z.strictObject({}),
+  watchesTargets: hitsEtcdMember,
   selects: [],
   permissions: { iam: [] },
   needs: ["etcd"],

@@ -7,6 +7,7 @@ import type { EtcdFleet } from "../platform/index.ts";
 import { throughAnyMember } from "./shared/etcd/any-member.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "./shared/etcd/keys.ts";
 import { majorityProspect, refusalProspect } from "./shared/prospects.ts";
+import { hitsEtcdMember } from "./shared/hit-targets.ts";
 
 const defaults = { everyMs: 100, timeoutMs: 1000 };
 
@@ -27,6 +28,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each" }>(
       ),
     observers: observersSchema,
   }),
+  watchesTargets: (spec, hits) => spec.via === "each" && hitsEtcdMember(spec, hits),
   selects: [],
   permissions: { iam: [] },
   needs: ["etcd"],

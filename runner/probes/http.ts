@@ -8,6 +8,7 @@ import { hostsOfRequest, valueOfWindow, type RequestWindow, type Sender } from "
 import { matchingNodes } from "./shared/watches.ts";
 import { nodeSenders } from "./shared/kubernetes/node-proxies.ts";
 import { requireRequests } from "./shared/counts.ts";
+import { hitsEveryNodeProxy } from "./shared/hit-targets.ts";
 
 const schema = z.strictObject({
   ...requestShape,
@@ -40,6 +41,7 @@ export default defineProbe<Spec>({
   description: "Each window of length `every` gives one answer: bad if more than `badAbove` of its requests failed.",
   example: { url: "http://shop.example.com/health", rate: "50/s" },
   schema,
+  watchesTargets: (spec, hits) => spec.via === "node-local" && hitsEveryNodeProxy(spec, hits),
   selects: ["names", "labels", "zone", "notZone"],
   permissions: { iam: [] },
   asks: ({ via, observers }) =>

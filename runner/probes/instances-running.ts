@@ -5,12 +5,14 @@ import type { PlatformView } from "../platform/index.ts";
 import { namesOf } from "./shared/counts.ts";
 import { GroupSizes, requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
 import { eachProspect } from "./shared/prospects.ts";
+import { hitsInstance } from "./shared/hit-targets.ts";
 
 export default defineProbe({
   summary: "checks that as many EC2 instances are up as at the start",
   description: "Replacements with the same group or name count; with `zone`, only those in the same zone.",
   example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
+  watchesTargets: hitsInstance,
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["ec2:DescribeInstances"] },
   defaults: { everyMs: 500, timeoutMs: 5000 },

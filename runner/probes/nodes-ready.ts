@@ -6,6 +6,7 @@ import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "./shared/counts
 import { answerOf, countOf, Standings } from "./shared/kubernetes/standing.ts";
 import { eachProspect } from "./shared/prospects.ts";
 import { matchingNodes, requireKubernetes, watchedStream } from "./shared/watches.ts";
+import { hitsNode } from "./shared/hit-targets.ts";
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that as many nodes are ready as at the start",
@@ -16,6 +17,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       .optional()
       .describe("How many nodes must be ready, such as `5` or `80%`; defaults to as many as at the start"),
   }),
+  watchesTargets: hitsNode,
   selects: ["names", "labels", "zone", "notZone"],
   permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])], looks: [heartbeatRule] },
   needs: ["kubernetes"],

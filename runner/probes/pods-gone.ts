@@ -2,12 +2,14 @@ import { z } from "zod";
 import { defineProbe, inCluster, inNamespaces } from "../kinds/index.ts";
 import { Standings } from "./shared/kubernetes/standing.ts";
 import { requireKubernetes, requireNamespace, watchedStream } from "./shared/watches.ts";
+import { hitsPod } from "./shared/hit-targets.ts";
 
 /** A pod stuck in Terminating keeps its volumes, its name and its place on the node. */
 export default defineProbe({
   summary: "checks that killed pods are gone, not stuck Terminating",
   example: { select: { namespace: "shop" } },
   schema: z.strictObject({}),
+  watchesTargets: hitsPod,
   selects: ["namespace"],
   permissions: {
     iam: [],

@@ -25,6 +25,7 @@ import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "./shared/counts
 import { answerOf, isAlive, PodTally, type Count } from "./shared/kubernetes/standing.ts";
 import { podsProspect } from "./shared/prospects.ts";
 import { requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
+import { hitsPod } from "./shared/hit-targets.ts";
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods ready",
@@ -37,6 +38,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their workloads at the start",
       ),
   }),
+  watchesTargets: hitsPod,
   selects: ["namespace", "labels", "owner", "node", "zone", "notZone"],
   permissions: {
     iam: [],

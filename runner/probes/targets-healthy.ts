@@ -14,6 +14,7 @@ import {
 } from "../core/index.ts";
 import { defineProbe, describeSelect, type HitTarget, type ProbeContext } from "../kinds/index.ts";
 import type { LoadBalancingClient, PlatformWatch, RegisteredTarget, TargetGroup } from "../platform/index.ts";
+import { hitsRegisteredTarget } from "./shared/aws/hit-targets.ts";
 import { atLeastSchema, countText, namesOf, wantedOfThoseThere, type AtLeast } from "./shared/counts.ts";
 import { watchedStream } from "./shared/watches.ts";
 
@@ -27,6 +28,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
       .optional()
       .describe("How many healthy targets each group needs: a number, or a percentage of those at the start"),
   }),
+  watchesTargets: ({ select = {}, atLeast }, hits) => atLeast === undefined && hitsRegisteredTarget(select, hits),
   selects: ["names"],
   permissions: { iam: ["elasticloadbalancing:DescribeTargetGroups", "elasticloadbalancing:DescribeTargetHealth"] },
   asksTargets: true,

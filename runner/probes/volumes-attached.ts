@@ -12,12 +12,14 @@ import {
 import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
 import { namesOf } from "./shared/counts.ts";
 import { requirePlatform, withoutKilled } from "./shared/aws/instances.ts";
+import { hitsInstance } from "./shared/hit-targets.ts";
 
 export default defineProbe({
   summary: "checks that data volumes are attached to running instances",
   description: "Watches the volumes that the selected instances had when the run began.",
   example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
+  watchesTargets: hitsInstance,
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeVolumes"] },
   defaults: { everyMs: 1000, timeoutMs: 5000 },

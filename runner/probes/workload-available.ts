@@ -20,6 +20,7 @@ import { atLeastSchema, countText, namesOf, wantedOf, type AtLeast } from "./sha
 import { answerOf, PodTally, type Count } from "./shared/kubernetes/standing.ts";
 import { podsProspect } from "./shared/prospects.ts";
 import { podsIfAllowed, requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
+import { hitsPod } from "./shared/hit-targets.ts";
 
 /** A replica counts only if both its controller and the pod's own standing say that it is ready. */
 export default defineProbe<{ atLeast?: AtLeast }>({
@@ -34,6 +35,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         "How many pods of each workload must be available, of any version, such as `4` or `75%`; defaults to all, on the newest version",
       ),
   }),
+  watchesTargets: hitsPod,
   selects: ["namespace", "labels", "names", "owner"],
   permissions: {
     iam: [],

@@ -52,7 +52,7 @@ why: To see what it does.
 probes: { service: { kind: http, url: 'http://${host}/', rate: 20/s } }
 baseline: { for: ${baseline} }
 faults: [{ id: away, kind: command, run: ${command}, for: 2s }]
-slos: [{ name: it is back, probe: service, recoversWithin: 1m }]
+slos: [{ name: it is back, probe: service, recoversWithin: 1m, outageUntilUndo: expected }]
 recovery: { timeout: 1m, stableFor: 1s }
 `,
       );

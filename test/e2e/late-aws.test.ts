@@ -65,7 +65,7 @@ baseline: { for: 100ms }
 faults:
   - { id: f, ${fault} }
 slos:
-  - { name: groups are whole, probe: groups, recoversWithin: 5m }
+  - { name: groups are whole, probe: groups, recoversWithin: 5m, outageUntilUndo: expected }
 limits: { zones: 1, instances: 3 }
 recovery: { timeout: 5m, stableFor: 100ms }
 `,

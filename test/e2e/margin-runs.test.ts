@@ -49,7 +49,7 @@ describe("firedrill margin", () => {
   it("ends with exit code 6 when the service stays down without any load", async () => {
     service.environment({ commands: { down: { run: ["touch", "down"], undo: ["true"] } } });
     writeDrill({
-      slos: [{ name: "it is back", probe: "service", recoversWithin: "1s" }],
+      slos: [{ name: "it is back", probe: "service", recoversWithin: "1s", outageUntilUndo: "expected" }],
       recovery: { timeout: "1s", stableFor: "300ms" },
     });
     const { stopped, trials } = await found(6, ...margin("short.json", "probes.service.rate=20/s..90/s"));

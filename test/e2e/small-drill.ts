@@ -52,7 +52,7 @@ baseline: { for: 100ms }
 faults:
   - { ${fault} }
 slos:
-  - { name: all is back, probe: p, recoversWithin: 3m }
+  - { name: all is back, probe: p, recoversWithin: 3m, outageUntilUndo: expected }
 limits: { zones: 1, instances: 9, etcdMembersDown: 4, podsOfWorkload: all }
 recovery: { timeout: 3m, stableFor: 100ms }
 `;

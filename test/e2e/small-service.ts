@@ -57,7 +57,7 @@ export async function startSmallService(): Promise<SmallService> {
       probes: { service: { kind: "http", url, rate: "20/s" } },
       baseline: { for: "500ms" },
       faults: [{ id: "away", kind: "command", run: "down", for: lasts }],
-      slos: [{ name: "it is back", probe: "service", recoversWithin: "4m" }],
+      slos: [{ name: "it is back", probe: "service", recoversWithin: "4m", outageUntilUndo: "expected" }],
       recovery: { timeout: "5m", stableFor: "500ms" },
     });
   }

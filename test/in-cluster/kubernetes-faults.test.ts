@@ -28,7 +28,7 @@ describe("faults of Kubernetes, in the lab", () => {
     };
   };
   /** For faults that leave a pod in its service while it doesn't answer. */
-  const servedAgain = "recoversWithin: 50s";
+  const servedAgain = "recoversWithin: 50s, outageUntilUndo: expected";
   const run = (fault: string, served = "always: true") =>
     cluster.start(
       cluster.write({

@@ -66,6 +66,7 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
   fact("unwatched", "It was met as long as the run lasted, but the run was cut short or never ended", {
     hasEnded: z.boolean(),
   }),
+  fact("until-undo", "It was only met because firedrill undid the fault: see `untilUndo`"),
   fact("no-data", "There is no answer, good or bad, from a stream", { stream: text, why: recorded.optional() }),
   fact("no-good-answer", "There is no good answer to take a latency from", { stream: text }),
   fact("gap", "For a while nothing is known; `beside` counts the outages that were seen", {
@@ -148,7 +149,25 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
   fact("reading-cut", "Reading events back was cut short"),
 ]);
 
-export const recoveryDetails = {
+export const sloDetails = {
+  lag: z
+    .object({
+      delayMs: number,
+      doubt: z
+        .enum(["ended-too-soon", "other-part"])
+        .optional()
+        .describe(
+          "Why that makes it inconclusive: the run ended too soon, or what was bad may belong to another part of it",
+        ),
+    })
+    .optional()
+    .describe("How far its probe's answers may lag behind the platform"),
+  untilUndo: z
+    .object({ fault: text, isPartial: z.boolean() })
+    .optional()
+    .describe(
+      "Its probe only recovered once firedrill undid this fault; `isPartial` if some checks were good meanwhile",
+    ),
   relapse: z
     .object(stretch)
     .optional()

@@ -21,6 +21,13 @@ describe("the drill of a margin", function () {
     }
   });
 
+  it("expects outages until the undo only if a fault's duration is varied", async () => {
+    const expected = async (drill: string, range: string, value: number) =>
+      (await varied(drill, range)).at(value).scenario.slos[0]!.outageUntilUndo;
+    assert.equal(await expected("zone-partition", "network-is-back-after=5s..10m", 5_000), "expected");
+    assert.equal(await expected("etcd-member-loss", "faults.0.select.pick=1..6", 1), undefined);
+  });
+
   it("has its own limits raised to what the highest value hits", async () => {
     const { at } = await varied("etcd-member-loss", "faults.0.select.pick=1..6");
     const { limits } = at(6).scenario;

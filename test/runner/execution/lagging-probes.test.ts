@@ -97,7 +97,7 @@ describe("a run with a lagging probe", () => {
           { longestOutage: loose },
           { recoversWithin: loose },
           { always: true, during: "recovery" },
-          { recoversWithin: forMs + mostLagMs + minuteMs },
+          { recoversWithin: forMs + mostLagMs + minuteMs, outageUntilUndo: "expected" },
         ),
       );
       for (const { times } of found.slos.slice(0, 4))

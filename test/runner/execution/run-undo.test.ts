@@ -192,7 +192,7 @@ describe("a run", () => {
       const recovery = { timeout: 10_000, stableFor: 1_000, ...(undoTimeout !== undefined && { undoTimeout }) };
       const { outcome, of } = await runDrill(hopeless, { recovery });
       assert.equal(outcome, "not-undone");
-      return of("fault.undone")[0]!.t - of("note")[0]!.t;
+      return of("fault.undone")[0]!.tookMs!;
     };
     assert.ok(Math.abs((await triedForMs()) - 60_000) < 1_000);
     assert.ok(Math.abs((await triedForMs(6_000)) - 6_000) < 1_000);

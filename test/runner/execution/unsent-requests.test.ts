@@ -33,7 +33,7 @@ function drill(stallAtMs?: number) {
   const scenario = {
     faults: [{ id: "f", kind: "stop", at: 0, for: 1_000 }],
     probes: { p: { kind: "requests" } },
-    slos: [{ name: "s", probe: "p", recoversWithin: 30_000 }],
+    slos: [{ name: "s", probe: "p", recoversWithin: 30_000, outageUntilUndo: "expected" as const }],
     recovery: { timeout: 60_000, stableFor: 1_000 },
   };
   const during = (clock: SimulatedClock): void => {

@@ -114,7 +114,7 @@ describe("a drill on an AWS session", () => {
       endsBefore: async (ms: number) => (endsAtMs === "unknown" || endsAtMs < ms ? endsAtMs : undefined),
     };
     const { refusals, warnings = [] } = await prepared(awsWorld({ sts: async () => sts }));
-    return { refusals, warnings };
+    return { refusals, warnings: warnings.filter((one) => !one.startsWith("fault f")) };
   };
 
   it("starts with a warning if the expiry is unknown", async () => {

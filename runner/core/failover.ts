@@ -1,0 +1,35 @@
+import type { Scenario, Slo } from "../../scenarios/schema.ts";
+import type { Plan } from "./plan.ts";
+
+/** Whether an outage can break this form of SLO. */
+export function limitsOutages(slo: Slo): boolean {
+  return (outageLimitMs(slo) ?? slo.availability ?? slo.always ?? slo.latency) !== undefined;
+}
+
+/** The longest outage that an SLO allows; undefined for the forms that name no such time. */
+export function outageLimitMs({ longestOutage, recoversWithin, errorBudget: budget }: Slo): number | undefined {
+  return longestOutage ?? recoversWithin ?? (budget && budget.spend * (1 - budget.slo) * budget.window);
+}
+
+/**
+ * Whether an SLO claims that the platform copes while this fault is in force. Otherwise it is about the return after
+ * the undo, and an outage may last until then.
+ */
+export function needsFailover(
+  slo: Slo,
+  faultId: string,
+  { limits }: Pick<Scenario, "limits">,
+  plan: Pick<Plan, "faults" | "targetProbes"> | null,
+): boolean {
+  const fault = plan?.faults.find(({ id }) => id === faultId);
+  const isAboutReturn =
+    slo.outageUntilUndo === "expected" ||
+    slo.during === "recovery" ||
+    limits.quorumLoss === "expected" ||
+    plan?.targetProbes?.includes(slo.probe) === true ||
+    (fault?.hitsWholeService === true && slo.recoversWithin !== undefined);
+  // Blocking a group's launches prolongs an outage, but fails no request by itself.
+  const onlyBlocksLaunches = fault?.groups !== undefined && fault.targets.length === 0;
+  const isAboutOtherFault = (slo.from ?? faultId) !== faultId || (onlyBlocksLaunches && slo.availability !== undefined);
+  return limitsOutages(slo) && !isAboutReturn && !isAboutOtherFault;
+}

@@ -1,0 +1,50 @@
+import type { Scenario } from "../../scenarios/schema.ts";
+import type { Clock, Plan } from "../core/index.ts";
+import { failoverLimits } from "../planning/index.ts";
+import type { StreamState } from "./ask-repeatedly.ts";
+import type { Injection } from "./injection.ts";
+
+const checkEveryMs = 50;
+
+/**
+ * Waits while the faults that have a `hold` need to stay in force: for its minimum, and then until each probe is either
+ * steady or has been failing for longer than its SLO allows. A fault that reaches its maximum is undone meanwhile.
+ *
+ * @throws the signal's reason
+ */
+export async function holdFaults(
+  { scenario, plan, clock }: { readonly scenario: Scenario; readonly plan: Plan; readonly clock: Clock },
+  injections: readonly Injection[],
+  streams: readonly StreamState[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { stableFor } = scenario.recovery;
+  const startMs = clock.now();
+  const lastSteadyMs = new Map<StreamState, number>();
+  const holds = injections.flatMap((injection) => {
+    const { id } = injection.spec;
+    const hold = plan.faults.find((fault) => fault.id === id)?.hold;
+    if (!hold || !injection.inForce) return [];
+    const minUntilMs = Math.max(injection.inForce.fromMs + hold.minMs, startMs + stableFor);
+    return [{ injection, minUntilMs, limits: failoverLimits(id, scenario, plan) }];
+  });
+  for (;;) {
+    const nowMs = clock.now();
+    for (const stream of streams) if (stream.isSteady(stableFor, nowMs)) lastSteadyMs.set(stream, nowMs);
+    const isUndecided = (stream: StreamState, limitMs: number, minUntilMs: number): boolean => {
+      const failingMs = nowMs - (lastSteadyMs.get(stream) ?? startMs);
+      if (nowMs < minUntilMs + stream.delayMs) return true;
+      // The whole error bar has to be over the limit, and a recovery just within it has to last.
+      return failingMs > 0 && !stream.isLost && failingMs <= limitMs + stableFor + stream.resolutionMs;
+    };
+    const isNeeded = holds.some(
+      ({ injection, minUntilMs, limits }) =>
+        injection.isOpen &&
+        limits.some(({ probe, limitMs }) =>
+          streams.some((stream) => stream.probe === probe && isUndecided(stream, limitMs, minUntilMs)),
+        ),
+    );
+    if (!isNeeded) return;
+    await clock.sleep(checkEveryMs, signal);
+  }
+}

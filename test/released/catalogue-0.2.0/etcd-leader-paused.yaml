@@ -1,0 +1,37 @@
+name: etcd-leader-paused
+title: Pause the etcd leader
+why: >-
+  A hung process is worse than a dead one: its connections stay open, so its peers get no error. The other members must elect a
+  new leader within seconds, and the old one must follow it when it resumes.
+tags: [etcd, leader, gray]
+
+parameters:
+  continues-after: { default: 15s, description: how long the leader hangs }
+  whole-again-within: { default: 1m, description: how long the member may take to catch up }
+
+probes:
+  quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
+  writes: { kind: etcd-write, every: 20ms, timeout: 1s }
+  members: { kind: etcd-members, every: 250ms, timeout: 1s }
+  consistency: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s }
+
+baseline: { for: 3s }
+
+faults:
+  - { id: pause, kind: process-pause, at: 0s, for: $continues-after, select: { leader: true } }
+
+slos:
+  - { name: quorum is never lost, probe: quorum, always: true }
+  - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  # Broken under etcd-stale-reads and etcd-watch-gap.
+  - { name: etcd stays consistent, probe: consistency, consistent: true }
+
+abort:
+  - { probe: writes, badFor: 60s }
+
+limits: { zones: 0, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
+recovery: { timeout: 5m, stableFor: 3s }
+
+failsWhen:
+  - { sabotage: etcd-stale-reads, slo: etcd stays consistent, because: gave a stale answer }

@@ -1,0 +1,40 @@
+name: node-drain
+title: Drain a node for maintenance
+why: >-
+  Nodes are replaced all the time: one is cordoned and its pods are evicted, as far as disruption budgets allow. The service must
+  stay up, and its pods must start elsewhere.
+tags: [kubernetes, node]
+
+parameters:
+  namespace: { default: shop, description: the service's namespace }
+  workload: { default: deployment/web, description: a workload that has pods on many nodes }
+  service: { default: web, description: the Service whose addresses are counted }
+  addresses: { default: 4, description: how many ready addresses the disruption budget guarantees }
+  whole-again-within: { default: 2m, description: how long the pods may take to be ready elsewhere }
+
+probes:
+  pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
+  workload: { kind: workload-available, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
+  served: { kind: endpoints, every: 250ms, timeout: 2s, atLeast: $addresses, select: { namespace: $namespace, names: [$service] } }
+  gone: { kind: pods-gone, every: 250ms, timeout: 2s, select: { namespace: $namespace } }
+
+baseline: { for: 3s }
+
+faults:
+  - { id: drain, kind: node-drain, at: 0s, within: 30s, select: { pick: 1 } }
+
+slos:
+  - { name: the disruption budget is kept, probe: served, always: true }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
+  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
+  # Broken under stuck-terminating: a finalizer that is never removed keeps the pod around.
+  - { name: evicted pods have ended, formerly: what was evicted is gone, probe: gone, recoversWithin: $whole-again-within }
+
+abort:
+  - { probe: served, badFor: 60s }
+
+limits: { zones: 0, instances: 0, etcdMembersDown: 1, nodes: 1, podsOfWorkload: 50% }
+recovery: { timeout: 5m, stableFor: 3s }
+
+failsWhen:
+  - { sabotage: no-reschedule, slo: every pod is ready again }

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import type { RawObservation } from "../../../runner/journal/entries.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, JournalBuilder, timeline } from "../journal-builder.ts";
+
+const untilUndo = timeline(-2_000, "g", 0, "b", 10_500, "g", 20_000);
+const failedOver = timeline(-2_000, "g", 0, "b", 9_700, "g", 20_000);
+const everyThird = answers(-2_000, 20_000).map(([start, end], index): RawObservation => [
+  start,
+  end,
+  start >= 0 && start < 10_000 && index % 3 === 0 ? "b" : "g",
+]);
+
+/** A fault of 10 s. */
+function verdictOn(slo: object, rows: readonly RawObservation[], { rules = 3, limits = {} } = {}) {
+  const scenario = drill({
+    probes: { writes: { kind: "etcd-write", every: "20ms", timeout: "1s" } },
+    faults: [{ id: "cut", kind: "network-cut", for: "10s" }],
+    slos: [{ name: "writes go on", probe: "writes", ...slo }],
+    limits,
+  });
+  const journal = new JournalBuilder(scenario, { rules })
+    .fault(0, "cut", [], {}, "network-cut")
+    .observe("writes", rows)
+    .undone(10_100, "cut", "restored")
+    .end(10_100, 20_000);
+  return judge(journal.entries).verdict;
+}
+
+describe("an outage that lasts until firedrill undoes the fault", () => {
+  const errorBudget = { slo: "99.9%", window: "30d", spend: "1%" };
+  const minute = { longestOutage: "1m" };
+
+  for (const slo of [minute, { recoversWithin: "1m" }, { errorBudget }, { availability: "40%" }]) {
+    const [form] = Object.keys(slo);
+    it(`leaves ${form} inconclusive, and the headline names both remedies`, () => {
+      const { value, headline } = verdictOn(slo, untilUndo);
+      assert.equal(value, "inconclusive");
+      assert.match(
+        headline,
+        /outage lasted until firedrill undid fault “cut”.*longer “for”.*outageUntilUndo: expected/,
+      );
+    });
+
+    it(`is told apart from a failover just before the undo, for ${form}`, () => {
+      const { value, headline } = verdictOn(slo, failedOver);
+      assert.equal(value, "held", headline);
+      assert.doesNotMatch(headline, /undid/);
+    });
+  }
+
+  it("is held in a drill about the return, and the headline still says so", () => {
+    for (const { value, headline } of [
+      verdictOn({ ...minute, outageUntilUndo: "expected" }, untilUndo),
+      verdictOn({ ...minute, during: "recovery" }, untilUndo),
+      verdictOn(minute, untilUndo, { limits: { quorumLoss: "expected" } }),
+    ]) {
+      assert.equal(value, "held", headline);
+      assert.match(headline, /The outage lasted until firedrill undid the fault\./);
+    }
+  });
+
+  it("is broken if it was over the limit", () => {
+    assert.match(verdictOn({ longestOutage: "5s" }, untilUndo).headline, /^Broken.*lasted until firedrill undid/);
+  });
+
+  it("counts when requests wait it out and none fails", () => {
+    const waited = answers(-2_000, 20_000).map(([start, end]): RawObservation => [
+      start,
+      start < 0 ? end : Math.max(end, 10_050),
+      "g",
+    ]);
+    for (const slo of [minute, { always: true }]) assert.match(verdictOn(slo, waited).headline, /^Inconclusive.*undid/);
+  });
+
+  it("counts when only some checks fail, unless the SLO allows that for good", () => {
+    for (const slo of [{ recoversWithin: "1m" }, { errorBudget }, { availability: "80%" }])
+      assert.match(verdictOn(slo, everyThird).headline, /^Inconclusive.*Some checks kept failing until/);
+    for (const slo of [minute, { availability: "60%" }]) assert.equal(verdictOn(slo, everyThird).value, "held");
+  });
+
+  it("is not a hiccup at the moment of the undo", () => {
+    const rows = timeline(-2_000, "g", 0, "b", 1_000, "g", 9_900, "b", 11_000, "g", 20_000);
+    assert.equal(verdictOn(minute, rows).value, "held");
+  });
+
+  it("stays held in a stored run", () => assert.equal(verdictOn(minute, untilUndo, { rules: 2 }).value, "held"));
+});
