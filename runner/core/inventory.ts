@@ -26,7 +26,7 @@ export interface Instance {
    * Its other addresses: those of all its interfaces, including IPv6, and its private DNS name. Absent if not reported.
    */
   readonly addresses?: readonly string[];
-  /** Its secondary IPv4 addresses and prefixes, which on a Kubernetes node belong to pods. Absent if not reported. */
+  /** Its secondary IPv4 addresses and its IPv4 and IPv6 prefixes, which on a Kubernetes node belong to pods. */
   readonly secondary?: readonly string[];
   /** `subnet-…`; absent if not reported. */
   readonly subnet?: string;

@@ -231,6 +231,8 @@ interface Machine {
   readonly ranges: BlockList;
 }
 
+const familyOf = (address: string): "ipv4" | "ipv6" => (isIP(address) === 6 ? "ipv6" : "ipv4");
+
 function targetKey({ arn }: Pick<TargetGroup, "arn">, { id, port }: Pick<RegisteredTarget, "id" | "port">): string {
   return `${arn} ${id} ${port ?? ""}`;
 }
@@ -312,13 +314,15 @@ class TargetStandings {
       if (one === undefined || known.names.has(one)) continue;
       known.names.add(one);
       const [network = "", bits] = one.split("/");
-      if (bits !== undefined) known.ranges.addSubnet(network, Number(bits), isIP(network) === 6 ? "ipv6" : "ipv4");
+      if (bits !== undefined) known.ranges.addSubnet(network, Number(bits), familyOf(network));
+      // An IPv6 address can be written in several ways.
+      else if (isIP(one) === 6) known.ranges.addAddress(one, "ipv6");
     }
   }
 
   #has(machine: string, address: string): boolean {
     const { names, ranges } = this.#machines.get(machine) ?? {};
-    return names?.has(address) === true || (isIP(address) === 4 && ranges?.check(address) === true);
+    return names?.has(address) === true || ranges?.check(address, familyOf(address)) === true;
   }
 
   #isOn(hit: Target, { id }: RegisteredTarget): boolean {

@@ -222,10 +222,13 @@ function toInstance(instance: SdkInstance): Ec2Instance {
   const addresses = [
     ...new Set([...ofInterfaces, instance.Ipv6Address, instance.PrivateDnsName].flatMap((one) => one || [])),
   ];
-  const secondary = (instance.NetworkInterfaces ?? []).flatMap(({ PrivateIpAddresses = [], Ipv4Prefixes = [] }) => [
-    ...PrivateIpAddresses.flatMap(({ Primary, PrivateIpAddress }) => (Primary ? [] : (PrivateIpAddress ?? []))),
-    ...Ipv4Prefixes.flatMap(({ Ipv4Prefix }) => Ipv4Prefix ?? []),
-  ]);
+  const secondary = (instance.NetworkInterfaces ?? []).flatMap(
+    ({ PrivateIpAddresses = [], Ipv4Prefixes = [], Ipv6Prefixes = [] }) => [
+      ...PrivateIpAddresses.flatMap(({ Primary, PrivateIpAddress }) => (Primary ? [] : (PrivateIpAddress ?? []))),
+      ...Ipv4Prefixes.flatMap(({ Ipv4Prefix }) => Ipv4Prefix ?? []),
+      ...Ipv6Prefixes.flatMap(({ Ipv6Prefix }) => Ipv6Prefix ?? []),
+    ],
+  );
   const otherSubnets = [
     ...new Set(
       (instance.NetworkInterfaces ?? []).flatMap(({ SubnetId }) =>

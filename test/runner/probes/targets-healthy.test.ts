@@ -54,7 +54,7 @@ async function setUp({ first = "i-1", silent, ...spec }: SetUp = {}) {
       ? {
           ...one,
           addresses: ["10.200.1.11", "10.200.9.9", "ip-10-200-1-11.internal"],
-          secondary: ["10.200.1.99", "10.200.8.16/28"],
+          secondary: ["10.200.1.99", "10.200.8.16/28", "2001:db8:0:1:a::/80"],
         }
       : one,
   );
@@ -149,6 +149,7 @@ describe("targets-healthy", () => {
     ["the address of another interface", "10.200.9.9", {}],
     ["a secondary address, as that of a pod", "10.200.1.99", {}],
     ["an address of a range that it has for pods", "10.200.8.20", {}],
+    ["an address of its IPv6 prefix", "2001:db8:0:1:a::7", {}],
     [
       "its address, where the machine is hit as a node",
       "10.200.1.11",

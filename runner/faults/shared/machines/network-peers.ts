@@ -73,8 +73,9 @@ function hostsOf({ name, address = name, addresses = [] }: Instance): string[] {
   return [address, ...addresses.filter((one) => /^[\d.]+$|:/.test(one))];
 }
 
-/** EC2 gives the pods of a node single addresses, or prefixes of sixteen. */
+/** EC2 gives the pods of a node single addresses, or prefixes of sixteen. An IPv6 prefix has too many to list. */
 function addressesIn(range: string): string[] {
+  if (range.includes(":")) return [];
   const [, first, last] = /^(.+\.)(\d+)\/28$/.exec(range) ?? [];
   return first === undefined ? [range] : Array.from({ length: 16 }, (_, index) => `${first}${Number(last) + index}`);
 }
