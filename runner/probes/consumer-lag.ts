@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { ExpectedError, messageOf } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 
 export default defineProbe<{ topic: string; groups: string[]; atMost: number }>({
@@ -36,7 +37,13 @@ export default defineProbe<{ topic: string; groups: string[]; atMost: number }>(
         // The figure comes from the brokers: their silence says nothing about the group.
         indirect: true,
         async ask() {
-          const backlog = await log.backlog(topic, group);
+          let backlog: number;
+          try {
+            backlog = await log.backlog(topic, group);
+          } catch (error) {
+            // An expected error is an answer from the brokers: the topic or the group is gone.
+            return { value: error instanceof ExpectedError ? "bad" : "unknown", why: messageOf(error) };
+          }
           const detail = { backlog };
           return backlog > atMost
             ? { value: "bad", why: "events are waiting to be processed", detail }

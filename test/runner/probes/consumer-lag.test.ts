@@ -33,4 +33,11 @@ describe("probe consumer-lag", () => {
     backlogs["ledger"] = 100;
     assert.deepEqual(await ask(), [{ value: "good", detail: { backlog: 100 } }, { value: "good" }]);
   });
+
+  it("is unknown while the brokers can't be asked", async () => {
+    const world = { events: async () => ({ backlog: () => Promise.reject(new Error("refused")) }) } as unknown as World;
+    const spec = { kind: "consumer-lag", topic: "payments.made", groups: ["ledger"], atMost: 100 };
+    const { streams } = await consumerLag.open(spec, { ...sampleContext(simulatedClock(), {}), world });
+    assert.deepEqual(await check(streams[0]!), { value: "unknown", why: "refused" });
+  });
 });
