@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { messageOf, type Answer, type Clock } from "../core/index.ts";
+import { messageOf, time, type Answer, type Clock } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import type { EtcdMemberClient } from "../platform/index.ts";
 import { dialTimeoutMs, folderUndo, ownKeys } from "./shared/etcd/keys.ts";
@@ -26,7 +26,8 @@ export default defineProbe({
     const { members } = fleet;
     const own = await ownKeys(fleet, context);
     const keyOf = (entry: number): string => String(entry).padStart(digits, "0");
-    const acknowledged = new Set<number>();
+    /** By entry: when it was acknowledged. */
+    const acknowledged = new Map<number, number>();
     /**
      * By entry: how many times in a row it was missing. One member may return stale data; once all have missed it, it
      * is lost.
@@ -57,7 +58,7 @@ export default defineProbe({
         await askAny({ members: inTurn(entry), hedgeMs, timeoutMs: timeoutMs * 0.4, clock }, (member, leftMs) =>
           heard(member, own.put(member, keyOf(entry), run.id, leftMs)),
         );
-        acknowledged.add(entry);
+        acknowledged.set(entry, clock.now());
         return "";
       } catch (error) {
         return messageOf(error);
@@ -69,7 +70,7 @@ export default defineProbe({
       const startMs = clock.now();
       const notWritten = await append(asked);
       // Only entries that were acknowledged before the read must be in it.
-      const expected = [...acknowledged];
+      const expected = [...acknowledged.keys()];
       const leftMs = timeoutMs - (clock.now() - startMs);
       let found: Set<string>;
       try {
@@ -85,10 +86,14 @@ export default defineProbe({
       for (const entry of missing) missed.set(entry, (missed.get(entry) ?? 0) + 1);
       const isLost = [...missed.values()].some((times) => times > members.length);
       if (missing.length > 0) {
-        const more = missing.length > 1 ? " and later ones" : "";
+        const times = missing.map((entry) => acknowledged.get(entry)!);
+        const spanMs = Math.max(...times) - Math.min(...times);
         return {
           value: "bad",
-          why: `entry ${missing[0]}${more} acknowledged but missing`,
+          why:
+            missing.length === 1
+              ? `entry ${missing[0]} acknowledged but missing`
+              : `at least ${time(spanMs, "down")} of writes lost, from entry ${missing[0]} on`,
           detail: { missing: missing.length, entries: expected.length },
           ...(isLost ? { forGood: true } : {}),
         };

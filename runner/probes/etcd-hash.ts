@@ -8,7 +8,7 @@ import { hitsEtcdMember } from "./shared/hit-targets.ts";
 
 export default defineProbe({
   summary: "checks that all etcd voters have the same data",
-  description: "Compares their hashes at the same revision. Unknown while a voter is down.",
+  description: "Compares their hashes at the same revision. Unknown while a voter is down, unless the others differ.",
   example: { every: "2s" },
   schema: z.strictObject({}),
   watchesTargets: hitsEtcdMember,
@@ -24,9 +24,9 @@ export default defineProbe({
     const roundMs = timeoutMs * 0.45;
 
     const ask = async (): Promise<Answer> => {
-      const answers = await Promise.all(voters.now().map((voter) => voters.ask(voter, roundMs)));
-      const silent = answers.filter(({ status }) => !status).map(({ voter }) => voter.name);
-      if (silent.length > 0) return { value: "unknown", why: `can't compare without ${namesOf(silent)}` };
+      const all = await Promise.all(voters.now().map((voter) => voters.ask(voter, roundMs)));
+      const answers = all.filter(({ status }) => status);
+      const silent = all.filter(({ status }) => !status).map(({ voter }) => voter.name);
       // Every member has reached the lowest revision.
       const revision = Math.min(...answers.map(({ status }) => status!.revision));
       const hashes = await Promise.all(
@@ -38,12 +38,14 @@ export default defineProbe({
           }
         }),
       );
-      const failed = hashes.find(({ hash }) => !hash);
-      if (failed) return { value: "unknown", why: `${failed.name} returned no hash: ${failed.why}` };
-      return compare(
-        hashes.map(({ name: member, hash }) => ({ member, ...hash! })),
+      const answer = compare(
+        hashes.flatMap(({ name: member, hash }) => (hash ? [{ member, ...hash }] : [])),
         revision,
       );
+      if (answer.value === "bad") return answer;
+      if (silent.length > 0) return { value: "unknown", why: `can't compare without ${namesOf(silent)}` };
+      const failed = hashes.find(({ hash }) => !hash);
+      return failed ? { value: "unknown", why: `${failed.name} returned no hash: ${failed.why}` } : answer;
     };
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
   },

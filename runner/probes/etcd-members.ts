@@ -2,6 +2,7 @@ import { z } from "zod";
 import { scheduleOnceRead, slackMs, type Answer } from "../core/index.ts";
 import type { Detail } from "../journal/index.ts";
 import { defineProbe, type ProbeContext } from "../kinds/index.ts";
+import type { EtcdSelf } from "../platform/index.ts";
 import { agreedOn, EtcdVoters, type VoterAnswer } from "./shared/etcd/voters.ts";
 import { namesOf } from "./shared/counts.ts";
 import { eachProspect } from "./shared/prospects.ts";
@@ -51,26 +52,37 @@ export default defineProbe<{ behind: number }>({
         }),
       );
       takeBack();
+      const leader = leaderOfAll(answers);
+      if (leader && history.startsOver(question, leader)) {
+        if (!history.isEmptied)
+          context.note(
+            `etcd was restored: all members follow one leader in a new log, at term ${leader.term} and revision ${leader.revision}`,
+          );
+        for (const answer of answers) answer.state = history.saw(question, answer);
+      }
       const named = (state: string): string[] =>
         answers
           .filter((answer) => answer.state === state)
           .map(({ voter, isReplaced, why }) => (isReplaced ? `${voter.name} (${why})` : voter.name));
       const down = named("down");
       if (down.length > 0) return { value: "bad", why: `down: ${namesOf(down)}` };
+      if (history.isEmptied) return { value: "bad", why: "etcd came back without its data" };
       const behind = named("behind");
       if (behind.length > 0) return { value: "bad", why: `behind: ${namesOf(behind)}` };
-      if (!followOne(answers)) return { value: "bad", why: "members disagree about the leader" };
+      if (!leader) return { value: "bad", why: "members disagree about the leader" };
       return { value: "good" };
     };
     return { streams: [{ name: context.name, ask }], close: async () => {} };
   },
 });
 
-function followOne(answers: readonly VoterAnswer[]): boolean {
+/** The leader's status, if every member follows it. */
+function leaderOfAll(answers: readonly VoterAnswer[]): EtcdSelf | undefined {
   const votes = answers.flatMap(({ voter, status }) =>
     status ? [{ id: voter.id, leader: status.leader, term: status.term }] : [],
   );
-  return agreedOn(votes, answers.length) !== undefined;
+  const agreed = agreedOn(votes, answers.length);
+  return answers.find(({ voter }) => voter.id === agreed?.leader)?.status;
 }
 
 /** `behind`: it answers, but lacks entries or has no leader. */
@@ -79,8 +91,9 @@ type MemberState = "up" | "behind" | "down";
 interface Round {
   readonly startMs: number;
   /** The highest log index known to be committed when the round began; a member that lacks it is behind. */
-  readonly committed: number;
-  readonly term: number;
+  committed: number;
+  term: number;
+  readonly revision: number;
   /** When the last answer arrived: silence is only detected some time after it starts. */
   arrivedMs: number;
 }
@@ -118,6 +131,10 @@ export class MemberHistory {
   readonly #known = new Map<string, Known>();
   #committed = 0;
   #term = 0;
+  #revision = 0;
+  #startedOverMs = -Infinity;
+  /** The cluster began a new log without its data. New writes don't make up for that. */
+  isEmptied = false;
 
   constructor(context: Pick<ProbeContext, "milestone" | "clock">, maxLag: number) {
     this.#context = context;
@@ -125,7 +142,25 @@ export class MemberHistory {
   }
 
   begin(startMs: number): Round {
-    return { startMs, committed: this.#committed, term: this.#term, arrivedMs: startMs };
+    return { startMs, committed: this.#committed, term: this.#term, revision: this.#revision, arrivedMs: startMs };
+  }
+
+  /**
+   * Whether the leader that all members follow has begun a new log, as after a restore. Members are then compared with
+   * that log, from this round on.
+   */
+  startsOver(round: Round, { term, raftIndex, revision }: EtcdSelf): boolean {
+    if (round.startMs < this.#startedOverMs) return false;
+    // Each revision takes a log entry, so any beyond that came from a snapshot.
+    const hasSnapshot = revision > raftIndex;
+    // After a crash, a leader may briefly report a slightly older index of the same log.
+    const hasShrunk = raftIndex < round.committed / 2 || (raftIndex < round.committed && revision < round.revision / 2);
+    if (!(this.isEmptied ? hasSnapshot : term < round.term || hasShrunk)) return false;
+    this.isEmptied = !hasSnapshot && revision < round.revision;
+    this.#startedOverMs = this.#context.clock.now();
+    [this.#committed, this.#term, this.#revision] = [raftIndex, term, revision];
+    [round.committed, round.term] = [raftIndex, term];
+    return true;
   }
 
   /** Takes a member's answer for that round, and returns the state that it shows. */
@@ -136,7 +171,9 @@ export class MemberHistory {
     if (status) {
       round.arrivedMs = this.#context.clock.now();
       this.#committed = Math.max(this.#committed, status.raftIndex);
-      this.#term = Math.max(this.#term, status.term);
+      this.#revision = Math.max(this.#revision, status.revision);
+      // A member that is cut off raises its own term, which the others never reach if it is replaced.
+      if (status.leader !== undefined) this.#term = Math.max(this.#term, status.term);
     }
     const before = this.#known.get(voter.id);
     if (before && round.startMs < before.newestMs) return state;
@@ -185,7 +222,7 @@ export class MemberHistory {
 
   #stateOf(round: Round, status: { leader: string | undefined; term: number }, lag: number): MemberState {
     const follows = status.leader !== undefined && status.term >= round.term;
-    return follows && lag <= this.#maxLag ? "up" : "behind";
+    return follows && !this.isEmptied && lag <= this.#maxLag ? "up" : "behind";
   }
 }
 

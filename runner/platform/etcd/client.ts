@@ -82,7 +82,7 @@ export interface EtcdFleet {
 }
 
 /**
- * One client for each endpoint. Nothing is dialled before the first question or {@link EtcdFleet.warm}.
+ * One client for each distinct endpoint. Nothing is dialled before the first question or {@link EtcdFleet.warm}.
  *
  * @throws ExpectedError when a TLS file can't be read
  */
@@ -96,8 +96,9 @@ export async function connectEtcd(
   }: { readonly dns: DnsClient; readonly clock: Clock; readonly userAgent: string; readonly mask: Mask },
 ): Promise<EtcdFleet> {
   const dial = await etcdDialler(etcd, { clock, userAgent, mask });
-  const links = etcd.endpoints.map((endpoint) => new EtcdLink({ endpoint: new URL(endpoint), dial, dns, clock }));
-  const members = links.map((link) => memberOf(link, clock));
+  const endpoints = new Map(etcd.endpoints.map((text) => new URL(text)).map((url) => [url.origin, url]));
+  const links = [...endpoints.values()].map((endpoint) => new EtcdLink({ endpoint, dial, dns, clock }));
+  const members = links.map((link) => memberOf(link, nameOf(link, links), clock));
   return {
     members,
     async statuses(timeoutMs, silenceMs) {
@@ -133,11 +134,17 @@ export async function connectEtcd(
   };
 }
 
-function memberOf(link: EtcdLink, clock: Clock): EtcdMemberClient {
+/** Probes keep what they have seen by name, so two endpoints must not share one. */
+function nameOf({ host, port }: EtcdLink, all: readonly EtcdLink[]): string {
+  const isShared = all.filter((link) => shortName(link.host) === shortName(host)).length > 1;
+  return isShared || /^[\d.]+$|:/.test(host) ? `${host}:${port}` : shortName(host);
+}
+
+function memberOf(link: EtcdLink, name: string, clock: Clock): EtcdMemberClient {
   return {
     host: link.host,
     port: link.port,
-    name: /^[\d.]+$|:/.test(link.host) ? `${link.host}:${link.port}` : shortName(link.host),
+    name,
     knocks: () => link.knocks(),
     status: (timeoutMs) => link.status(timeoutMs),
     async members(timeoutMs) {

@@ -239,18 +239,23 @@ export class EtcdLink {
   async isOpen(timeoutMs: number): Promise<boolean> {
     const { dns, clock } = this.#input;
     const untilMs = clock.now() + timeoutMs;
-    const [address] = await withDeadline(clock, timeoutMs, "DNS", (signal) => dns.addresses(this.host, signal));
-    if (address === undefined) throw new EtcdFailure("refused", `${this.host} has no address`);
+    const addresses = await withDeadline(clock, timeoutMs, "DNS", (signal) => dns.addresses(this.host, signal));
+    if (addresses.length === 0) throw new EtcdFailure("refused", `${this.host} has no address`);
     const late = new AbortController();
     const takeBack = scheduleOnceRead(clock, untilMs, () => late.abort(new Error("silent")));
     try {
-      await knock(address, this.port, late.signal);
+      // Every address has to accept, but of a name with IPv4 and IPv6, such as localhost, one family will do.
+      const families = Map.groupBy(addresses, (address) => address.includes(":")).values();
+      await Promise.any(
+        [...families].map((family) => Promise.all(family.map((address) => knock(address, this.port, late.signal)))),
+      );
       return true;
     } catch {
       // Refused or silent: it makes no difference to a client.
       return false;
     } finally {
       takeBack();
+      late.abort();
     }
   }
 

@@ -22,14 +22,17 @@ describe("etcd-durability", () => {
     "asks the next member when one is silent": [set({ mood: "silent" }, 1), "good", "good", "good"],
   });
 
-  it("keeps naming the first acknowledged entry that is missing", async () => {
-    const { ask, fleet } = await setUp();
-    for (let n = 0; n < 4; n += 1) await ask();
+  it("names the first missing entry, and the span of the writes that were lost", async () => {
+    const { ask, fleet, clock } = await setUp();
+    for (let n = 0; n < 4; n += 1) {
+      await ask();
+      await clock.advance(5_000);
+    }
     fleet.stored.delete("drills/run-1/mine/00000003");
     assert.equal((await ask()).why, "entry 3 acknowledged but missing");
     fleet.stored.delete("drills/run-1/mine/00000004");
     const later = await ask();
-    assert.equal(later.why, "entry 3 and later ones acknowledged but missing");
+    assert.match(later.why!, /^at least 5\ss of writes lost, from entry 3 on$/);
     assert.deepEqual(later.detail, { missing: 2, entries: 6 });
   });
 
