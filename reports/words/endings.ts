@@ -185,6 +185,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "waiting":
       return `the probes are good, but not everything that was hit is back: ${firstClauses(note.absent.map(absenceInWords))}`;
+    case "by-address":
+      return `failed requests of probe ${note.probe}, by address: ${firstClauses(note.addresses.map(({ address, failed, of }) => `${failed} of ${of} at ${address}`))}`;
     case "load-step":
       return `${note.isBack ? "recovered" : "still not recovered"} after ${roughTime(note.forMs)}${note.share === 1 ? "" : note.share === 0 ? " without load" : ` at ${note.share * 100}% of the load`}`;
     case "slept":

@@ -119,6 +119,8 @@ const requests = z.object({
   ok: number,
   failed: counts.optional(),
   unknown: number.optional(),
+  /** How many were ok and how many failed, if the name has several addresses. */
+  byAddress: z.record(text, z.tuple([number, number])).optional(),
   /** The longest that firedrill was late in sending one. */
   late: number.optional(),
   /** Latencies of those that were ok: an HdrHistogram of microseconds (V2, compressed, base64). */

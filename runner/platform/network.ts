@@ -109,11 +109,10 @@ class NotFound extends Error {
 
 /**
  * Resolves names for new connections the way the platform's machines do. Results are cached for a second, with one
- * lookup per name at a time; failures aren't cached. Connections take turns among several addresses.
+ * lookup per name at a time; failures aren't cached.
  */
 export function lookupBy(dns: DnsClient, clock: Clock): LookupFunction {
   const kept = new Map<string, { readonly untilMs: number; readonly addresses: Promise<string[]> }>();
-  let turn = 0;
 
   const addressesOf = (name: string): Promise<string[]> => {
     const found = kept.get(name);
@@ -130,10 +129,13 @@ export function lookupBy(dns: DnsClient, clock: Clock): LookupFunction {
   return (name, options, tell) => {
     const fail = (error: unknown): void => tell(new NotFound(`${name}: ${messageOf(error)}`), "", 4);
     addressesOf(name).then((addresses) => {
-      turn += 1;
-      const address = addresses[turn % addresses.length];
+      const [address] = addresses;
       if (address === undefined) fail(new Error("no address"));
-      else if (options.all) tell(null, [{ address, family: isIP(address) }]);
+      else if (options.all)
+        tell(
+          null,
+          addresses.map((one) => ({ address: one, family: isIP(one) })),
+        );
       else tell(null, address, isIP(address));
     }, fail);
   };

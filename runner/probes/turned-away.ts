@@ -72,9 +72,9 @@ export default defineProbe<Spec>({
 /** Before the rule is added and after it is removed, any response will do. */
 function onlyWhile(counts: (sentMs: number) => boolean, sender: Sender, clock: Clock): Sender {
   return {
-    send(done, isBehind) {
+    send(done, isBehind, sentTo) {
       const sentMs = clock.now();
-      return sender.send((outcome) => done(outcome === "unknown" || counts(sentMs) ? outcome : "ok"), isBehind);
+      return sender.send((outcome) => done(outcome === "unknown" || counts(sentMs) ? outcome : "ok"), isBehind, sentTo);
     },
     close: () => sender.close(),
   };

@@ -140,7 +140,11 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       unheard: false,
     };
     inFlight.add(request);
-    request.cancel = sender.send((outcome, answer) => settle(request, outcome, answer), nowMs < behindUntilMs);
+    request.cancel = sender.send(
+      (outcome, answer) => settle(request, outcome, answer),
+      nowMs < behindUntilMs,
+      (address) => window.sentTo(request.index, address),
+    );
     takeBackDeadline ??= clock.schedule(request.deadlineMs, onDeadline);
   }
 

@@ -225,6 +225,10 @@ export const noteSchema = oneOf("note", "What the reader of a report should know
     longestMs: number,
     totalMs: number,
   }),
+  fact("by-address", "Requests to a name with several addresses failed", {
+    probe: text,
+    addresses: list(z.object({ address: text, failed: number, of: number })),
+  }),
   fact("calls", "The calls to AWS were counted; they are in `calls`"),
   fact("unsent", "firedrill couldn't keep up with a load", {
     load: text,

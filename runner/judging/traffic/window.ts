@@ -1,8 +1,8 @@
 import { rounded, type Bar, type Value } from "../../core/index.ts";
 import type { RawHole, RawRequests } from "../../journal/index.ts";
 import {
-  failuresOf,
-  mostFailed,
+  sumByAddress,
+  whyFailed,
   type GoodEdges,
   type Hole,
   type Outcome,
@@ -24,6 +24,7 @@ export class OpenWindow {
   readonly #endMs: number[] = [];
   /** By request: the last time any request was sent before its answer came. */
   readonly #sentMs: number[] = [];
+  readonly #addresses = new Map<number, string>();
   #pending = 0;
   #lateMs = 0;
 
@@ -43,6 +44,10 @@ export class OpenWindow {
     this.#outcomes.push(undefined);
     this.#endMs.push(dueMs);
     return this.#dueMs.push(dueMs) - 1;
+  }
+
+  sentTo(index: number, address: string): void {
+    this.#addresses.set(index, address);
   }
 
   /** @param sentMs the last send that left enough time to read earlier answers */
@@ -78,12 +83,22 @@ export class OpenWindow {
       ok: latencies.length,
       failed,
       unknown,
+      ...(this.#addresses.size > 0 && { byAddress: this.#byAddress() }),
       lateMs: this.#lateMs,
       ...(encoded === undefined ? {} : { latencies: encoded }),
       ...(good && { good }),
       ...(bad && { bad }),
       ...(unsure && { unsure }),
     };
+  }
+
+  #byAddress(): NonNullable<RequestWindow["byAddress"]> {
+    const counts: Record<string, [number, number]> = {};
+    for (const [index, address] of this.#addresses) {
+      const outcome = this.#outcomes[index] ?? "unknown";
+      if (outcome !== "unknown") (counts[address] ??= [0, 0])[outcome === "ok" ? 0 : 1] += 1;
+    }
+    return counts;
   }
 
   #good(): GoodEdges | undefined {
@@ -122,12 +137,13 @@ export class OpenWindow {
 
 /** The journal's format, from which every figure can be recomputed. `at` converts clock time to journal time. */
 export function rawWindow(window: RequestWindow, at: (ms: number) => number): RawRequests {
-  const { toMs, ok, failed, unknown, lateMs, latencies, good, bad, unsure } = window;
+  const { toMs, ok, failed, unknown, lateMs, latencies, good, bad, unsure, byAddress } = window;
   return {
     to: at(toMs),
     ok,
     ...(bad && { failed, bad: rawHole(bad, at) }),
     ...(unsure && { unknown, unsure: rawHole(unsure, at) }),
+    ...(byAddress && { byAddress }),
     ...(lateMs > 0 ? { late: rounded(lateMs, 2) } : {}),
     ...(latencies === undefined ? {} : { hdr: latencies }),
     ...(good && { good: [at(good.firstMs), at(good.lastMs), at(good.answeredMs), ...rawSent(good, at)] }),
@@ -136,7 +152,7 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
 
 /** `at` converts journal time to the reader's. */
 export function readWindow(start: number, end: number, raw: RawRequests, at: (ms: number) => number): RequestWindow {
-  const { to, ok, failed = {}, unknown = 0, late = 0, hdr, good, bad, unsure } = raw;
+  const { to, ok, failed = {}, unknown = 0, late = 0, hdr, good, bad, unsure, byAddress } = raw;
   return {
     fromMs: at(start),
     toMs: at(to),
@@ -144,6 +160,7 @@ export function readWindow(start: number, end: number, raw: RawRequests, at: (ms
     ok,
     failed,
     unknown,
+    ...(byAddress && { byAddress }),
     lateMs: late,
     ...(hdr === undefined ? {} : { latencies: hdr }),
     ...(good && {
@@ -215,12 +232,47 @@ export function findRequestOutages(windows: readonly ValuedWindow[], spacingMs: 
   const outages: Outage[] = [];
   for (let index = 0; index < windows.length; index++) {
     if (windows[index]!.value !== "bad") continue;
-    const last = lastOfRun(windows, index);
+    let last = lastOfRun(windows, index);
+    for (let at = index; at <= last; at++) {
+      const next = failsAgain(windows, at);
+      if (next > last) last = lastOfRun(windows, next);
+    }
     const outage = outageOf(windows, index, last, spacingMs);
-    if (outage) outages.push(outage);
+    if (outage) outages.push(allowingForTurns(outage, windows.slice(index, last + 1), spacingMs));
     index = last;
   }
   return { outages, silences: silencesOf(windows, spacingMs) };
+}
+
+/** A name rarely has more addresses, so one that gets no request in this many windows has left DNS. */
+const maxWindowsPerTurn = 16;
+
+/**
+ * Good answers from other addresses don't end the outage of one. Returns the window in which an address that only
+ * failed in this one fails its next turn too, or `at` if there is none.
+ */
+function failsAgain(windows: readonly ValuedWindow[], at: number): number {
+  const dead = Object.entries(windows[at]!.window.byAddress ?? {}).filter(([, [ok]]) => ok === 0);
+  const turns = dead.map(([address]) => {
+    const later = windows.slice(at + 1, at + 1 + maxWindowsPerTurn);
+    const turn = later.findIndex(({ window }) => window.byAddress?.[address]);
+    return later[turn]?.value === "bad" && later[turn].window.byAddress![address]![1] > 0 ? at + 1 + turn : at;
+  });
+  return Math.max(at, ...turns);
+}
+
+/** An address may have been down for as long before and after as the others had their turns. */
+function allowingForTurns(outage: Outage, windows: readonly ValuedWindow[], spacingMs: number): Outage {
+  const others = sumByAddress(windows.map(({ window }) => window)).filter(({ failed }) => failed === 0);
+  const turnsMs = Math.min(others.length, maxWindowsPerTurn) * spacingMs;
+  if (others.length === 0) return outage;
+  const { start, end, length } = outage;
+  return {
+    ...outage,
+    start: { ...start, min: start.min - turnsMs },
+    end: end && { ...end, max: end.max + turnsMs },
+    length: { ...length, max: length.max + 2 * turnsMs },
+  };
 }
 
 /** Unknown windows don't end a run of bad ones. */
@@ -282,7 +334,7 @@ function outageOf(
       max: end ? end.max - start.min : Number.POSITIVE_INFINITY,
     },
     lengthMs: bestEnd - bestStart,
-    why: mostFailed(failuresOf(windows.slice(first, last + 1).map(({ window }) => window))) ?? "",
+    why: whyFailed(windows.slice(first, last + 1).map(({ window }) => window)),
   };
 }
 

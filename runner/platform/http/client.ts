@@ -8,12 +8,13 @@ import {
 } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { readText } from "../../../scenarios/read-file.ts";
-import { asBadFile, type Clock } from "../../core/index.ts";
+import { asBadFile, withDeadline, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import { hostOf, lookupBy, portOf, type DnsClient } from "../network.ts";
+import { hostOf, knock, lookupBy, portOf, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
 import { pemLimitBytes } from "../tls.ts";
-import { openConnections } from "./connections.ts";
+import { acrossAddresses } from "./addresses.ts";
+import { openConnections, type Connections } from "./connections.ts";
 import { expectationOf, mostHeard, type RequestSpec, type Sender } from "./request.ts";
 
 export interface HttpClient {
@@ -64,6 +65,7 @@ export interface SenderOptions {
 
 /** The rest of a body is ignored. */
 const mostBodyBytes = 1_048_576;
+const knockTimeoutMs = 2_000;
 
 /** Sends one kind of request over connections of its own. Redirects are not followed. */
 export function httpSender(
@@ -72,23 +74,32 @@ export function httpSender(
 ): Sender {
   const expectation = expectationOf(spec, patterns);
   const isRead = expectation.readsBody || hears;
-  const connections = openConnections({
-    connect: connector(spec, lookup, ca),
-    request: requestText(spec, userAgent),
-    reuse: spec.connection,
-    mostBodyBytes: isRead ? mostBodyBytes : 0,
-    clock,
-  });
+  const openPool = (own: LookupFunction): Connections =>
+    openConnections({
+      connect: connector(spec, own, ca),
+      request: requestText(spec, userAgent),
+      reuse: spec.connection,
+      mostBodyBytes: isRead ? mostBodyBytes : 0,
+      clock,
+    });
+  const { port } = targetOf(new URL(spec.url), spec.proxy);
+  const connections = acrossAddresses(lookup, openPool, (address) =>
+    withDeadline(clock, knockTimeoutMs, address, (signal) => knock(address, port, signal)),
+  );
   return {
-    send: (done, isBehind) =>
-      connections.ask((what) => {
-        if (typeof what === "string") return done(what);
-        const { status } = what;
-        const body = isRead ? Buffer.from(what.body, "latin1").toString() : "";
-        const outcome = expectation.outcomeOf(status, body);
-        if (hears) done(outcome, { status, body: body.slice(0, mostHeard) });
-        else done(outcome);
-      }, isBehind),
+    send: (done, isBehind, sentTo) =>
+      connections.ask(
+        (what) => {
+          if (typeof what === "string") return done(what);
+          const { status } = what;
+          const body = isRead ? Buffer.from(what.body, "latin1").toString() : "";
+          const outcome = expectation.outcomeOf(status, body);
+          if (hears) done(outcome, { status, body: body.slice(0, mostHeard) });
+          else done(outcome);
+        },
+        isBehind,
+        sentTo,
+      ),
     close: () => connections.close(),
   };
 }

@@ -2,7 +2,7 @@ import type { OnReadOpts, Socket } from "node:net";
 import type { Clock } from "../../core/index.ts";
 import { isOfTls } from "../tls.ts";
 import { AnswerReader, NoHttp, type HttpAnswer } from "./answer.ts";
-import type { Outcome } from "./request.ts";
+import type { Outcome, SentTo } from "./request.ts";
 
 export interface ConnectionsOptions {
   /** Opens a connection that hands over what it reads. */
@@ -21,6 +21,9 @@ interface Connection {
   readonly reader: AnswerReader;
   /** For the request in flight. There is never more than one: a second response would have to wait for the first. */
   tell: Told | undefined;
+  sentTo?: SentTo | undefined;
+  /** Set once its name has been resolved. */
+  address?: string;
   /** A request sent after this may race with the server closing the connection. */
   reusableUntilMs: number;
   state: "connecting" | "unused" | "used";
@@ -35,7 +38,8 @@ export interface Connections {
    * @param isBehind opens few connections: a request that gets none is not sent, and is unknown
    * @returns a function that abandons the request and its connection
    */
-  ask(tell: Told, isBehind?: boolean): () => void;
+  ask(tell: Told, isBehind?: boolean, sentTo?: SentTo): () => void;
+  closeIdle(): void;
   close(): void;
 }
 
@@ -87,6 +91,11 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
     };
     connection.socket
       .once("encrypted" in connection.socket ? "secureConnect" : "connect", () => (connection.state = "unused"))
+      .once("lookup", (error, address) => {
+        if (error) return;
+        connection.address = address;
+        connection.sentTo?.(address);
+      })
       .on("error", (error) => end(connection, outcomeOfError(error)))
       .on("end", () => end(connection, connection.reader.ended() ?? "reset"))
       .on("close", () => end(connection, "reset"));
@@ -164,17 +173,22 @@ export function openConnections({ connect, request, reuse, mostBodyBytes, clock 
   }
 
   return {
-    ask(tell, isBehind = false) {
+    ask(tell, isBehind = false, sentTo) {
       const connection =
         (reuse === "mixed" ? takeMixed() : takeIdle()) ?? (isBehind && reuse !== "close" ? startSparingly() : start());
       if (!connection) return (tell("unknown"), () => {});
       connection.tell = tell;
+      if (connection.address === undefined) connection.sentTo = sentTo;
+      else sentTo?.(connection.address);
       connection.socket.write(request, "latin1");
       return () => {
         if (connection.tell !== tell) return;
         connection.tell = undefined;
         end(connection, "reset");
       };
+    },
+    closeIdle() {
+      for (const connection of open) if (!connection.tell) end(connection, "reset");
     },
     close() {
       for (const connection of open) {

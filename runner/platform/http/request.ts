@@ -94,6 +94,9 @@ export interface HeardAnswer {
 /** Responses are held until their counterparts arrive, and there may be many. */
 export const mostHeard = 65_536;
 
+/** Learns which address a request goes to, if the name has several. */
+export type SentTo = (address: string) => void;
+
 /** Sends requests that are all alike. */
 export interface Sender {
   /**
@@ -105,7 +108,11 @@ export interface Sender {
    * @param isBehind this process can't keep up: a request that needs a new connection may be left out, as unknown
    * @returns a function that cancels it and closes its connection
    */
-  send(done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void, isBehind?: boolean): () => void;
+  send(
+    done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void,
+    isBehind?: boolean,
+    sentTo?: SentTo,
+  ): () => void;
   close(): void;
 }
 
@@ -133,6 +140,8 @@ export interface RequestWindow {
   readonly ok: number;
   readonly failed: FailureCounts;
   readonly unknown: number;
+  /** Only while the name has several addresses. */
+  readonly byAddress?: Readonly<Record<string, [ok: number, failed: number]>>;
   /** The harness's longest delay in sending one. */
   readonly lateMs: number;
   /** From when each was due until it was answered, for those that were ok: an HdrHistogram, see `LatencyEncoder`. */
@@ -192,7 +201,25 @@ export function failuresOf(windows: readonly Pick<RequestWindow, "failed">[]): R
   return sum;
 }
 
-export function mostFailed(failed: RequestWindow["failed"]): string | undefined {
+export function sumByAddress(windows: readonly RequestWindow[]): { address: string; failed: number; of: number }[] {
+  const sums = new Map<string, { address: string; failed: number; of: number }>();
+  for (const { byAddress = {} } of windows) {
+    for (const [address, [ok, failed]] of Object.entries(byAddress)) {
+      const sum = sums.get(address) ?? { failed: 0, of: 0 };
+      sums.set(address, { address, failed: sum.failed + failed, of: sum.of + ok + failed });
+    }
+  }
+  return [...sums.values()];
+}
+
+/** The most frequent failure, with the address if it is the only one of several that failed: `refused at 10.0.1.7`. */
+export function whyFailed(windows: readonly RequestWindow[]): string {
+  const kind = mostFailed(failuresOf(windows)) ?? "";
+  const failing = sumByAddress(windows).filter(({ failed }) => failed > 0);
+  return failing.length === 1 ? `${kind} at ${failing[0]!.address}` : kind;
+}
+
+function mostFailed(failed: RequestWindow["failed"]): string | undefined {
   const kinds = Object.entries(failed);
   return kinds.toSorted((a, b) => b[1] - a[1])[0]?.[0];
 }
@@ -206,6 +233,6 @@ export function mostFailed(failed: RequestWindow["failed"]): string | undefined 
 export function valueOfWindow(window: RequestWindow, badAbove: number): Answer {
   const failed = failedIn(window);
   const known = window.ok + failed;
-  if (known > 0 && failed / known > badAbove) return { value: "bad", why: mostFailed(window.failed)! };
+  if (known > 0 && failed / known > badAbove) return { value: "bad", why: whyFailed([window]) };
   return known > window.unknown ? { value: "good" } : { value: "unknown", why: "skipped or unobserved" };
 }

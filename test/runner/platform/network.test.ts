@@ -104,13 +104,13 @@ describe("name lookup for connections", () => {
       promisify<string>((tell) => lookup("bank.test", {}, (error, address) => tell(error, address as string)))();
   });
 
-  it("queries once for simultaneous connections, and rotates the addresses", async () => {
+  it("queries once for simultaneous connections", async () => {
     const asked = [ask(), ask(), ask()];
     await clock.advance(2_000);
     asked.push(ask());
     assert.equal(questions.length, 1);
     questions[0]!.resolve(["10.0.0.1", "10.0.0.2"]);
-    assert.deepEqual((await Promise.all(asked)).toSorted(), ["10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"]);
+    assert.deepEqual(await Promise.all(asked), Array(4).fill("10.0.0.1"));
   });
 
   it("returns the address family", async () => {
