@@ -277,7 +277,7 @@ export const scenarioSchema = z.strictObject({
     .describe("Stop conditions: when one holds, everything is undone at once"),
   limits: limitsSchema.prefault({}).describe("The blast radius that this drill may reach"),
   recovery: z.strictObject({
-    timeout: positiveDuration.describe("How long to wait for recovery"),
+    timeout: positiveDuration.describe("How long to wait for recovery; the lag of monitoring probes is added"),
     stableFor: duration.describe("How long everything must be good to count as recovered"),
     undoTimeout: positiveDuration
       .optional()

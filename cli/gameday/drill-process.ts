@@ -5,7 +5,7 @@ import { exitCodes } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { parseEntry, type Entry } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { longestDrillMs } from "../../runner/planning/index.ts";
+import { longestDrillMs, withLag } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState, type ApprovalState } from "../approval/approval-state.ts";
 import { follow, newProgress, type Progress } from "../live/progress.ts";
@@ -106,7 +106,7 @@ export function drillProcesses({
           columns: terminalColumns(process.stdout),
         }).trimEnd(),
         hash: seen.hash,
-        takesMs: longestDrillMs(scenario, seen.plan.faults),
+        takesMs: longestDrillMs(withLag(scenario, seen), seen.plan.faults),
       };
     },
     approval: async (drill, planHash) =>

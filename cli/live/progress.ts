@@ -1,6 +1,12 @@
 import type { LastSeen, Outlook, Step } from "../../reports/words/live.ts";
 import type { Target } from "../../runner/core/index.ts";
-import type { Entry, Milestone, PhaseName, RawObservation } from "../../runner/journal/index.ts";
+import {
+  runNoteSchema,
+  type Entry,
+  type Milestone,
+  type PhaseName,
+  type RawObservation,
+} from "../../runner/journal/index.ts";
 import { breaksNothing } from "../../runner/judging/index.ts";
 import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 
@@ -14,6 +20,8 @@ export interface Progress {
   scenario: Scenario | undefined;
   phase: PhaseName | undefined;
   phaseSinceMs: number;
+  /** The longest lag of any probe, which the wait for recovery adds. */
+  lagMs: number;
   /** The run breaks nothing, but measures what others do. */
   measures: boolean;
   firstFaultMs: number | undefined;
@@ -55,6 +63,7 @@ export function newProgress(): Progress {
     scenario: undefined,
     phase: undefined,
     phaseSinceMs: 0,
+    lagMs: 0,
     measures: false,
     firstFaultMs: undefined,
     lastMs: 0,
@@ -79,6 +88,11 @@ export function follow(progress: Progress, entry: Entry): void {
       progress.scenario = entry.scenario;
       progress.measures = breaksNothing(entry.scenario);
       return;
+    case "note": {
+      const fact = runNoteSchema.safeParse(entry.fact).data;
+      if (fact?.code === "lagging") progress.lagMs = Math.max(progress.lagMs, fact.waitMs ?? fact.delayMs);
+      return;
+    }
     case "phase":
       progress.phase = entry.phase;
       progress.phaseSinceMs = entry.t;
@@ -150,7 +164,10 @@ export function outlookOf(progress: Progress, nowMs: number): Outlook {
   const { baseline, recovery, observe, faults } = scenario;
   const spentMs = nowMs - phaseSinceMs;
   if (phase === "recover")
-    return { atMostMs: recovery.timeout - spentMs, next: { does: "judge", goodForMs: recovery.stableFor } };
+    return {
+      atMostMs: recovery.timeout + progress.lagMs - spentMs,
+      next: { does: "judge", goodForMs: recovery.stableFor + progress.lagMs },
+    };
   if (phase === "baseline") {
     const first = faults
       .filter(({ after }) => after === undefined)

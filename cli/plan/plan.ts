@@ -146,9 +146,9 @@ function planJson(
   prepared: Prepared & { readonly powers: readonly string[]; readonly bounds?: object | undefined },
   seed: number,
 ): string {
-  const { planHash: hash, plan, expects, untried, refusals, powers, bounds } = prepared;
+  const { planHash: hash, plan, expects, untried, refusals, powers, bounds, lagMs } = prepared;
   const warnings = warningsOf(prepared);
-  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, expects, untried, refusals, warnings, powers, bounds }, null, 2)}\n`;
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, expects, untried, refusals, warnings, powers, bounds, lagMs }, null, 2)}\n`;
 }
 
 export function powersFor(scenario: Scenario, kinds: Kinds, environment: Environment): string[] {

@@ -3,6 +3,7 @@ import type { Plan } from "../../runner/core/index.ts";
 interface PrintedPlan {
   readonly hash: string;
   readonly plan: Plan;
+  readonly lagMs?: number;
   readonly refusals: readonly string[];
   readonly warnings: readonly string[];
 }

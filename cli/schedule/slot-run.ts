@@ -20,7 +20,7 @@ import {
   type Clock,
   type Plan,
 } from "../../runner/core/index.ts";
-import { longestDrillMs, outsideHours, type Calendar } from "../../runner/planning/index.ts";
+import { longestDrillMs, outsideHours, withLag, type Calendar } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { readPrintedPlan } from "../plan/printed-plan.ts";
 import { drillWords, platformWords } from "../terminal/arguments.ts";
@@ -57,7 +57,7 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     const planned: Planned =
       lacks.length > 0 ? { exit: exitCodes.refused, said: lacks.join("; ") } : await planDrill(drill, child, stop);
     if (stop.aborted) break;
-    const wait = planned.plan && (await whyNot(drill, { plan: planned.plan }, input));
+    const wait = planned.plan && (await whyNot(drill, { ...planned, plan: planned.plan }, input));
     if (planned.hash === undefined || planned.exit !== exitCodes.held || wait !== undefined) {
       const why = slotWords.refused(drill.drill, wait ?? planned.said);
       const exit = wait === undefined ? planned.exit || exitCodes.inconclusive : undefined;
@@ -100,12 +100,12 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
 /** Only the schedule's own restrictions: the guard checks the rest. */
 async function whyNot(
   drill: SlotDrill,
-  { plan }: Required<Pick<Planned, "plan">>,
+  { plan, lagMs }: Planned & { readonly plan: Plan },
   input: SlotRunInput,
 ): Promise<string | undefined> {
   const { clock, child, betweenKillsMs, calendar, platform } = input;
   const wallMs = clock.wall();
-  const takesMs = longestDrillMs(await input.scenarioOf(drill), plan.faults);
+  const takesMs = longestDrillMs(withLag(await input.scenarioOf(drill), { lagMs }), plan.faults);
   const outside = outsideHours(calendar, { wallMs, takesMs });
   if (outside.length > 0) return outside.join("; ");
   if (betweenKillsMs === undefined) return undefined;
@@ -124,6 +124,7 @@ interface Planned {
   readonly exit: number;
   readonly hash?: string;
   readonly plan?: Plan;
+  readonly lagMs?: number | undefined;
   readonly said: string;
 }
 
@@ -134,7 +135,7 @@ async function planDrill(drill: SlotDrill, options: ChildOptions, stop: AbortSig
   const end = await outputOf([...options.program, "plan", "--json", ...wordsOf(drill, options)], stop, "SIGTERM");
   const [exit, plan, said] = [exitCodeOf(end, stop), readPrintedPlan(end.stdout), end.stderr];
   if (!plan) return { exit, said: lastLines(said) || "firedrill plan printed nothing" };
-  return { exit, hash: plan.hash, plan: plan.plan, said: lastLines(said) };
+  return { exit, hash: plan.hash, plan: plan.plan, lagMs: plan.lagMs, said: lastLines(said) };
 }
 
 /** Runs exactly what was planned. When `stop` aborts, waits until the drill has undone its faults. */

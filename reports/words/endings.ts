@@ -132,6 +132,10 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
   }
 }
 
+export function waitingInWords(troubles: readonly Trouble[], leftMs: number): string {
+  return `waiting up to ${roughTime(leftMs)} more: ${firstClauses(troubles.map((one) => troubleInWords(one, "still")))}`;
+}
+
 /** Such as `writes failed for 60 s (probe writes: connection refused)`. */
 function troubleInWords({ stream, kind, isWall, value, why }: Trouble, tense: "failed" | "still", lasted = ""): string {
   const label = isWall ? stream : `probe ${stream}`;
@@ -180,7 +184,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "partial-baseline":
       return `measuring the remaining probes, though there was ${endingInWords({ ...note, code: "no-baseline" })}`;
     case "lagging":
-      return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits that much longer for recovery`;
+      return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits ${note.waitMs === undefined ? "that much" : time(note.waitMs)} longer for recovery`;
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "waiting":

@@ -139,6 +139,7 @@ function held(run: RunFacts, withinMs = 0): string[] {
       ...untilUndoInWords(run.slos, run),
       ...causes,
       ...caveatsOf(run),
+      ...run.notes.flatMap(({ fact }) => (fact.code === "warning" && fact.isCaveat ? [fact.text] : [])),
       ...onlyReported(pods, "Kubernetes", "pods"),
       ...onlyReported(targets, "AWS", "targets"),
     ].map(sentence),

@@ -34,6 +34,9 @@ export interface Part {
   readonly of: number;
 }
 
+/** How long a run has to wait until a stream's answers are only about the present. */
+export const lagOf = ({ delayMs = 0, settleMs = 0 }: Partial<ProbeStream> = {}): number => delayMs + settleMs;
+
 export const streamOf = (target: string, { observer }: Pick<Part, "observer">): string => `${target}/${observer}`;
 
 /** Returns a function that starts to ask a probe and to record its answers, here or in an observer. */
@@ -48,7 +51,7 @@ export function asker(asking: Asking) {
     const recording = (target: string, stream?: ProbeStream) => {
       const state = new StreamState(name, part ? streamOf(target, part) : target, {
         ...opened,
-        delayMs: stream?.delayMs,
+        delayMs: lagOf(stream),
       });
       const by = part && { observer: part.observer, target, clockMs: 0 };
       return { state, recorder: recordTo(asking, state, by, stream) };

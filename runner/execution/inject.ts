@@ -14,6 +14,7 @@ import { needsOf } from "../kinds/index.ts";
 import {
   discover,
   longestFaultMs,
+  withLag,
   namespacesHit,
   planFault,
   refusalsFor,
@@ -40,6 +41,7 @@ export interface InjectorInput extends InjectionInput {
   /** Only what this plan lists may be broken. Without it, targets are picked from the platform as it is then. */
   readonly approved?: Plan | undefined;
   readonly inventory: Inventory;
+  readonly lagMs?: number;
   readonly allowProtected?: string | undefined;
   readonly unverified?: readonly UnverifiedLink[];
   /** The id of the whole plan, and a second person's approval of it. */
@@ -250,7 +252,7 @@ export class Injector {
         planHash,
         approval,
         ownPlace: world.ownPlace,
-        span: { wallMs: clock.wall(), takesMs: longestFaultMs(spec, fault, scenario.recovery) },
+        span: { wallMs: clock.wall(), takesMs: longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery) },
       });
       if (refusals.length === 0) {
         if (!this.#stalls?.since(lookedMs)) return { fault, inventory, lookedMs };

@@ -15,7 +15,7 @@ import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts"
 import { rightsOf, withZones } from "../planning/index.ts";
 import { mayWe, watchCluster, type Change, type PlatformWatch, type World } from "../platform/index.ts";
 import { noteSilence, PodAsker } from "./ask-pods.ts";
-import { asker, recordBlindness, type OpenedProbe } from "./ask-probe.ts";
+import { asker, lagOf, recordBlindness, type OpenedProbe } from "./ask-probe.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 import { followCluster } from "./follow-cluster.ts";
 import { followHeartbeats } from "./heartbeats.ts";
@@ -110,7 +110,14 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     stoppers.push(await startLoads({ ...input, blind }));
     const ask = asker({ ...input, blind });
     for (const one of opened) {
-      for (const { name, delayMs } of one.probe.streams) if (delayMs) tell({ code: "lagging", stream: name, delayMs });
+      for (const stream of one.probe.streams)
+        if (lagOf(stream) > 0)
+          tell({
+            code: "lagging",
+            stream: stream.name,
+            delayMs: stream.delayMs ?? 0,
+            ...(stream.settleMs ? { waitMs: lagOf(stream) } : {}),
+          });
       const observers = observersOf(one.name, input.plan);
       const turn = observers.indexOf("here");
       if (observers.length > 0 && turn < 0) continue;
@@ -119,6 +126,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
       stoppers.push(running.stop);
     }
     const begin = (): void => {
+      for (const { probe } of opened) probe.endBaseline?.();
       if (!asked.answers) return;
       for (const one of asked.answers.begin()) journal.append("asked", one);
       const unfollow = noteSilence(asked.answers, journal);

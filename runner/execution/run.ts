@@ -253,7 +253,7 @@ async function becomesHealthy(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { recovery } = scenario;
-  const untilMs = clock.now() + recovery.timeout;
+  const untilMs = clock.now() + recovery.timeout + Math.max(0, ...streams.map(({ delayMs }) => delayMs));
   const [walls, own] = [streams.filter(({ isWall }) => isWall), streams.filter(({ isWall }) => !isWall)];
   let sinceMs = clock.now();
   const restart = (): void => {
@@ -371,6 +371,7 @@ function recordStart({
   counterparts = [],
   approval,
   warnings = [],
+  caveats = [],
   unverified = [],
   allowProtected,
 }: RunInput): void {
@@ -399,7 +400,8 @@ function recordStart({
     ...(expects.length > 0 && { expects }),
     ...(counterparts.length > 0 && { counterparts }),
   });
-  for (const text of warnings) noteFact({ journal, words }, { code: "warning", text });
+  for (const text of warnings)
+    noteFact({ journal, words }, { code: "warning", text, ...(caveats.includes(text) && { isCaveat: true }) });
 }
 
 /** The approval without the details that only the guard needed. */

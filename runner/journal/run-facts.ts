@@ -65,10 +65,17 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
 /** The notes of a run; the judge adds more. */
 export const runNotes = [
   fact("output", "A line of output of the command that was measured", { text }),
-  fact("warning", "A warning about the plan", { text }),
+  fact("warning", "A warning about the plan; `isCaveat` if it limits what a held verdict proves", {
+    text,
+    isCaveat: flag,
+  }),
   fact("protected", "A protected environment was broken, by --allow-protected", { environment: text }),
   fact("partial-baseline", "Some streams had no steady baseline, and the others were measured", unsteady),
-  fact("lagging", "A stream's answers lag, so the run waits longer", { stream: text, delayMs: number }),
+  fact("lagging", "A stream's answers lag, so the run waits longer: by `waitMs`, if that is more", {
+    stream: text,
+    delayMs: number,
+    waitMs: number.optional(),
+  }),
   fact("time-limit", "A fault was undone because it had lasted as long as is allowed", {
     fault: text,
     lastedMs: number,

@@ -47,6 +47,7 @@ export {
   type OpenProbe,
   type Probe,
   type ProbeContext,
+  type ProbeLimits,
   type ProbeStream,
   type Prospect,
   type Standing,

@@ -30,6 +30,8 @@ export interface ProbeStream {
    * are that much wider.
    */
   readonly delayMs?: number | undefined;
+  /** How long after that its answers still draw on older data, as a moving average does. The run waits for this too. */
+  readonly settleMs?: number | undefined;
   /**
    * Checks once. Must honour `signal`, which aborts at the check's deadline. A thrown error is a bad answer, with its
    * message as the reason. Details passed to `tell` are recorded even if no answer comes in time.
@@ -40,6 +42,14 @@ export interface ProbeStream {
    * unsubscribes.
    */
   follow?(tell: (turn: Turn) => void): () => void;
+}
+
+/** What a probe sees late, or not at all. */
+export interface ProbeLimits extends Pick<ProbeStream, "delayMs" | "settleMs"> {
+  /** The time between the samples that it reads, if it is blind in between. */
+  readonly sampleIntervalMs?: number;
+  /** Phrases that follow `probe <name>`. `plan` warns of them, and a held verdict repeats them. */
+  readonly caveats?: readonly string[];
 }
 
 /** A moment when a stream's answer changed. Times are clock times, in milliseconds. */
@@ -152,6 +162,8 @@ interface RequestStream {
 export interface OpenProbe {
   readonly streams: readonly ProbeStream[];
   readonly requests?: readonly RequestStream[];
+  /** Called once, before the first fault. */
+  readonly endBaseline?: (() => void) | undefined;
   close(): Promise<void>;
 }
 
@@ -196,10 +208,9 @@ export interface Probe<P extends object = object> {
    * Checks that it can work as configured on the current platform, before anything is touched, so that `plan` refuses
    * what `run` would.
    *
-   * @returns the delay that its streams will have, if any
    * @throws ExpectedError when it can't
    */
-  suits?(spec: ProbeSpec & P, outlook: ProbeOutlook): void | Promise<void | Pick<ProbeStream, "delayMs">>;
+  suits?(spec: ProbeSpec & P, outlook: ProbeOutlook): void | Promise<void | ProbeLimits>;
   /**
    * Predicts, for the plan, what it will see once the drill has hit its targets.
    *

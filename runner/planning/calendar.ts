@@ -100,6 +100,11 @@ function describe({ day, text }: Shown): string {
 
 type Drill = Pick<Scenario, "baseline" | "faults" | "respond" | "observe" | "recovery">;
 
+/** The drill with the recovery timeout that a run applies: it also waits for the probe that lags most. */
+export function withLag(drill: Drill, { lagMs = 0 }: { readonly lagMs?: number | undefined }): Drill {
+  return { ...drill, recovery: { ...drill.recovery, timeout: drill.recovery.timeout + lagMs } };
+}
+
 /**
  * The longest that a drill may take from the start of its baseline to the end of its recovery, in milliseconds, with
  * every wait running to its timeout. Excludes the calls that break and undo, which usually take seconds.

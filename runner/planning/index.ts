@@ -1,6 +1,6 @@
 /** What a drill would hit, and whether it may: plan, guard, permissions, limits and hours. Touches nothing. */
 export { drillFingerprint, isSameSigner, seedOf, whyNotApproved, type GivenApproval } from "./approval.ts";
-export { longestDrillMs, longestFaultMs, outsideHours, type Calendar } from "./calendar.ts";
+export { longestDrillMs, longestFaultMs, outsideHours, withLag, type Calendar } from "./calendar.ts";
 export { failoverLimits } from "./fault-duration.ts";
 export { examine, lacksAtEtcd, notGranted, type InstancesFor } from "./doctor.ts";
 export { fitsOf, type Fit, type FitsInput } from "./fits.ts";

@@ -31,7 +31,7 @@ import {
 } from "../platform/index.ts";
 import { mayStandIn } from "./affected-resources.ts";
 import { fingerprint, isSameFault, type GivenApproval } from "./approval.ts";
-import { longestDrillMs } from "./calendar.ts";
+import { longestDrillMs, withLag } from "./calendar.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf } from "./traffic.ts";
 import { changesByProbes, refusalsFor, tlsNotVerified } from "./guard.ts";
@@ -70,6 +70,10 @@ export interface Prepared {
   readonly counterparts?: readonly Counterpart[];
   /** Things to consider that are no reason to refuse; omitted if there are none. */
   readonly warnings?: readonly string[];
+  /** Those of the warnings that limit what a held verdict proves. */
+  readonly caveats?: readonly string[];
+  /** The longest lag of any probe; omitted if none lags. */
+  readonly lagMs?: number;
   /** What can't be tested before something is broken, one sentence each; omitted if there is nothing. */
   readonly untried?: readonly string[];
   readonly unverified?: readonly UnverifiedLink[];
@@ -119,10 +123,15 @@ export async function prepare(input: {
     async () => (await input.shortcomings?.(instancesByAction(plan, inventory, kinds))) ?? { says: [], deniedBy: [] },
   );
   // Until that is fixed, probes have nothing to look at, or no permission to.
-  if (!input.described && absent.length + lacks.says.length === 0)
-    await patiently(world, clock, () => suitAll(input, plan, inventory));
+  const { lagMs, caveats } =
+    !input.described && absent.length + lacks.says.length === 0
+      ? await patiently(world, clock, () => suitAll(input, plan, inventory))
+      : { lagMs: 0, caveats: [] };
   const atEtcd = await lacksAtEtcd(input.described ? [] : [scenario], world);
-  const span = { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, plan.faults) + (input.extraMs ?? 0) };
+  const span = {
+    wallMs: clock.wall(),
+    takesMs: longestDrillMs(withLag(scenario, { lagMs }), plan.faults) + (input.extraMs ?? 0),
+  };
   const ofCredentials = await endOfCredentials(world, span, inventory);
   const ofResponses = responseRefusals({
     scenario,
@@ -156,6 +165,7 @@ export async function prepare(input: {
   const warnings = [
     ...vantageWarnings(scenario, plan),
     ...durationWarnings(scenario, plan),
+    ...caveats,
     ...atEtcd.warnings,
     ...ofCredentials.warnings,
   ];
@@ -170,6 +180,8 @@ export async function prepare(input: {
     ...(untried.length > 0 ? { untried } : {}),
     ...(lacks.deniedBy.length > 0 ? { deniedBy: lacks.deniedBy } : {}),
     ...(warnings.length > 0 ? { warnings } : {}),
+    ...(caveats.length > 0 && { caveats }),
+    ...(lagMs > 0 && { lagMs }),
     ...(unverified.length > 0 ? { unverified } : {}),
     ...(allowProtected === undefined ? {} : { allowProtected }),
     ...(approval === undefined || approval === "later" ? {} : { approval }),
@@ -198,12 +210,13 @@ function requireWalls({ abort }: Scenario, environment: World["environment"]): v
   }
 }
 
-/** Throws ExpectedError if a probe can't work as configured. */
+/** Returns what the probes see late or not at all. Throws ExpectedError if a probe can't work as configured. */
 export async function suitAll(
   { scenario, world, kinds, clock }: Pick<Parameters<typeof prepare>[0], "scenario" | "world" | "kinds" | "clock">,
   plan: Plan,
   inventory: Inventory,
-): Promise<void> {
+): Promise<{ lagMs: number; caveats: string[] }> {
+  const found = { lagMs: 0, caveats: [] as string[] };
   const kubernetes =
     world.environment.kubernetes &&
     watchCluster({
@@ -215,19 +228,24 @@ export async function suitAll(
   for (const [name, spec] of Object.entries({ ...scenario.probes, ...wallsOf(world.environment).probes })) {
     const kind = kinds.probes[spec.kind];
     const { timeout: timeoutMs = kind?.defaults.timeoutMs ?? 0 } = spec;
-    const { delayMs = 0 } =
-      (await kind?.suits?.(
-        { ...spec, ...withZones(spec, plan.zones) },
-        { name, world, clock, timeoutMs, inventory, kubernetes },
-      )) ?? {};
-    const { timeout, stableFor } = scenario.recovery;
-    if (delayMs > 0 && timeout <= delayMs + stableFor) {
-      const enough = formatDuration(2 * delayMs + stableFor);
-      throw new ExpectedError(
-        `probe ${name} lags by up to ${formatDuration(delayMs)}, so recovery.timeout of ${formatDuration(timeout)} ends before it can show a recovery; give ${enough} or more`,
+    const {
+      delayMs = 0,
+      settleMs = 0,
+      sampleIntervalMs = 0,
+      caveats = [],
+    } = (await kind?.suits?.(
+      { ...spec, ...withZones(spec, plan.zones) },
+      { name, world, clock, timeoutMs, inventory, kubernetes },
+    )) ?? {};
+    found.lagMs = Math.max(found.lagMs, delayMs + settleMs);
+    found.caveats.push(...caveats.map((caveat) => `probe ${name} ${caveat}`));
+    const brief = scenario.faults.find((fault) => (fault.for ?? Infinity) < sampleIntervalMs);
+    if (brief)
+      found.caveats.push(
+        `probe ${name} gets a sample every ${formatDuration(sampleIntervalMs)}, so fault ${brief.id} can fall between two samples`,
       );
-    }
   }
+  return found;
 }
 
 /**

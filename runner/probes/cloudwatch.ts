@@ -90,6 +90,12 @@ async function watchAlarm(
   const sources = family.length === 1 ? family : family.filter(({ isComposite }) => !isComposite);
   return {
     delayMs: Math.max(0, ...sources.map((one) => delayOf(one, delay))),
+    caveats: sources
+      .filter(({ treatMissingData }) => ["notBreaching", "ignore"].includes(treatMissingData))
+      .map(
+        (one) =>
+          `relies on alarm ${one.name}, which can stay OK without data (TreatMissingData: ${one.treatMissingData})`,
+      ),
     ask: async (stop) => answerOf(names, await cloudWatch.alarms(names, stop)),
   };
 }

@@ -4,7 +4,7 @@ import { duration, positiveDuration } from "../../scenarios/values.ts";
 import { ExpectedError, type Answer } from "../core/index.ts";
 import { defineProbe } from "../kinds/index.ts";
 import { QueryRefused, type DatadogClient } from "../platform/index.ts";
-import { comparisonSchema, latestPeriods, monitoring } from "./shared/monitoring.ts";
+import { comparisonSchema, latestPeriods, missingSeriesSchema, monitoring } from "./shared/monitoring.ts";
 
 const minuteMs = 60_000;
 const dayMs = 24 * 60 * minuteMs;
@@ -26,6 +26,7 @@ const schema = z.strictObject({
     .describe(
       "How long data takes to reach Datadog; defaults to 1m, and 20m for metrics that it fetches from a cloud provider",
     ),
+  missingSeries: missingSeriesSchema,
 });
 type Spec = z.output<typeof schema>;
 
@@ -45,11 +46,15 @@ export default defineProbe<Spec>({
   defaults,
   ...monitoring<Spec>(
     "Datadog",
-    async ({ monitor, warn, query, is, period, delay, every: everyMs = defaults.everyMs }, asking, signal) => {
+    async (
+      { monitor, warn, query, is, period, delay, missingSeries, every: everyMs = defaults.everyMs },
+      asking,
+      signal,
+    ) => {
       const datadog = await asking.world.datadog();
       if (monitor !== undefined && query === undefined && is === undefined && period === undefined) {
         return {
-          delayMs: await delayOf(datadog, monitor, delay, signal),
+          ...(await limitsOf(datadog, monitor, delay, signal)),
           ask: async (stop) => answerOf(monitor, (await datadog.monitor(monitor, stop)).state, warn),
         };
       }
@@ -59,8 +64,10 @@ export default defineProbe<Spec>({
         ([, seconds]) => 1_000 * Number(seconds),
       );
       const periodMs = Math.max(period ?? minuteMs, ...rollupsMs);
-      return latestPeriods({ is, periodMs, everyMs, arrivalMs: delay ?? arrivalMs(query) }, asking, (range, stop) =>
-        datadog.points(query, range, stop),
+      return latestPeriods(
+        { is, periodMs, everyMs, missingSeries, arrivalMs: delay ?? arrivalMs(query) },
+        asking,
+        (range, stop) => datadog.points(query, range, stop),
       );
     },
   ),
@@ -71,19 +78,25 @@ function arrivalMs(query: string): number {
   return (/(?<![\w.])(aws|azure|gcp|alibabacloud|cloudflare)\.[\w.]+\s*\{/.test(query) ? 20 : 1) * minuteMs;
 }
 
-/** The time for its data to arrive, fill the whole window and be evaluated. */
-async function delayOf(
+/** Its delay is the time for its data to arrive, fill the whole window and be evaluated. */
+async function limitsOf(
   datadog: DatadogClient,
   id: number,
   delay: number | undefined,
   signal: AbortSignal,
-): Promise<number> {
-  const { type, query, evaluationDelayMs, isScheduled } = await datadog.monitor(id, signal);
+): Promise<{ delayMs: number; caveats: string[] }> {
+  const { type, query, evaluationDelayMs, isScheduled, hidesNoData } = await datadog.monitor(id, signal);
   // Its query consists of the IDs of other monitors, none of which can be a composite.
-  if (type === "composite")
-    return Math.max(
-      ...(await Promise.all((query.match(/\d+/g) ?? []).map((part) => delayOf(datadog, Number(part), delay, signal)))),
+  if (type === "composite") {
+    const parts = await Promise.all(
+      (query.match(/\d+/g) ?? []).map((part) => limitsOf(datadog, Number(part), delay, signal)),
     );
+    return {
+      delayMs: Math.max(...parts.map(({ delayMs }) => delayMs)),
+      caveats: [...new Set(parts.flatMap(({ caveats }) => caveats))],
+    };
+  }
+  const caveats = hidesNoData ? [`relies on monitor ${id}, which can stay OK without data (${hidesNoData})`] : [];
   const [, ofMetric, ofEvents] = /\blast_(\w+)|\.last\(["'](\w+)["']\)/.exec(query) ?? [];
   const windowMs = parseDuration(ofMetric ?? ofEvents ?? "");
   if (windowMs === undefined || isScheduled) {
@@ -91,10 +104,10 @@ async function delayOf(
       throw new QueryRefused(
         `monitor ${id} has no rolling window from which to work out its lag; set delay to the longest time it takes to change state`,
       );
-    return delay;
+    return { delayMs: delay, caveats };
   }
   const evaluatedEveryMs = (windowMs < dayMs ? 1 : windowMs < 2 * dayMs ? 10 : 30) * minuteMs;
-  return Math.max(evaluationDelayMs, delay ?? arrivalMs(query)) + windowMs + evaluatedEveryMs;
+  return { delayMs: Math.max(evaluationDelayMs, delay ?? arrivalMs(query)) + windowMs + evaluatedEveryMs, caveats };
 }
 
 function answerOf(id: number, state: string, warn: Spec["warn"]): Answer {

@@ -14,10 +14,15 @@ describe("probe prometheus, against a real Prometheus", () => {
   let world: World;
   /** The service's own metric. */
   let queued = 3;
+  /** A series with its own timestamps gets no staleness marker when it stops, like one that is forwarded. */
+  let stoppedMs: number | undefined;
 
   before(async () => {
     shop = await startServer(
-      (_, response) => void response.end(`shop_queued{queue="a"} ${queued}\nshop_queued{queue="b"} 1\n`),
+      (_, response) =>
+        void response.end(
+          `shop_queued{queue="a"} ${queued}\nshop_queued{queue="b"} 1\nforwarded{zone="a"} 1 ${Math.round(stoppedMs ?? realClock.wall())}\nforwarded{zone="b"} 1\n`,
+        ),
     );
     server = await startLocalPrometheus([`127.0.0.1:${shop.port}`]);
     world = worldFor({ name: "e", prometheus: { url: server.url } }, "r");
@@ -53,6 +58,22 @@ describe("probe prometheus, against a real Prometheus", () => {
       detail: { value: 12, labels: `shop_queued{instance="127.0.0.1:${shop.port}",job="scraped",queue="a"}` },
     });
     queued = 3;
+    await until(ask, ({ value }) => value === "good");
+  });
+
+  it("finds the scrape interval in the samples, and in the settings", async () => {
+    const [client, { signal }] = [await world.prometheus(), new AbortController()];
+    while ((await client.sampleIntervalMs("shop_queued", signal)) !== 200) await realClock.sleep(50);
+    assert.equal(await client.sampleIntervalMs("nobody_counts_this", signal), undefined);
+    assert.equal(await client.scrapeIntervalMs(signal), 200);
+  });
+
+  it("is unknown when a series behind a total gets no more samples, though Prometheus still returns it", async () => {
+    const ask = await open({ query: "sum(forwarded)", is: "== 2" });
+    await until(ask, ({ value }) => value === "good");
+    stoppedMs = realClock.wall();
+    await until(ask, ({ value, why }) => value === "unknown" && why === "stale samples of forwarded");
+    stoppedMs = undefined;
     await until(ask, ({ value }) => value === "good");
   });
 

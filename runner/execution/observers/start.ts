@@ -5,7 +5,7 @@ import { fewAtOnce, messageOf, observersOf, type Clock, type ObserverGroup, type
 import type { Environment } from "../../environment/index.ts";
 import type { Journal, JournalWords, RunNote } from "../../journal/index.ts";
 import type { Kinds } from "../../kinds/index.ts";
-import { longestDrillMs } from "../../planning/index.ts";
+import { longestDrillMs, withLag } from "../../planning/index.ts";
 import type { ObserverLine, World } from "../../platform/index.ts";
 import { observersLeftover, undoWithinMs } from "../../undoing/index.ts";
 import { streamOf, type OpenedProbe } from "../ask-probe.ts";
@@ -26,6 +26,7 @@ export interface ObserversInput {
   readonly run: Orders["run"];
   /** The drill's probes, as opened here. */
   readonly opened: readonly OpenedProbe[];
+  readonly lagMs?: number;
   readonly share?: () => number;
   readonly stopping?: AbortSignal;
   readonly beyond?: { readonly longestMs: number } | undefined;
@@ -49,7 +50,7 @@ export async function startObservers(input: ObserversInput, stoppers: (() => Pro
   // At most 333 calls a second, and several within the time after which an observer is alone.
   const everyMs = Math.max(500, 3 * count);
   const { startWithin = startsWithinMs } = world.environment.observers!;
-  const drillMs = longestDrillMs(scenario, plan.faults) + (input.beyond?.longestMs ?? 0);
+  const drillMs = longestDrillMs(withLag(scenario, input), plan.faults) + (input.beyond?.longestMs ?? 0);
   const lastsMs = startWithin + drillMs + (scenario.recovery.undoTimeout ?? undoWithinMs);
   const untilMs = journal.runTime(clock.now() + lastsMs);
   const token = randomBytes(32).toString("hex");

@@ -20,6 +20,8 @@ export interface Alarm {
   readonly state: string;
   /** Set while CloudWatch can't evaluate it properly, such as `PARTIAL_DATA`. */
   readonly trouble: string | undefined;
+  /** `missing`, `breaching`, `notBreaching` or `ignore`. */
+  readonly treatMissingData: string;
   readonly isComposite: boolean;
   /** What it evaluates; undefined for composite and PromQL alarms, which have no periods. */
   readonly window: { readonly periodMs: number; readonly periods: number; readonly slides: boolean } | undefined;
@@ -46,6 +48,7 @@ const alarmSchema = z.object({
   AlarmName: z.string(),
   StateValue: z.string().nullish(),
   EvaluationState: z.string().nullish(),
+  TreatMissingData: z.string().nullish(),
   Period: period,
   EvaluationPeriods: z.number().nullish(),
   EvaluationWindow: z.object({ WallClockWindow: z.unknown().optional() }).nullish(),
@@ -128,6 +131,7 @@ function alarmOf(
     AlarmName,
     StateValue,
     EvaluationState,
+    TreatMissingData,
     Period,
     EvaluationPeriods,
     EvaluationWindow,
@@ -145,6 +149,7 @@ function alarmOf(
     name: AlarmName,
     state: StateValue ?? "INSUFFICIENT_DATA",
     trouble: EvaluationState ?? undefined,
+    treatMissingData: TreatMissingData ?? "missing",
     isComposite,
     window,
   };

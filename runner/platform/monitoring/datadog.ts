@@ -17,6 +17,8 @@ export interface Monitor {
   readonly evaluationDelayMs: number;
   /** It is evaluated on a schedule of its own, or over a cumulative window. */
   readonly isScheduled: boolean;
+  /** The setting that keeps it from showing `No Data`, if it has one. */
+  readonly hidesNoData: string | undefined;
 }
 
 /** Every call throws QueryRefused when Datadog rejects the keys or the query, or has no such monitor. */
@@ -45,10 +47,22 @@ const monitorSchema = z.object({
   overall_state: z.string(),
   draft_status: z.string().nullish(),
   options: z
-    .object({ evaluation_delay: z.number().nullish(), scheduling_options: z.record(z.string(), z.unknown()).nullish() })
+    .object({
+      on_missing_data: z.string().nullish(),
+      notify_no_data: z.boolean().nullish(),
+      evaluation_delay: z.number().nullish(),
+      scheduling_options: z.record(z.string(), z.unknown()).nullish(),
+    })
     .nullish(),
 });
 const errorsSchema = z.object({ errors: z.array(z.string()) });
+
+function hidesNoData(options: z.output<typeof monitorSchema>["options"]): string | undefined {
+  const { on_missing_data: onMissing, notify_no_data: notifies } = options ?? {};
+  if (onMissing) return onMissing.startsWith("show_") ? undefined : `on_missing_data: ${onMissing}`;
+  // The older setting, which is off by default.
+  return notifies ? undefined : "notify_no_data: false";
+}
 
 export function connectDatadog(
   { url: base, apiKey, appKey }: NonNullable<Environment["datadog"]>,
@@ -129,6 +143,7 @@ export function connectDatadog(
         state: draft === "draft" ? "Draft" : state,
         evaluationDelayMs: 1_000 * (options?.evaluation_delay ?? 0),
         isScheduled,
+        hidesNoData: hidesNoData(options),
       };
     },
     close: () => agent.destroy(),

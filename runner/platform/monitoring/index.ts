@@ -1,3 +1,4 @@
 /** Prometheus and Datadog. CloudWatch is in ../aws/. */
 export type { DatadogClient } from "./datadog.ts";
+export type { PrometheusClient } from "./prometheus.ts";
 export type { Point, Sample, TimeRange } from "./query.ts";

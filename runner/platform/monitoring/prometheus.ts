@@ -1,41 +1,60 @@
 import https from "node:https";
 import type { LookupFunction } from "node:net";
 import { z } from "zod";
+import { parseDuration } from "../../../scenarios/duration.ts";
+import { ascending, jsonOf } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { getText } from "./get-text.ts";
 import type { Sample } from "./query.ts";
 import { QueryRefused } from "../network.ts";
 import http from "../node-http.ts";
 
-interface PrometheusClient {
+interface QueryResult {
+  /** Those of a vector, or the one of a scalar. */
+  readonly samples: readonly Sample[];
+  /** Set if the server couldn't read all of its data: what it warns of, which may be empty. */
+  readonly partial?: string;
+}
+
+export interface PrometheusClient {
   /**
    * Asks for the value of a PromQL expression at this moment (`/api/v1/query`).
    *
-   * @returns the samples of a vector, or the one of a scalar
    * @throws QueryRefused when the expression is wrong or gives no vector, or if we aren't authorized; another error if
    *   Prometheus can't be reached
    */
-  query(promql: string, signal: AbortSignal): Promise<readonly Sample[]>;
+  query(promql: string, signal: AbortSignal): Promise<QueryResult>;
+  /** The time between a selector's samples, in its slowest job; undefined if a job has too few samples to tell. */
+  sampleIntervalMs(selector: string, signal: AbortSignal): Promise<number | undefined>;
+  /** The longest scrape interval of any job; undefined if the server scrapes nothing, or doesn't show its settings. */
+  scrapeIntervalMs(signal: AbortSignal): Promise<number | undefined>;
+  /** How many of a selector's series have a sample of at most this age, and how many have only an older one. */
+  freshness(selector: string, maxAgeMs: number, signal: AbortSignal): Promise<{ fresh: number; stale: number }>;
   close(): void;
 }
 
 const unauthorized: ReadonlySet<number> = new Set([401, 403]);
 
 const point = z.tuple([z.number(), z.string()]);
+const configSchema = z.object({ data: z.object({ yaml: z.string() }) });
 const answerSchema = z.discriminatedUnion("status", [
   z.object({
     status: z.literal("success"),
+    warnings: z.array(z.string()).nullish(),
+    isPartial: z.boolean().nullish(),
     data: z.discriminatedUnion("resultType", [
       z.object({
         resultType: z.literal("vector"),
         result: z.array(z.object({ metric: z.record(z.string(), z.string()), value: point.optional() })),
       }),
       z.object({ resultType: z.literal("scalar"), result: point }),
-      z.object({ resultType: z.enum(["matrix", "string"]) }),
+      z.object({ resultType: z.literal("matrix"), result: z.array(z.object({ values: z.array(point).default([]) })) }),
+      z.object({ resultType: z.literal("string") }),
     ]),
   }),
   z.object({ status: z.literal("error"), errorType: z.string(), error: z.string() }),
 ]);
+type Success = Extract<z.output<typeof answerSchema>, { status: "success" }>;
 
 /** @param url without `/api/v1` */
 export function connectPrometheus(
@@ -46,16 +65,72 @@ export function connectPrometheus(
   const secure = base.startsWith("https:");
   const agent = secure ? new https.Agent({ keepAlive: true, lookup }) : new http.Agent({ keepAlive: true, lookup });
 
+  async function get(path: string, signal: AbortSignal): Promise<string> {
+    const url = new URL(`${base.replace(/\/$/, "")}/api/v1/${path}`);
+    const { status, text } = await getText(url, { agent, signal, headers });
+    if (unauthorized.has(status))
+      throw new QueryRefused(
+        `Prometheus answers ${status}; ${token === undefined ? "give prometheus.token" : "check prometheus.token"} in the environment file`,
+      );
+    return text;
+  }
+
+  async function evaluate(query: string, signal: AbortSignal): Promise<Success> {
+    const answer = parse(await get(`query?${new URLSearchParams({ query }).toString()}`, signal));
+    if (answer.status === "success") return answer;
+    if (answer.errorType === "bad_data") throw new QueryRefused(`Prometheus refuses ${query}: ${answer.error}`);
+    throw new Error(`${answer.errorType}: ${answer.error}`);
+  }
+
+  async function vector(query: string, signal: AbortSignal) {
+    const { data } = await evaluate(query, signal);
+    return data.resultType === "vector" ? data.result : [];
+  }
+
   return {
     async query(promql, signal) {
-      const url = new URL(`${base.replace(/\/$/, "")}/api/v1/query`);
-      url.searchParams.set("query", promql);
-      const { status, text } = await getText(url, { agent, signal, headers });
-      if (unauthorized.has(status))
-        throw new QueryRefused(
-          `Prometheus answers ${status}; ${token === undefined ? "give prometheus.token" : "check prometheus.token"} in the environment file`,
-        );
-      return samplesOf(parse(text), promql);
+      const answer = await evaluate(promql, signal);
+      // Thanos and remote reads warn of stores they can't reach. The engine's own remarks are about the expression.
+      const warning = answer.warnings?.find((text) => !/^PromQL (info|warning):/.test(text));
+      const isPartial = answer.isPartial === true || warning !== undefined;
+      return { samples: samplesOf(answer, promql), ...(isPartial && { partial: warning ?? "" }) };
+    },
+    async sampleIntervalMs(selector, signal) {
+      let longestMs: number | undefined;
+      // One series of each job: a selector may match a million.
+      for (const { metric, value } of await vector(`topk by (job) (1, ${selector})`, signal)) {
+        const matchers = Object.entries(metric).map(([name, text]) => `${name}=${JSON.stringify(text)}`);
+        const { data } = await evaluate(`{${matchers.join(",")}}[15m]`, signal);
+        const times = data.resultType === "matrix" ? (data.result[0]?.values ?? []).map(([at]) => at) : [];
+        if (!value || times.length < 2) return undefined;
+        const gaps = times
+          .slice(1)
+          .map((at, index) => at - times[index]!)
+          .slice(-9)
+          .sort(ascending);
+        // The median leaves out failed scrapes. Samples that are forwarded can be older than one interval.
+        const seconds = Math.max(gaps[gaps.length >> 1]!, value[0] - times.at(-1)!);
+        longestMs = Math.max(longestMs ?? 100, 100 * Math.round(10 * seconds));
+      }
+      return longestMs;
+    },
+    async scrapeIntervalMs(signal) {
+      const yaml = configSchema.safeParse(jsonOf(await get("status/config", signal))).data?.data.yaml ?? "";
+      // The server fills in the global interval for each job that has none of its own.
+      const jobs = yaml.split(/^scrape_configs:/m)[1] ?? "";
+      const intervals = [...jobs.matchAll(/^ +scrape_interval: (\w+)/gm)].flatMap(
+        ([, text]) => parseDuration(text!) ?? [],
+      );
+      return intervals.length > 0 ? Math.max(...intervals) : undefined;
+    },
+    async freshness(selector, maxAgeMs, signal) {
+      const counts = await vector(
+        `count_values("fresh", time() - timestamp(${selector}) <= bool ${maxAgeMs / 1_000})`,
+        signal,
+      );
+      const countOf = (label: string): number =>
+        Number(counts.find(({ metric }) => metric["fresh"] === label)?.value?.[1] ?? 0);
+      return { fresh: countOf("1"), stale: countOf("0") };
     },
     close: () => agent.destroy(),
   };
@@ -69,12 +144,7 @@ function parse(text: string): z.output<typeof answerSchema> {
   }
 }
 
-function samplesOf(answer: z.output<typeof answerSchema>, promql: string): Sample[] {
-  if (answer.status === "error") {
-    if (answer.errorType === "bad_data") throw new QueryRefused(`Prometheus refuses ${promql}: ${answer.error}`);
-    throw new Error(`${answer.errorType}: ${answer.error}`);
-  }
-  const { data } = answer;
+function samplesOf({ data }: Success, promql: string): Sample[] {
   if (data.resultType === "scalar") return [{ labels: "", value: numberOf(data.result[1]) }];
   if (data.resultType !== "vector")
     throw new QueryRefused(`${promql} gives a ${data.resultType}; ask for one value at one moment`);

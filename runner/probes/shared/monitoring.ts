@@ -1,7 +1,8 @@
 import { z } from "zod";
 import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, withDeadline, type Answer } from "../../core/index.ts";
-import type { Probe, ProbeContext } from "../../kinds/index.ts";
+import type { OpenProbe, Probe, ProbeContext, ProbeLimits } from "../../kinds/index.ts";
 import { QueryRefused, type Point, type Sample, type TimeRange } from "../../platform/index.ts";
+import { namesOf } from "./counts.ts";
 
 const comparison = /^(==|!=|<=|>=|<|>) ?(-?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)$/i;
 const operators: Readonly<Record<string, (a: number, b: number) => boolean>> = {
@@ -24,10 +25,15 @@ export const comparisonSchema = z
   .regex(comparison, { error: "give a comparison with a number, such as >= 5 or < 0.01" })
   .describe("The comparison that every value must satisfy, such as `>= 5` or `< 0.01`");
 
+export const missingSeriesSchema = z
+  .enum(["unknown", "ignore"])
+  .optional()
+  .describe("How an answer counts if it has fewer series than before the fault; defaults to `unknown`");
+type MissingSeries = z.output<typeof missingSeriesSchema>;
+
 export type Asking = Pick<ProbeContext, "world" | "clock" | "name" | "timeoutMs">;
 
-export interface Question {
-  readonly delayMs?: number;
+export interface Question extends ProbeLimits, Pick<OpenProbe, "endBaseline"> {
   ask(signal: AbortSignal): Promise<Answer>;
 }
 
@@ -57,32 +63,60 @@ export function monitoring<P extends object>(
         { cause: error },
       );
     };
-    const { delayMs, ask } = await withDeadline(asking.clock, Math.max(asking.timeoutMs, setUpMs), service, (signal) =>
+    const { ask, ...rest } = await withDeadline(asking.clock, Math.max(asking.timeoutMs, setUpMs), service, (signal) =>
       questionOf(spec, asking, signal),
     ).catch(refuse);
     await inTime(ask).catch((error: unknown) => error instanceof QueryRefused && refuse(error));
     return {
-      delayMs,
+      ...rest,
       ask: () => inTime(ask).catch((error: unknown): Answer => ({ value: "unknown", why: whyNot(error) })),
     };
   }
 
   return {
-    suits: async (spec, outlook) => ({ delayMs: (await checked(spec, outlook)).delayMs }),
+    suits: checked,
     async open(spec, context) {
-      const { delayMs, ask } = await checked(spec, context);
-      return { streams: [{ name: context.name, indirect: true, delayMs, ask }], close: async () => {} };
+      const { delayMs, settleMs, ask, endBaseline } = await checked(spec, context);
+      return {
+        streams: [{ name: context.name, indirect: true, delayMs, settleMs, ask }],
+        endBaseline,
+        close: async () => {},
+      };
     },
   };
 }
 
+/**
+ * Keeps the series that are left from answering for one that has vanished. They are counted rather than matched, as the
+ * replacement of a pod or a machine has other labels.
+ */
+export function expectedSeries(missingSeries: MissingSeries) {
+  let expected = new Set<string>();
+  let isBaseline = true;
+  return {
+    endBaseline: (): void => void (isBaseline = false),
+    check(samples: readonly Sample[], answer: Answer): Answer {
+      if (answer.value !== "good" || missingSeries === "ignore") return answer;
+      const present = new Set(samples.map(({ labels }) => labels));
+      if (isBaseline) expected = present;
+      if (present.size >= expected.size) return answer;
+      return {
+        value: "unknown",
+        why: `no data for ${namesOf([...expected].filter((labels) => !present.has(labels)).sort())}`,
+      };
+    },
+  };
+}
+
+/** One value that fails the comparison makes the answer bad, whatever the others are. */
 export function compared(samples: readonly Sample[], is: string): Answer {
   if (samples.length === 0) return { value: "unknown", why: "no data" };
-  // For example a ratio of 0 / 0.
-  if (samples.some(({ value }) => Number.isNaN(value))) return { value: "unknown", why: "not a number" };
+  // NaN comes from a ratio of 0 / 0, for example.
+  const numbers = samples.filter(({ value }) => !Number.isNaN(value));
   const [, operator = "", number = ""] = comparison.exec(is) ?? [];
-  const wrong = samples.filter(({ value }) => !operators[operator]!(value, Number(number)));
+  const wrong = numbers.filter(({ value }) => !operators[operator]!(value, Number(number)));
   const first = wrong[0];
+  if (!first && numbers.length < samples.length) return { value: "unknown", why: "not a number" };
   if (!first) return { value: "good", detail: { value: samples[0]!.value } };
   // Reasons are counted, so they must not include values, which differ from check to check.
   return {
@@ -104,12 +138,21 @@ export function latestPeriods(
     periodMs,
     arrivalMs,
     everyMs,
-  }: { readonly is: string; readonly periodMs: number; readonly arrivalMs: number; readonly everyMs: number },
+    missingSeries,
+  }: {
+    readonly is: string;
+    readonly periodMs: number;
+    readonly arrivalMs: number;
+    readonly everyMs: number;
+    readonly missingSeries?: MissingSeries;
+  },
   { clock }: Asking,
   read: (range: TimeRange, signal: AbortSignal) => Promise<readonly Point[]>,
 ): Question {
   const spanMs = Math.ceil((coveredIntervals * everyMs) / periodMs) * periodMs;
+  const series = expectedSeries(missingSeries);
   return {
+    endBaseline: series.endBaseline,
     delayMs: arrivalMs + periodMs + spanMs,
     async ask(signal) {
       const toMs = Math.floor((clock.wall() - arrivalMs) / periodMs) * periodMs;
@@ -118,7 +161,8 @@ export function latestPeriods(
       const answer = compared(points, is);
       if (answer.value === "bad") return { ...answer, why: `a value is not ${is}` };
       // Older points don't stand in for a metric that has stopped.
-      return points.some(({ atMs }) => atMs >= toMs - periodMs) ? answer : compared([], is);
+      const latest = points.filter(({ atMs }) => atMs >= toMs - periodMs);
+      return latest.length > 0 ? series.check(latest, answer) : compared([], is);
     },
   };
 }

@@ -115,10 +115,8 @@ describe("a run with a lagging probe", () => {
     assert.equal(during!.verdict, "inconclusive");
   });
 
-  it("is rejected if its recovery timeout is shorter than the lag", async () => {
-    await assert.rejects(drill(1_000, null, { recovery: { timeout: minuteMs, stableFor: 60_000 } }), {
-      exitCode: 2,
-      message: /^probe p lags by up to 4m, so recovery.timeout of 1m ends .*; give 9m or more$/,
-    });
+  it("waits out a lag that is longer than its recovery timeout", async () => {
+    const found = await drill(1_000, null, { recovery: { timeout: minuteMs, stableFor: 1_000 } });
+    assert.equal(judge(found.entries).verdict.value, "held");
   });
 });

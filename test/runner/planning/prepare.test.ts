@@ -193,7 +193,7 @@ describe("a probe that can't work as configured", () => {
     });
     const prometheus = {
       query: async (query: string) =>
-        query === "up" ? [] : Promise.reject(new QueryRefused(`parse error in ${query}`)),
+        query === "up" ? { samples: [] } : Promise.reject(new QueryRefused(`parse error in ${query}`)),
     };
     const world = awsWorld({
       environment,

@@ -182,4 +182,12 @@ describe("probe cloudwatch", () => {
     instead = [400, { __type: "com.amazon.coral.validate#ValidationException", message: "the Stat is invalid" }];
     await rejects({ metric, is: "< 1" }, /CloudWatch rejects the request: the Stat is invalid/);
   });
+
+  it("warns of an alarm that can stay OK without data", async () => {
+    assert.deepEqual(await service.caveats({ alarm: "errors" }), []);
+    alarms["errors"]!["TreatMissingData"] = "ignore";
+    assert.deepEqual(await service.caveats({ alarm: "errors" }), [
+      "relies on alarm errors, which can stay OK without data (TreatMissingData: ignore)",
+    ]);
+  });
 });

@@ -123,4 +123,23 @@ describe("probe datadog", () => {
     instead = [503, ""];
     await rejects({ monitor: 1 }, /Datadog can't be queried: HTTP 503/, 4);
   });
+
+  it("doesn't let one live series stand in for one that has stopped", async () => {
+    series = { "host:a": { 2: 0 }, "host:b": { 2: 0 } };
+    const { ask, endBaseline } = await service.open({ ...query, every: 60_000 });
+    endBaseline();
+    series["host:b"] = { 3: 0 };
+    assert.deepEqual(await ask(), { value: "unknown", why: "no data for host:b" });
+  });
+
+  it("warns of a monitor that can stay OK without data, also in a composite", async () => {
+    monitors = {
+      1: { ...cpu, options: { on_missing_data: "default" } },
+      2: { ...cpu, options: { on_missing_data: "show_no_data" } },
+      3: { ...cpu, type: "composite", query: "1 || 2" },
+    };
+    assert.deepEqual(await service.caveats({ monitor: 3 }), [
+      "relies on monitor 1, which can stay OK without data (on_missing_data: default)",
+    ]);
+  });
 });

@@ -42,12 +42,20 @@ export function monitoredBy<P extends object>(
   return {
     requests: () => server.requests,
     wait: (ms: number): void => void (aheadMs += ms),
+    async caveats(spec: object): Promise<readonly string[]> {
+      const limits = await probe.suits!(
+        probe.schema.parse(spec) as never,
+        { name: "mine", timeoutMs: 30_000, clock, world } as never,
+      );
+      return limits?.caveats ?? [];
+    },
     async open({ every, ...spec }: Record<string, unknown>) {
       const context = { ...sampleContext(simulatedClock(), { timeoutMs: 30_000 }), clock, world };
       const {
         streams: [stream],
+        endBaseline,
       } = await probe.open({ kind: "any", every, ...probe.schema.parse(spec) } as never, context);
-      return { delayMinutes: stream!.delayMs! / 60_000, ask: () => check(stream!) };
+      return { delayMinutes: stream!.delayMs! / 60_000, endBaseline: endBaseline!, ask: () => check(stream!) };
     },
   };
 }

@@ -32,7 +32,7 @@ describe("the Prometheus client", () => {
   }
 
   it("sends its token with each query", async () => {
-    assert.deepEqual(await asked(token), [{ labels: "", value: 7 }]);
+    assert.deepEqual(await asked(token), { samples: [{ labels: "", value: 7 }] });
     const { line, headers } = server.requests.at(-1)!;
     assert.deepEqual(
       [line, headers.authorization, headers["user-agent"]],
