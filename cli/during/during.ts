@@ -21,6 +21,7 @@ import { comeFirst, interruptSignal } from "../terminal/processes.ts";
 import { commandName, followCommand } from "./followed-command.ts";
 import type { during } from "./command.ts";
 import { inPlaceOfFaults, scenarioFor, type Work } from "./scenario.ts";
+import { explainWaiting } from "./waiting.ts";
 
 /** @returns the SLOs' exit code; if they held and the command failed, {@link exitCodes.commandFailed} */
 export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {
@@ -44,7 +45,7 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
     // Only the command breaks anything, and the user typed it.
     confirm: async () =>
       say(`waiting for ${Object.keys(watched.scenario.probes).join(", ")} to be steady before starting`),
-    onEntry: () => {},
+    onEntry: explainWaiting(watched.scenario, say),
     say,
   });
   // Standard output belongs to the command.

@@ -1,0 +1,35 @@
+import { waitingInWords } from "../../reports/words/endings.ts";
+import { runNoteSchema, valueOf, type Entry, type Trouble } from "../../runner/journal/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+
+const firstAfterMs = 5_000;
+const repeatEveryMs = 30_000;
+
+/** Follows a run's journal, and says why the run goes on after its command has ended. */
+export function explainWaiting(
+  { probes, recovery }: Pick<Scenario, "probes" | "recovery">,
+  say: (line: string) => void,
+): (entry: Entry) => void {
+  const troubles = new Map<string, Trouble>();
+  let [lagMs, nextMs, deadlineMs] = [0, Infinity, 0];
+  return (entry) => {
+    if (entry.type === "note") {
+      const fact = runNoteSchema.safeParse(entry.fact).data;
+      if (fact?.code === "lagging") lagMs = Math.max(lagMs, fact.waitMs ?? fact.delayMs);
+      if (fact?.code === "lagging" || fact?.code === "waiting") say(entry.text);
+    } else if (entry.type === "phase") {
+      nextMs = entry.phase === "recover" ? entry.t + firstAfterMs : Infinity;
+      deadlineMs = entry.t + recovery.timeout + lagMs;
+    } else if (entry.type === "observations") {
+      const { probe, stream, raw, t } = entry;
+      for (const [, , letter, why = ""] of raw) {
+        const value = valueOf[letter];
+        if (value !== "good") troubles.set(stream, { stream, kind: probes[probe]?.kind ?? "", value, why });
+        else troubles.delete(stream);
+      }
+      if (t < nextMs || t >= deadlineMs || troubles.size === 0) return;
+      nextMs = t + repeatEveryMs;
+      say(waitingInWords([...troubles.values()], deadlineMs - t));
+    }
+  };
+}
