@@ -30,6 +30,12 @@ export const faultBase = z.strictObject({
     .describe(
       "Lets it hit the same targets as other faults of the drill; faults with the same `select` then pick the same ones. By default, each fault gets different targets",
     ),
+  comesBack: z
+    .boolean()
+    .optional()
+    .describe(
+      "With `false`, its targets needn't come back, and the headline says so. By default they must, unless the plan says that nothing replaces them",
+    ),
   select: selectSchema.optional().describe("Its targets"),
 });
 

@@ -45,6 +45,7 @@ export const ROOMS = [
   "platform",
   "journal",
   "kinds",
+  "targets",
   "undoing",
   "recovery",
   "planning",

@@ -145,6 +145,14 @@ export function follow(progress: Progress, entry: Entry): void {
       else progress.missing.set(name, { facet: entry.facet, state: entry.state });
       return;
     }
+    case "targets.checked": {
+      const absent = new Map(entry.checks.map(({ id, absent: { length } }) => [id, length > 0]));
+      for (const [name, { id }] of progress.hit) {
+        if (absent.get(id) === false) progress.missing.delete(name);
+        if (absent.get(id) && !progress.missing.has(name)) progress.missing.set(name, null);
+      }
+      return;
+    }
     case "returned":
       if (entry.missing.length === 0 && entry.unknown === undefined) progress.missing.clear();
       return;

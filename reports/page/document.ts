@@ -209,10 +209,10 @@ rect.hatch-off { fill: var(--off); } line.hatch-off { stroke: var(--off-deep); s
 .swatch { display: inline-block; flex: none; }
 ${failureColours.map((colour, index) => `.failure.fail-${index} rect { fill: url(#fail-${index}); } rect.fail-${index} { fill: ${colour}; } line.fail-${index} { ${failureLines[index]} }`).join("\n")}
 .block.running { fill: var(--good); } .block.pending { fill: var(--pending); } .block.shutting-down, .block.stopping { fill: url(#hatch-bad); }
-.block.terminated, .block.stopped { fill: url(#hatch-off); }
+.block.down { fill: var(--bad); } .block.terminated, .block.stopped { fill: url(#hatch-off); }
 .lane text.running { font-family: var(--mono); font-size: 10.5px; }
 .state-key { white-space: nowrap; display: inline-flex; align-items: center; gap: 4px; margin-right: 8px; }
-.state-key .running { background: var(--good); } .state-key .pending { background: var(--pending); }
+.state-key .running { background: var(--good); } .state-key .down { background: var(--bad); } .state-key .pending { background: var(--pending); }
 .state-key .shutting-down { background: repeating-linear-gradient(135deg, var(--bad) 0 3px, var(--card) 3px 5px); }
 .state-key .terminated, .state-key .stopped { background: repeating-linear-gradient(45deg, var(--off) 0 3px, var(--off-deep) 3px 5px); }
 .recoveries { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 520px), 1fr)); gap: 28px 40px; align-items: start; }

@@ -276,15 +276,16 @@ const looks = new Map(
     started: "pending",
     ready: "running",
     terminating: "shutting-down",
+    down: "down",
   }),
 );
 
 type Life = JudgedRun["lives"][number];
 
 const lifeKinds = [
-  { kind: undefined, noun: "instance", states: ["pending", "running", "shutting-down", "terminated"] },
-  { kind: "node", noun: "node", states: ["pending", "ready", "not ready"] },
-  { kind: "pod", noun: "pod", states: ["pending", "ready", "terminating", "not ready"] },
+  { kind: undefined, noun: "instance", states: ["pending", "running", "down", "shutting-down", "terminated"] },
+  { kind: "node", noun: "node", states: ["pending", "ready", "down", "not ready"] },
+  { kind: "pod", noun: "pod", states: ["pending", "ready", "down", "terminating", "not ready"] },
 ] as const;
 
 function lifeLanes(run: JudgedRun, view: View): Content {

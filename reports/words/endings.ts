@@ -152,14 +152,24 @@ export function absenceInWords(absence: Absence): string {
   switch (absence.code) {
     case "member":
       return `etcd member ${absence.name} ${absence.why === undefined ? "is gone" : `does not answer${aside(absence.why)}`}`;
+    case "member-apart":
+      return `etcd member ${absence.name} answers, but does not follow the leader`;
+    case "host":
+      return `machine ${absence.name} does not answer${aside(absence.why)}`;
+    case "container":
+      return `${absence.name} in ${absence.namespace} came back without container ${absence.container} in ${absence.of - absence.has} of ${count(absence.of, "pod")}`;
+    case "unsteady":
+      return `${absence.name} came back, but did not stay`;
+    case "unprovable":
+      return `nothing can show whether ${absence.name} is back (add reach to the environment, or comesBack: false to the fault)`;
     case "machine":
       return `machine ${absence.name} is ${absence.state ?? "gone"}`;
     case "node":
       return `node ${absence.name} is ${absence.state}`;
     case "group":
-      return `group ${absence.name} has ${share(absence, absence.counts === "machines" ? "machine" : "node")} ${absence.counts === "machines" ? "in service" : "ready"}`;
+      return `group ${absence.name} has ${share(absence, absence.counts === "machines" ? "machine" : "node")} ${absence.counts === "machines" ? "in service" : "ready"}${absence.loweredTo === undefined ? "" : ` (its size was lowered to ${absence.loweredTo} while its launches failed)`}`;
     case "workload":
-      return `${absence.name} in ${absence.namespace} has ${share(absence, "pod")} ready`;
+      return `${absence.name} in ${absence.namespace} has ${share(absence, "pod")} ${absence.silent ? `serving (${absence.silent} more reported ready, but failing the health check)` : "ready"}`;
     case "job":
       return `job/${absence.name} in ${absence.namespace} has failed permanently${aside(absence.why)} and has to be created again`;
     case "refresh":

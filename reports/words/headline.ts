@@ -9,6 +9,7 @@ import { whatUsersNoticed } from "./impact.ts";
 import { amongInWords, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
+import { lastingChanges } from "./targets.ts";
 import { clock } from "./times.ts";
 import { untilUndoInWords } from "./until-undo.ts";
 
@@ -137,6 +138,7 @@ function held(run: RunFacts, withinMs = 0): string[] {
     ...outcome,
     ...[
       ...untilUndoInWords(run.slos, run),
+      ...lastingChanges(run),
       ...causes,
       ...caveatsOf(run),
       ...run.notes.flatMap(({ fact }) => (fact.code === "warning" && fact.isCaveat ? [fact.text] : [])),

@@ -9,14 +9,10 @@ import type {
   RecoveryFacts,
   Remark,
 } from "../../runner/judging/index.ts";
-import { because, calledOf } from "./sentences.ts";
+import { absenceInWords } from "./endings.ts";
+import { because, calledOf, firstClauses } from "./sentences.ts";
+import { whyNotReplaced } from "./targets.ts";
 import { middle } from "./times.ts";
-
-const whyNotReplaced = {
-  "no-group": "its machine is in no Auto Scaling Group",
-  "no-workload": "no workload replaces it",
-  "node-without-group": "its node went with a machine that is in no Auto Scaling Group",
-} as const;
 
 export function recoveryInWords(recovery: RecoveryFacts): Recovery {
   const { steps, notReplaced } = recovery;
@@ -31,6 +27,8 @@ function remarkInWords(remark: Remark): string {
   switch (remark.code) {
     case "not-seen":
       return `not seen before the run ended${because(remark.detail)}`;
+    case "absent":
+      return firstClauses(remark.absent.map(absenceInWords));
     case "detail":
       return remark.detail;
     case "instance":
@@ -73,8 +71,9 @@ export function recoveryTime({ whole, forGood, steps }: Recovery): string | null
   if (whole === null) return null;
   if (forGood !== undefined) return `gone for good after ${measuredTime(whole)}: ${forGood}`;
   // Only the undo checked it: the software on it may have taken longer.
-  if (steps.some(({ step }) => step === "restored")) return `restored after ${measuredTime(whole)}`;
-  return whole.max === 0 ? "was never down" : `back after ${measuredTime(whole)}`;
+  if (steps.findLast(({ step }) => step === "restored" || step === "proven back")?.step === "restored")
+    return `restored after ${measuredTime(whole)}`;
+  return whole.max === 0 ? "was not seen to be down" : `back after ${measuredTime(whole)}`;
 }
 
 /** Shown when {@link recoveryTime} is null. */

@@ -75,6 +75,7 @@ export {
   keptByFinalizer,
   matchesPattern,
   matchesPatterns,
+  poolOf,
   rolesOf,
   shortName,
   subnetsOf,

@@ -298,3 +298,21 @@ export function shortName(name: string): string {
   if (/^[\d.]+$/.test(name)) return name;
   return /^[^.]+/.exec(name)?.[0] ?? name;
 }
+
+/**
+ * Keys of tags by which schedulers other than Auto Scaling mark the machines that they replace, the most telling first:
+ * Karpenter also gives each machine a fleet of its own.
+ */
+const poolTags = [
+  /node-?(pool|group)/i,
+  /[/:].*(pool|provisioner|machine-?(set|deployment)|group[:-]?(id|name)$)/i,
+  /[/:].*fleet/i,
+];
+
+/** What replaces a machine that is in no Auto Scaling Group, as `key=value`: `karpenter.sh/nodepool=default`. */
+export function poolOf({ group, tags }: Pick<Instance, "group" | "tags">): string | undefined {
+  if (group !== undefined) return undefined;
+  const keys = Object.keys(tags).sort();
+  const [key] = poolTags.flatMap((pattern) => keys.filter((one) => pattern.test(one)));
+  return key === undefined ? undefined : `${key}=${tags[key]!}`;
+}

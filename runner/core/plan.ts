@@ -51,6 +51,8 @@ export interface FaultPlan {
    * approval.
    */
   readonly ports?: Readonly<Record<string, readonly number[]>>;
+  /** Whether its targets outlive it is not known: either they or their replacements have to serve afterwards. */
+  readonly maySurvive?: true;
   /** How long after the injection its effect may take to show, if that is longer than usual. */
   readonly effectWithinMs?: number;
 }

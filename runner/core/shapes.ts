@@ -53,6 +53,7 @@ export const targetSchema = z
     zone: text.describe("Empty if it is in no zone, or in several"),
     roles: list(text),
     group: text.optional().describe("Its Auto Scaling Group"),
+    pool: text.optional().describe("Without a group, the tag of what replaces it: karpenter.sh/nodepool=default"),
     etcdMember: text.optional().describe("The id of the etcd member it hosts"),
     etcdHost: text.optional().describe("The host at which probes reach that member, if it isn't the machine's name"),
     namespace: text.optional().describe("The namespace of a pod or a workload"),

@@ -162,14 +162,6 @@ export class Injector {
     return this.#injections.flatMap(({ spec, inForce }) => (spec.kind === kind && inForce ? [inForce] : []));
   }
 
-  async missing(signal: AbortSignal): Promise<readonly string[]> {
-    const { world, clock, run } = this.#input;
-    const all = this.#faults()
-      .filter(({ isOpen }) => !isOpen)
-      .map(async (one) => (await one.kind.missing?.(asHit(one), { world, clock, run, signal })) ?? []);
-    return (await Promise.all(all)).flat().map(({ says }) => says);
-  }
-
   isLooking(): boolean {
     return this.#injections.some(({ effect }) => effect?.isLooking());
   }
@@ -245,6 +237,7 @@ export class Injector {
         before,
         faults: [fault],
         hit: this.#faults().map(asHit),
+        unproven: this.#input.records.unproven(),
         identity,
         approved,
         allowProtected,

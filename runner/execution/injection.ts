@@ -13,6 +13,7 @@ import type { Journal, JournalWords } from "../journal/index.ts";
 import type { Fault, HitTarget, InjectContext, Kinds } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
+import type { RecordedFault, TargetRecords } from "../targets/index.ts";
 import { undoFault } from "../undoing/index.ts";
 import { watchEffect, type EffectWatch } from "./effect-watch.ts";
 import { noteFact, Stop } from "./record.ts";
@@ -25,6 +26,7 @@ export interface InjectionInput {
   readonly scenario: Scenario;
   readonly world: World;
   readonly kinds: Kinds;
+  readonly records: TargetRecords;
   readonly journal: Journal;
   readonly words: JournalWords;
   readonly clock: Clock;
@@ -76,7 +78,7 @@ export class Injection {
    * Writes the undo record to disk without touching the platform. Throws if the fault must not be injected after all.
    */
   async recordIntent(inventory: Inventory, signal: AbortSignal): Promise<void> {
-    const { journal } = this.#input;
+    const { journal, records } = this.#input;
     const { spec, plan, kind } = this;
     const sum = kind.responds ? null : quorumSum(takenAtOnce(plan), inventory);
     const observed = plan.unobservable ?? (kind.observe ? true : undefined);
@@ -88,7 +90,9 @@ export class Injection {
       targets: plan.targets,
       undo: plan.undo,
       ...(observed !== undefined && { observed }),
-      ...(kind.responds && { respondsTo: spec.after! }),
+      ...(kind.responds
+        ? { respondsTo: spec.after! }
+        : { records: records.open(plan, spec, inventory, this.#asRecorded()) }),
     });
     try {
       await journal.commit();
@@ -157,6 +161,17 @@ export class Injection {
     journal.append("fault.undone", { fault: spec.id, ...undone, tookMs: Math.ceil(clock.now() - beganMs) });
     if (undone.verified) strikes.restored();
     return undone;
+  }
+
+  #asRecorded(): RecordedFault {
+    const { world, clock, run } = this.#input;
+    const { kind, plan, strikes } = this;
+    return {
+      hit: () => strikes.hit(),
+      isOver: () => strikes.isRestored,
+      missing: async (signal) =>
+        (await kind.missing?.({ ...plan, targets: strikes.hit() }, { world, clock, run, signal })) ?? [],
+    };
   }
 
   readonly #note = (text: string): void => this.#input.journal.append("note", { text });
@@ -292,6 +307,10 @@ export class Strikes {
   /** Surviving targets can answer again. */
   restored(): void {
     this.#restoredMs = this.#now();
+  }
+
+  get isRestored(): boolean {
+    return this.#restoredMs !== undefined;
   }
 
   hit(): HitTarget[] {

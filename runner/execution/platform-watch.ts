@@ -1,6 +1,7 @@
 import {
   DeadlineExceeded,
   messageOf,
+  poolOf,
   shortName,
   withDeadline,
   type Clock,
@@ -223,11 +224,12 @@ export class PlatformHistory {
 
   sawMachines(view: PlatformView): void {
     this.#learn(view);
-    for (const { id, name, state, roles, zone, group } of view.instances) {
+    for (const instance of view.instances) {
+      const { id, name, state, roles, zone, group = poolOf(instance) } = instance;
       const subject = shortName(name);
       const wanted =
         roles.length > 0 ||
-        this.#isHit((target) => target.id === id || (group !== undefined && target.group === group));
+        this.#isHit((target) => target.id === id || (group !== undefined && (target.group ?? target.pool) === group));
       this.#saw(
         {
           facet: "instance",

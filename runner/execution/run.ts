@@ -20,10 +20,11 @@ import {
 import type { Kinds } from "../kinds/index.ts";
 import type { Prepared } from "../planning/index.ts";
 import type { World } from "../platform/index.ts";
+import { TargetRecords } from "../targets/index.ts";
 import { Injector } from "./inject.ts";
 import { noteFact, noteSleep, Stop, type Recording } from "./record.ts";
 import { observeOthers, takenByOthers } from "./taken-by-others.ts";
-import { ReturnWatch } from "./return-watch.ts";
+import { recordReturn, ReturnWatch } from "./return-watch.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 
@@ -81,7 +82,7 @@ interface End {
 
 interface Hit {
   readonly injector: Injector;
-  readonly back: ReturnWatch;
+  readonly records: TargetRecords;
 }
 
 /**
@@ -107,20 +108,23 @@ export async function run(input: RunInput): Promise<Outcome> {
     input.world.onNote((text) => journal.append("note", { text }));
   const changes = recordChanges(input.world, journal);
   const names = { id: input.id, drill: scenario.name };
+  const records = new TargetRecords({ ...input, note: (fact) => noteFact(input, fact) });
   let watching: Watching | undefined;
   const whole = (signal: AbortSignal): Promise<void> =>
-    waitUntilHealthy(input, watching?.streams ?? [], { injector, back }, signal);
+    waitUntilHealthy(input, watching?.streams ?? [], { injector, records }, signal);
   // What can't be undone passes to the watchdog when this run ends: no more faults are injected, and no recovery is
   // awaited.
   const notUndone = (): void =>
     stopping.abort(new Stop("not-undone", { code: "not-undone", faults: injector.leftBroken() }, words));
-  const injector: Injector = new Injector({ ...input, run: names, stopping: stopping.signal, whole, notUndone });
-  const others = takenByOthers({ ...input, environment: input.world.environment });
-  const back: ReturnWatch = new ReturnWatch({
+  const injector: Injector = new Injector({
     ...input,
-    hit: () => others?.taken() ?? injector.hit(),
-    missing: (signal) => injector.missing(signal),
+    records,
+    run: names,
+    stopping: stopping.signal,
+    whole,
+    notUndone,
   });
+  const others = takenByOthers({ ...input, records, environment: input.world.environment });
   const endNotes = noteSleep(input);
   let end: End;
   try {
@@ -134,7 +138,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       inForce: (kind) => injector.inForce(kind),
       stopping: stopping.signal,
     });
-    end = await goThroughPhases(input, watching, { injector, back }, stopping);
+    end = await goThroughPhases(input, watching, { injector, records }, stopping);
   } catch (error) {
     end = endOf(stopping.signal.aborted ? stopping.signal.reason : error);
   }
@@ -153,7 +157,7 @@ export async function run(input: RunInput): Promise<Outcome> {
         setLoad: (lower) => (share = lower),
         sleep: (forMs) => input.clock.sleep(forMs, interrupt),
         recovers: (withinMs) =>
-          becomesHealthy({ ...input, scenario: within(withinMs) }, streams, { injector, back }, interrupt),
+          becomesHealthy({ ...input, scenario: within(withinMs) }, streams, { injector, records }, interrupt),
         note: (fact) => noteFact(input, fact),
       });
     } catch (error) {
@@ -178,10 +182,11 @@ async function goThroughPhases(
   stopping: AbortController,
 ): Promise<End> {
   const { journal, scenario, clock, interrupt } = input;
-  const { injector, back } = hit;
+  const { injector, records } = hit;
   const onlyMeasures = scenario.faults.length === 0;
   let streams = all;
   enter(journal, "baseline");
+  const preflight = records.preflight(input.plan.faults, stopping.signal);
   const { baseline, recovery } = scenario;
   const fromMs = clock.now();
   while (!streams.every((stream) => stream.isSteady(baseline.for, clock.now()))) {
@@ -199,6 +204,7 @@ async function goThroughPhases(
     await clock.sleep(lookEveryMs, stopping.signal);
   }
 
+  await preflight;
   begin();
   enter(journal, "inject");
   const endConditions = watchStopConditions(input, streams, stopping);
@@ -210,9 +216,8 @@ async function goThroughPhases(
     await injector.hold(streams);
     await injector.undoAll();
     enter(journal, "recover");
-    const isWhole = await becomesHealthy({ scenario, clock }, streams, hit, stopping.signal);
-    if (!isWhole) await back.lastLook(stopping.signal);
-    if (back.found) journal.append("returned", back.found);
+    const isWhole = await becomesHealthy(input, streams, hit, stopping.signal);
+    recordReturn({ ...input, records, stableForMs: recovery.stableFor });
     if (isWhole)
       return {
         outcome: "finished",
@@ -224,7 +229,7 @@ async function goThroughPhases(
         code: "recovery-timeout",
         timeoutMs: recovery.timeout,
         troubles: troublesOf(streams),
-        absent: back.absent(),
+        absent: records.absent(),
       },
     };
   } catch (error) {
@@ -242,17 +247,21 @@ async function goThroughPhases(
 }
 
 /**
- * Whether, within the recovery timeout, every probe is good for `stableFor` and all targets are back. Counts from now:
+ * Whether, within the recovery timeout, every probe is good for `stableFor` and all targets are back as long. Counts from now:
  * good answers from before the faults took effect are not a recovery. Walls must have been checked since, as a
  * replacement machine may come up before its wall does; one found open is final.
  */
 async function becomesHealthy(
-  { scenario, clock }: Pick<RunInput, "scenario" | "clock">,
+  input: RunInput,
   streams: readonly StreamState[],
-  { injector, back }: Hit,
+  { injector, records }: Hit,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { recovery } = scenario;
+  const {
+    scenario: { recovery },
+    clock,
+  } = input;
+  const watch = new ReturnWatch({ ...input, records, stableForMs: recovery.stableFor });
   const untilMs = clock.now() + recovery.timeout + Math.max(0, ...streams.map(({ delayMs }) => delayMs));
   const [walls, own] = [streams.filter(({ isWall }) => isWall), streams.filter(({ isWall }) => !isWall)];
   let sinceMs = clock.now();
@@ -269,16 +278,18 @@ async function becomesHealthy(
   };
   while (clock.now() < untilMs) {
     if (injector.isLooking()) restart();
-    else if (isSteady()) {
-      const wasMissing = back.absent().length > 0;
-      if (await back.isBack(signal)) {
-        if (!wasMissing && isSteady()) return true;
-        // What has just come back must also stay up.
-        if (wasMissing) restart();
+    // Reading the platform during an outage would disturb its measurement.
+    else if (own.every(({ isLost, value }) => isLost || value === "good")) {
+      const targets = await watch.poll(isSteady(), signal);
+      if (targets === "stayed" && isSteady()) {
+        records.settle();
+        return true;
       }
+      if (targets === "returned") restart();
     }
     await clock.sleep(lookEveryMs, signal);
   }
+  await watch.lastCheck(signal);
   return false;
 }
 
@@ -303,7 +314,7 @@ async function waitUntilHealthy(
   if (lost.length > 0) throw halt("loss", lost);
   const open = streams.filter(({ isWall, value }) => isWall && value === "bad");
   if (open.length > 0) throw halt("open-wall", open);
-  if (!isWhole) throw halt("timeout", streams, hit.back.absent());
+  if (!isWhole) throw halt("timeout", streams, hit.records.absent());
 }
 
 /** Returns a function that stops watching. */

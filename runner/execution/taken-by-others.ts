@@ -1,9 +1,10 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Clock, Inventory, Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import type { EntryBodies, Journal, Milestone } from "../journal/index.ts";
+import type { Journal, Milestone } from "../journal/index.ts";
 import { breaksNothing, workOfCommand, workOfOthers } from "../judging/index.ts";
 import { podTarget, targetOf } from "../kinds/index.ts";
+import type { TargetRecords } from "../targets/index.ts";
 import type { Recording } from "./record.ts";
 
 /** More would make the journal large, and no report shows them. */
@@ -17,7 +18,6 @@ const leaving: Readonly<Partial<Record<Milestone["facet"], readonly string[]>>> 
 /** What others may remove during a measurement; followed like a fault's targets, to report its recovery. */
 export interface TakenByOthers {
   readonly followed: readonly Target[];
-  taken(): readonly Target[];
   /** Takes each state change, in run time. */
   saw(milestone: Milestone): void;
 }
@@ -28,7 +28,9 @@ export function takenByOthers({
   inventory,
   environment,
   journal,
+  records,
 }: {
+  readonly records: Pick<TargetRecords, "openRemoved">;
   readonly scenario: Scenario;
   readonly inventory: Inventory;
   readonly environment: Environment;
@@ -47,15 +49,14 @@ export function takenByOthers({
   const left = new Map(followed.map((target) => [target.id, target]));
   return {
     followed,
-    taken: () => followed.filter(({ id }) => !left.has(id)),
     saw({ facet, state, detail, notYet, seen }) {
       const id = String(detail?.[facet === "pod" ? "uid" : "id"]);
       const target = left.get(id);
       // A change from before the first poll has no known time.
       if (!target || notYet === null || !leaving[facet]?.includes(state)) return;
       left.delete(id);
-      const taken: EntryBodies["others.took"] = { fault: work.id, target, notYet, seen };
-      journal.append("others.took", taken);
+      const record = records.openRemoved(work.id, target);
+      journal.append("others.took", { fault: work.id, target, record, notYet, seen });
     },
   };
 }

@@ -103,6 +103,7 @@ export default defineFault<{ run: string }>({
         timeoutMs: command.timeout,
         marks: {},
       },
+      ...(command.undo ? {} : { maySurvive: true }),
       waitsMs: command.timeout + graceMs,
       objections,
       ...(command.inForce

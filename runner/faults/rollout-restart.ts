@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
-import type { Target, Workload } from "../core/index.ts";
+import { count, type Target, type Workload } from "../core/index.ts";
 import {
   defineFault,
   inNamespaces,
@@ -29,7 +29,8 @@ type Live = V1Deployment | V1StatefulSet | V1DaemonSet;
 
 export default defineFault({
   summary: "restarts Deployments, StatefulSets and DaemonSets",
-  description: "Works like `kubectl rollout restart`, and does not wait for the rollout to finish.",
+  description:
+    "Works like `kubectl rollout restart`, and other faults do not wait for the rollout to finish. The recovery does.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({}),
   selects: workloadSelects,
@@ -95,6 +96,20 @@ export default defineFault({
       }),
     );
   },
+
+  /** Old pods go on serving beside new ones that never get ready, so counting pods is not enough. */
+  async missing({ targets }, { world, signal }) {
+    const client = await world.kubernetes();
+    const unfinished = targets.map(async (target) => {
+      const { id, name, namespace, workload = name } = target;
+      const live = await client.find<Live>({ resource: resourceOfTarget(target), namespace, name }, { signal });
+      const old = live ? allPodsOf(live) - newPodsOf(live) - (partitionOf(live) ?? 0) : 0;
+      return old > 0
+        ? [{ id, says: `the rollout of ${workload} in ${namespace} still has ${count(old, "old pod")}` }]
+        : [];
+    });
+    return (await Promise.all(unfinished)).flat();
+  },
 });
 
 function placeOf({ kind, namespace, name }: Workload) {
@@ -116,6 +131,15 @@ function newPodsOf({ status }: Live): number {
   );
 }
 
+function allPodsOf({ status }: Live): number {
+  return (status && "currentNumberScheduled" in status ? status.currentNumberScheduled : status?.replicas) ?? 0;
+}
+
+/** How many pods of a StatefulSet keep the old template. */
+function partitionOf(live: Live | undefined): number | undefined {
+  return (paceOf(live) as { partition?: number }).partition;
+}
+
 function strategyOf(live: Live | undefined): string | undefined {
   const spec = live?.spec;
   if (!spec) return undefined;
@@ -130,10 +154,7 @@ function whyNothingRestarts({ ref, desired }: Workload, live: Live | undefined):
     return `${ref} has update strategy OnDelete: nothing would restart its pods; use pod-kill`;
   if (spec && "paused" in spec && spec.paused)
     return `${ref} is paused: nothing would restart its pods until you run kubectl rollout resume ${quoted(ref)}`;
-  const partition =
-    spec && "updateStrategy" in spec
-      ? (spec.updateStrategy?.rollingUpdate as { partition?: number } | undefined)?.partition
-      : undefined;
+  const partition = partitionOf(live);
   if (partition !== undefined && partition >= desired)
     return `${ref} has an updateStrategy with partition ${partition}: none of its ${desired} pods would be restarted; use pod-kill`;
   return undefined;

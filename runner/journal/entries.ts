@@ -25,6 +25,7 @@ import {
   type Ending,
   type RunNote,
 } from "./run-facts.ts";
+import { targetCheckSchema, type TargetRecord } from "./target-facts.ts";
 
 /** The journal's format; readers take this and every older one. */
 export const journalVersion = 1;
@@ -51,6 +52,7 @@ const between = { notYet: number, seen: number };
  * Accompanies a text. An unknown code from a newer version doesn't make the entry damaged: the text is used instead.
  */
 const coded = <Fact>() => passedOn<Fact>({ code: text });
+const targetRecord = passedOn<TargetRecord>({ id: text, requires: list(coded()) });
 
 export const scenarioSchema = passedOn<Scenario>({
   name: text,
@@ -219,6 +221,8 @@ const entrySchemas = {
     says: text,
     sum: text,
     targets: list(targetSchema),
+    /** What each target is now, and has to be again. */
+    records: list(targetRecord).optional(),
     undo: undo.nullable(),
     observed: z.union([z.literal(true), text]).optional(),
     respondsTo: text.optional(),
@@ -250,7 +254,9 @@ const entrySchemas = {
   /** The effect on one thing has ended, though firedrill didn't undo it. */
   "fault.over": z.object({ fault: text, id: text, says: text, ...between }),
   /** While firedrill only measures: somebody else is removing something. */
-  "others.took": z.object({ fault: text, target: targetSchema, ...between }),
+  "others.took": z.object({ fault: text, target: targetSchema, record: targetRecord.optional(), ...between }),
+  /** The targets whose check had a different result than before. */
+  "targets.checked": z.object({ checks: list(targetCheckSchema.extend({ absent: list(coded<Absence>()) })) }),
   /** Replaces the fault's undo record. */
   "fault.amended": z.object({ fault: text, undo }),
   "fault.failed": z.object({ fault: text, error: text }),

@@ -83,3 +83,16 @@ export {
   type Trouble,
 } from "./run-facts.ts";
 export { fileHash, verifyRun, type RecordFinding, type VerifiedRun } from "./verify-run.ts";
+export {
+  evidenceSchema,
+  notReplacedSchema,
+  requirementSchema,
+  resizeSchema,
+  targetRecordSchema,
+  type NotReplaced,
+  type TargetCheck,
+  type TargetRecord,
+  type Evidence,
+  type Requirement,
+  type Resize,
+} from "./target-facts.ts";

@@ -11,14 +11,30 @@ const share = { has: number, of: number };
 
 export const absenceSchema = oneOf("absence", "Something that was hit and isn't back", [
   fact("member", "An etcd member is gone or, with `why`, doesn't answer", { name: text, why: text.optional() }),
+  fact("member-apart", "An etcd member answers, but doesn't follow the leader", { name: text }),
+  fact("host", "A machine that ran commands before doesn't now", { name: text, why: text }),
   fact("machine", "A machine isn't running; without `state` it is gone", { name: text, state: text.optional() }),
   fact("node", "A node can't take pods", { name: text, state: z.enum(["gone", "not ready", "cordoned"]) }),
   fact("group", "A group has too few machines in service, or too few ready nodes", {
     name: text,
     counts: z.enum(["machines", "nodes"]),
     ...share,
+    loweredTo: number.optional().describe("Its size was lowered while its launches failed, which is no recovery"),
   }),
-  fact("workload", "A workload has too few ready pods", { namespace: text, name: text, ...share }),
+  fact("workload", "A workload has too few ready pods", {
+    namespace: text,
+    name: text,
+    ...share,
+    silent: number.optional().describe("How many more are reported ready, but fail their health checks"),
+  }),
+  fact("container", "Too few of a workload's pods have a container that they had", {
+    namespace: text,
+    name: text,
+    container: text,
+    ...share,
+  }),
+  fact("unsteady", "It came back, but didn't stay", { name: text }),
+  fact("unprovable", "Nothing can show whether it is back", { name: text }),
   fact("job", "A Job lost a pod and gave up", { namespace: text, name: text, why: text.optional() }),
   fact("refresh", "A group's instance refresh failed during the run", {
     id: text,

@@ -28,6 +28,7 @@ import {
 } from "./run-history.ts";
 import { joined, type Stall } from "./observations.ts";
 import { emptyStream, probesOf, readObservation, type StreamRead } from "./stream-history.ts";
+import { readCheck, readRecord } from "./target-history.ts";
 import { readWindow } from "./traffic/window.ts";
 
 /**
@@ -140,6 +141,8 @@ export function readHistory(entries: Iterable<Entry>): History {
           respondsTo: entry.respondsTo,
           lastsMs: actsOf(first.scenario).find(({ id }) => id === entry.fault)?.for,
           targets: entry.targets,
+          records: entry.records && new Map(entry.records.map((one) => [one.id, readRecord(one)])),
+          checks: new Map(),
           undoRecord: entry.undo,
           intentMs: atMs,
           injectedMs: null,
@@ -190,12 +193,16 @@ export function readHistory(entries: Iterable<Entry>): History {
         const work = faults.get(entry.fault);
         if (!work) break;
         work.targets = [...work.targets, entry.target];
+        if (entry.record) (work.records ??= new Map()).set(entry.target.id, readRecord(entry.record));
         work.hits = new Map([
           ...work.hits,
           [entry.target.id, { min: entry.notYet - zeroMs, max: entry.seen - zeroMs }],
         ]);
         break;
       }
+      case "targets.checked":
+        for (const check of entry.checks) faults.get(check.fault)?.checks.set(check.id, readCheck(check, zeroMs));
+        break;
       case "fault.failed": {
         const fault = faults.get(entry.fault);
         if (fault) Object.assign(fault, { failedMs: atMs, error: entry.error });

@@ -42,3 +42,4 @@ export { isCertain, longestLateMs, toleratedMs } from "./slo/finding.ts";
 export { Latencies, latencyEncoder } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
+export type { TargetFacts } from "./facts/targets.ts";

@@ -5,7 +5,7 @@ import { reportUrl, wallsOf } from "../environment/index.ts";
 import { readJournal, type Entry } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import { causeOf } from "./causes.ts";
-import { clusterLives, instanceLives } from "./lives.ts";
+import { clusterLives, instanceLives, withDowntime } from "./lives.ts";
 import { judgedProbe, leaderTimeline, observationsOf } from "./lanes.ts";
 import { effectOf, withNotices } from "./effect.ts";
 import { readHistory } from "./history.ts";
@@ -20,6 +20,7 @@ import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
 import { allowingForNoLeases } from "./slo/node-leases.ts";
 import { allowingForUndo } from "./until-undo.ts";
+import { judgeTargets } from "./target-records.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
 
@@ -46,11 +47,13 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
   }));
   const { started, ended, endMs, milestones, plan } = history;
   const { scenario } = started;
-  const recoveries = waterfall(history);
+  const targets = judgeTargets(history);
+  const records = targets.map(({ record }) => record);
+  const recoveries = waterfall(targets, history);
   const slos = judgeSlos(history, recoveries, consistency);
   const loads = history.loads.map((load) => judgedLoad(load, history));
   const url = reportUrl(started.environment, started.run);
-  const verdict = verdictOf(history, slos, recoveries);
+  const verdict = verdictOf(history, slos, records);
   const measured = measuredIn(history);
   const observers = judgedObservers(history);
   const responses = judgedResponses(history, (response) => judgedFault(response, history));
@@ -93,10 +96,11 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
     faults: history.faults.map((fault) => judgedFault(fault, history)),
     ...(responses ? { responses } : {}),
     ...(measured ? { measured } : {}),
+    targets: records,
     probes: history.probes.map(judgedProbe),
     ...(observers && { observers }),
     leader: leaderTimeline(milestones, endMs),
-    lives: [...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)],
+    lives: withDowntime([...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)], targets),
     waterfall: recoveries,
     milestones,
     notes: notesOf(history, loads),

@@ -43,12 +43,13 @@ import {
   observersSchema,
   probeSchema,
   recorded,
-  remarkSchema,
   sparedSchema,
   stretch,
   verdictBasisSchema,
 } from "./facts/run.ts";
 import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
+import { added, part } from "./facts/part.ts";
+import { recovery, step, targetFactsSchema } from "./facts/targets.ts";
 
 export type {
   InstanceLife,
@@ -61,33 +62,6 @@ export type {
 } from "./facts/run.ts";
 
 // The report's types, JSON Schema, validation and docs page are all derived from this file.
-
-/**
- * A part of a report, before and after `reports/words` has added its words. In a report, the facts behind the words are
- * optional: earlier versions didn't write them.
- */
-function part<Keys extends z.ZodRawShape, Facts extends z.ZodRawShape, Words extends z.ZodRawShape>({
-  keys,
-  facts,
-  words,
-}: {
-  keys: Keys;
-  facts: Facts;
-  words: Words;
-}) {
-  return {
-    facts: z.object({ ...keys, ...facts }),
-    report: z
-      .object(facts)
-      .partial()
-      .extend({ ...keys, ...words }),
-  };
-}
-
-/** Always written now, but missing from reports of earlier versions. */
-function added<T extends z.ZodType>(schema: T): T {
-  return schema.optional() as z.ZodType as T;
-}
 
 /** Broken outranks inconclusive, which outranks held. */
 const verdictValue = z.enum(["held", "broken", "inconclusive"]);
@@ -198,38 +172,6 @@ const responses = z.object({
   ),
 });
 
-const step = part({
-  keys: {
-    step: text.describe("Such as: leader elected, new instance running, member caught up, ready, SLO met"),
-    at: bar.nullable().describe("Null if it wasn't seen"),
-    tookMs: number.nullable().describe("Since the previous step, midpoint to midpoint"),
-    source: text,
-  },
-  facts: { remark: remarkSchema.optional() },
-  words: { note: text },
-});
-const recovery = part({
-  keys: {
-    target: text,
-    zone: text,
-    node: text.optional().describe("For a machine that was a Kubernetes node, that node"),
-    fault: text,
-    slowest: text.nullable().describe("The step that took longest"),
-    whole: bar
-      .nullable()
-      .describe(
-        "From its fault until it was healthy; zero if it was never seen down; null if it wasn't seen to come back",
-      ),
-  },
-  facts: {
-    notReplaced: z
-      .enum(["no-group", "no-workload", "node-without-group"])
-      .optional()
-      .describe("Why nothing replaces it; `whole` then ends when it was gone"),
-  },
-  words: { forGood: text.optional().describe("Why nothing replaces it") },
-});
-
 const verdict = part({
   keys: { value: verdictValue, exitCode: z.literal(Object.values(exitCodes)) },
   facts: {
@@ -337,6 +279,11 @@ const whole = z.object({
     .describe(
       "What others did while firedrill only measured; it is listed among the faults too, as times count from it",
     ),
+  targets: added(
+    list(targetFactsSchema).describe(
+      "The record of each target: what it was, when it went down, and whether it is proven back",
+    ),
+  ),
   probes: list(probeSchema).describe("What each probe saw: counts, outages, latency"),
   observers: observersSchema
     .optional()

@@ -1,6 +1,7 @@
 import { byName, type Plan } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import type { InstanceLife } from "./judged-run.ts";
+import type { JudgedTarget } from "./target-records.ts";
 
 /**
  * The successive instances of each name. If two with one name ran at once, as in a large group, each gets its own lane.
@@ -100,4 +101,31 @@ export function clusterLives(milestones: readonly Milestone[], endMs: number): I
     if (now !== null) life.segments.push({ fromMs: seen, toMs: endMs, state: now, instanceId: uid });
   }
   return [...lives.values()].filter(({ segments }) => segments.length > 0);
+}
+
+/** Control planes notice late: what they still report as running or ready is `down` while its record says so. */
+export function withDowntime(lives: readonly InstanceLife[], targets: readonly JudgedTarget[]): InstanceLife[] {
+  const down = targets.filter(({ record }) => record.down);
+  const byId = Map.groupBy(down, ({ target }) => target.id);
+  const byNode = Map.groupBy(down, ({ target }) => (target.kind === "instance" ? target.node : undefined));
+  return lives.map((life) => ({
+    ...life,
+    segments: life.segments.flatMap((segment) => {
+      const own = (life.kind === "node" ? byNode.get(life.name) : byId.get(segment.instanceId)) ?? [];
+      return own.reduce((parts, one) => parts.flatMap((part) => splitByDowntime(part, one)), [segment]);
+    }),
+  }));
+}
+
+/** Only the state that it had when it went down is stale: a later one is news. */
+function splitByDowntime(segment: LifeSegment, { target, record }: JudgedTarget): LifeSegment[] {
+  const fromMs = record.down!.max;
+  const isUp = segment.state === "running" || segment.state === "ready";
+  if (!isUp || fromMs < segment.fromMs || fromMs >= segment.toMs) return [segment];
+  const toMs = Math.max(fromMs, Math.min(segment.toMs, (target.survives && record.back?.max) ?? Infinity));
+  return [
+    { ...segment, toMs: fromMs },
+    { ...segment, fromMs, toMs, state: "down" },
+    { ...segment, fromMs: toMs },
+  ].filter((part) => part.fromMs < part.toMs);
 }

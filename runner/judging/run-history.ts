@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Bar, Counterpart, Expectation, Plan, Target, UndoRecord } from "../core/index.ts";
-import type { Detail, EntryBodies, Milestone, PhaseName } from "../journal/index.ts";
+import type { Detail, EntryBodies, Milestone, PhaseName, TargetCheck, TargetRecord } from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
 import type { NoteFact, Noticed } from "./facts/run.ts";
 import type { FaultFacts, JudgedChange, MeasuredWork, Note } from "./judged-run.ts";
@@ -67,6 +67,10 @@ export interface FaultHistory {
   readonly lastsMs?: number | undefined;
   /** Without the spared ones. */
   targets: readonly Target[];
+  /** By target id: what it was before. Undefined in runs of older rules. */
+  records?: Map<string, TargetRecord> | undefined;
+  /** By target id: its last check. */
+  readonly checks: Map<string, TargetCheck>;
   readonly undoRecord: UndoRecord | null;
   readonly intentMs: number;
   injectedMs: number | null;

@@ -1,8 +1,9 @@
 import { exitCodes, type ExitCode } from "../core/index.ts";
 import { effectOf, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
-import { faultBar } from "./history.ts";
-import type { RecoveryFacts, SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
+import type { TargetFacts } from "./facts/targets.ts";
+import { faultBar, hitBar } from "./history.ts";
+import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { withoutGone } from "./observers.ts";
 import { idleResponses } from "./responses.ts";
 import {
@@ -22,11 +23,7 @@ import { sloMet } from "./waterfall.ts";
  * Failures while nothing was hit say nothing about the drill. The exit code follows the verdict, unless the way the run
  * ended matters more.
  */
-export function verdictOf(
-  history: History,
-  slos: readonly SloFacts[],
-  recoveries: readonly RecoveryFacts[],
-): VerdictFacts {
+export function verdictOf(history: History, slos: readonly SloFacts[], records: readonly TargetFacts[]): VerdictFacts {
   const outcome = history.ended?.outcome ?? null;
   const worst: VerdictValue =
     (["broken", "inconclusive"] as const).find((value) => slos.some((slo) => slo.verdict === value)) ?? "held";
@@ -44,7 +41,7 @@ export function verdictOf(
       endedByOthers(history),
       unnoticed(history),
       idleResponses(history),
-      worst === "broken" ? [] : leftMissing({ ...history, probes }, recoveries),
+      worst === "broken" ? [] : leftMissing({ ...history, probes }, records),
     ].find(({ length }) => length > 0) ?? [];
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
   const found = worst === "broken" && (noEffect.length === 0 || history.faults.some(tookHold));
@@ -57,12 +54,12 @@ export function verdictOf(
     value,
     exitCode: exitCodeOf(history, value),
     basis:
-      endOf(history, recoveries) ??
-      (judged === "held" ? heldWithin(history, recoveries) : whyNotHeld(history, judged, slos, doubts)),
+      endOf(history, records) ??
+      (judged === "held" ? heldWithin(history, records) : whyNotHeld(history, judged, slos, doubts)),
     doubts,
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
-    notAsked: notAskedOf(history, slos),
+    notAsked: notAskedOf(history, slos, records),
   };
 }
 
@@ -101,7 +98,7 @@ function exitCodeOf(history: History, value: VerdictValue): ExitCode {
 }
 
 /** How a run ended, unless it ended the ordinary way. */
-function endOf(history: History, recoveries: readonly RecoveryFacts[]): VerdictBasis | undefined {
+function endOf(history: History, records: readonly TargetFacts[]): VerdictBasis | undefined {
   const { ended, started } = history;
   const all = withResponses(history);
   const wasUndone = all.some(({ undoRecord }) => undoRecord !== null);
@@ -113,7 +110,7 @@ function endOf(history: History, recoveries: readonly RecoveryFacts[]): VerdictB
     return {
       code: "ended-early",
       wasUndone,
-      notBack: notBackOf(recoveries),
+      notBack: notBackOf(records),
       stillBad: stillBad(history, windowOf(history).toMs).map(({ stream }) => stream),
     };
   const [first] = started.scenario.faults;
@@ -123,15 +120,26 @@ function endOf(history: History, recoveries: readonly RecoveryFacts[]): VerdictB
   };
 }
 
-/** The longest that any target, or any probe with an SLO, took to recover from its fault. */
-function heldWithin(history: History, recoveries: readonly RecoveryFacts[]): VerdictBasis {
+/** The longest from a fault until it was undone, and its targets and the probes with an SLO had recovered. */
+function heldWithin(history: History, records: readonly TargetFacts[]): VerdictBasis {
   const ofProbes = history.faults.flatMap((fault) =>
     sloMet(fault, history).map(({ at, remark }) =>
       remark?.code === "never-bad" ? 0 : (at?.max ?? Infinity) - faultBar(fault).min,
     ),
   );
-  const ofTargets = recoveries.flatMap(({ whole, notReplaced }) => (notReplaced ? [] : [whole?.max ?? Infinity]));
-  const withinMs = Math.max(0, ...ofProbes, ...ofTargets);
+  const ofTargets = records.map(({ fault, id, state, back }) => {
+    const hit = hitBar(
+      history.faults.find((one) => one.id === fault)!,
+      { id },
+    );
+    return state === "back" ? (back?.max ?? hit.min) - hit.min : Infinity;
+  });
+  // A fault that harmed nothing leaves nothing to get back to.
+  const wasHarmed = [...ofProbes, ...ofTargets].some((ms) => ms > 0);
+  const ofUndos = history.faults.map((fault) =>
+    wasHarmed && fault.undone ? fault.undone.atMs - faultBar(fault).min : 0,
+  );
+  const withinMs = Math.max(0, ...ofProbes, ...ofTargets, ...ofUndos);
   return { code: "held", ...(withinMs < Infinity && { withinMs }) };
 }
 
@@ -156,14 +164,27 @@ function weightOf({ form, measure }: SloFacts): number {
 }
 
 /** Target groups have no namespace. */
-function notAskedOf({ asked }: History, slos: readonly SloFacts[]): VerdictFacts["notAsked"] {
+function notAskedOf(
+  { asked, faults }: History,
+  slos: readonly SloFacts[],
+  records: readonly TargetFacts[],
+): VerdictFacts["notAsked"] {
   const all = slos.flatMap(({ probe }) =>
     (asked.get(probe) ?? []).filter(({ way, unchecked }) => way === undefined || unchecked !== undefined),
   );
   const named = (areTargets: boolean): string[] => [
     ...new Set(all.flatMap(({ namespace, workload }) => ((namespace === "") === areTargets ? [workload] : []))),
   ];
-  return { pods: named(false), targets: named(true) };
+  // Of the many pods that go with a node, only those that an SLO is about are worth naming.
+  const onPods = new Set(
+    faults.flatMap((fault) =>
+      !isMeasured(fault) && fault.targets.every(({ namespace }) => namespace) ? [fault.id] : [],
+    ),
+  );
+  const reported = records
+    .filter(({ fault, evidence }) => evidence === "reported" && onPods.has(fault))
+    .flatMap(({ before }) => before.flatMap((one) => (one.code === "workload" && one.serving > 0 ? [one.name] : [])));
+  return { pods: [...new Set([...named(false), ...reported])], targets: named(true) };
 }
 
 /** Every bad answer of a `separated` probe is a breach. Those after the first fault take precedence. */
@@ -184,14 +205,16 @@ function breachesIn({ probes, faults }: Pick<History, "probes" | "faults">): Bre
  * What was still missing when the run ended, whether or not an SLO covers it: targets that aren't back, and probes that
  * stayed bad. Empty for runs that couldn't check.
  */
-function leftMissing(history: History, recoveries: readonly RecoveryFacts[]): Doubt[] {
+function leftMissing(history: History, records: readonly TargetFacts[]): Doubt[] {
   const { rules, faults, returned, ended } = history;
   if (rules < 2 || faults.length === 0 || ended?.outcome !== "finished") return [];
   const { toMs } = windowOf(history);
-  // A measurement that is stopped by hand doesn't wait for what others are doing.
+  // `returned` sums up the records that were checked. Under older rules it was the only check. A measurement that is
+  // stopped by hand doesn't wait for what others are doing.
+  const isSummed = returned ? faults.every((fault) => !fault.records) : faults.some(isMeasured);
   const left = {
     missing: returned?.missing ?? [],
-    notBack: returned || faults.some(isMeasured) ? [] : notBackOf(recoveries),
+    notBack: isSummed ? [] : notBackOf(records.filter(({ absent }) => !absent || !returned)),
     stillBad: stillBad(history, toMs),
   };
   const unsteady = ended.because?.code === "recovery-timeout" ? unsteadyOf(history, toMs) : [];
@@ -208,14 +231,8 @@ function leftMissing(history: History, recoveries: readonly RecoveryFacts[]): Do
   return returned?.unknown === undefined ? [] : [{ code: "return-unknown", why: returned.unknown }];
 }
 
-function notBackOf(recoveries: readonly RecoveryFacts[]): string[] {
-  return [
-    ...new Set(
-      recoveries.flatMap(({ target, whole, notReplaced }) =>
-        whole === null && notReplaced === undefined ? [target] : [],
-      ),
-    ),
-  ];
+function notBackOf(records: readonly TargetFacts[]): string[] {
+  return [...new Set(records.flatMap(({ name, state }) => (state === "not-proven" ? [name] : [])))];
 }
 
 function stillBad(history: History, toMs: number): { stream: string; why: string }[] {

@@ -1,81 +1,45 @@
 import type { Bar, Target } from "../core/index.ts";
-import type { Milestone } from "../journal/index.ts";
 import { faultBar, hitBar } from "./history.ts";
 import type { RecoveryFacts, StepFacts } from "./judged-run.ts";
 import type { FaultHistory } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";
 import { recoveryFrom } from "./slo/recovery.ts";
-import {
-  electionSteps,
-  replacementSteps,
-  restartSteps,
-  reunionSteps,
-  runsAgain,
-  survivorEnds,
-  survivorSteps,
-} from "./waterfall/machines.ts";
-import { isNode, nodeSteps, podSteps, servedSteps } from "./waterfall/kubernetes.ts";
-import { isOf, newsOf, stepOf, type Step, type WaterfallInput, type WayBack } from "./waterfall/steps.ts";
+import type { JudgedTarget } from "./target-records.ts";
+import { isNode } from "./waterfall/kubernetes.ts";
+import type { Step, WaterfallInput } from "./waterfall/steps.ts";
+
+/** Where the steps that the platform showed don't reach as far as the check of a target's record. */
+const checkStep = "proven back";
 
 /**
- * How each lost target came back, step by step. Only the replacement's milestones count: a different instance, or a
- * member that answers after it was seen down. Observed steps are in chronological order; a missing one keeps its usual
- * place, with the reason.
+ * The recovery table: each target's record, with its steps. Those that were seen are in chronological order; a missing
+ * one keeps its usual place, with the reason. What only holds other things, such as a workload or a drained node, is
+ * listed only if it isn't back.
  */
-export function waterfall(input: WaterfallInput): RecoveryFacts[] {
-  return input.faults
-    .filter((fault) => fault.injectedMs !== null || fault.failedMs !== null)
-    .flatMap((fault) => fault.targets.filter(comesBack).map((target) => recoveryOf(target, fault, input)));
-}
-
-/** Neither a workload nor a drained node is lost: their pods have the waterfalls. */
-function comesBack({ kind }: Target): boolean {
-  return kind === "instance" || kind === "pod";
-}
-
-function recoveryOf(target: Target, fault: FaultHistory, input: WaterfallInput): RecoveryFacts {
-  const begun = hitBar(fault, target);
-  if (target.kind === "pod") return onCluster(target, fault, input, podSteps(target, begun, input));
-  const news = newsOf(target, input.milestones).filter(({ facet, seen }) => facet !== "leader" && seen >= begun.min);
-  const isLostNode = isNode(target) && !target.survives && target.etcdMember === undefined && !runsAgain(target, news);
-  if (isLostNode) return onCluster(target, fault, input, nodeSteps(target, begun, input));
-  const steps = [
-    { step: "fault", at: begun, source: "journal" },
-    ...electionSteps(target, fault, begun, input),
-    ...waysBack(target, fault, news, begun, input),
-    ...sloMet(fault, input),
-  ];
-  if (!isReplaced(target))
-    return {
-      ...recoveryBy(target, fault, steps, sinceStep("old instance gone", steps, begun)),
-      notReplaced: "no-group",
-    };
-  return recoveryBy(target, fault, steps, wholeOf(steps, begun, target, input));
-}
-
-/** For targets that Kubernetes replaces, without steps for leaders or disks. */
-function onCluster(
-  target: Target,
-  fault: FaultHistory,
-  input: WaterfallInput,
-  { steps, last, notReplaced }: WayBack,
-): RecoveryFacts {
-  const begun = hitBar(fault, target);
-  const all = [
-    { step: "fault", at: begun, source: "journal" },
-    ...steps,
-    ...servedSteps(target, fault, input),
-    ...sloMet(fault, input),
-  ];
-  const neverDown =
-    target.survives && steps.length === 0 && input.milestones.some(({ detail }) => detail?.["uid"] === target.id);
-  const recovery = recoveryBy(
-    target,
-    fault,
-    all,
-    sinceStep(last, steps, begun) ?? (neverDown ? { min: 0, max: 0 } : null),
-  );
-  return notReplaced === undefined ? recovery : { ...recovery, notReplaced };
+export function waterfall(targets: readonly JudgedTarget[], input: WaterfallInput): RecoveryFacts[] {
+  const met = new Map(input.faults.map((fault) => [fault, sloMet(fault, input)]));
+  return targets
+    .filter(({ record }) => ["instance", "pod", "process"].includes(record.kind) || record.state === "not-proven")
+    .map(({ target, fault, way, record: { state, back, notReplaced, absent } }) => {
+      const begun = hitBar(fault, target);
+      const checked: Step[] = absent
+        ? [{ step: checkStep, at: null, source: "firedrill", remark: { code: "absent", absent } }]
+        : back && back !== way.end
+          ? [{ step: fault.checks.has(target.id) ? checkStep : "restored", at: back, source: "firedrill" }]
+          : [];
+      // Steps that a target turned out not to need are not missing.
+      const isNeeded = ({ at, remark }: Step): boolean =>
+        at !== null || remark?.code !== "not-seen" || state === "not-proven" || !fault.checks.has(target.id);
+      const steps = [
+        { step: "fault", at: begun, source: "journal" },
+        ...way.steps.filter(isNeeded),
+        ...checked,
+        ...met.get(fault)!,
+      ];
+      const end = notReplaced ? (way.notReplaced ? way.end : way.lost) : back;
+      const whole = end ? since(begun, end) : state === "back" ? { min: 0, max: 0 } : null;
+      return { ...recoveryBy(target, fault, steps, whole), ...(notReplaced && { notReplaced }) };
+    });
 }
 
 function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[], whole: Bar | null): RecoveryFacts {
@@ -86,6 +50,7 @@ function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[],
   const node = isNode(target) ? { node: target.node! } : {};
   return {
     target: target.name,
+    id: target.id,
     zone: target.zone,
     ...node,
     fault: fault.id,
@@ -95,60 +60,8 @@ function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[],
   };
 }
 
-/** A machine without a group is not replaced, but an etcd member has to be, by hand if necessary. */
-function isReplaced({ survives, group, etcdMember }: Target): boolean {
-  return survives === true || group !== undefined || etcdMember !== undefined;
-}
-
-function sinceStep(name: string, steps: readonly Step[], begun: Bar): Bar | null {
-  const at = steps.find(({ step }) => step === name)?.at;
-  return at ? since(begun, at) : null;
-}
-
 function since(begun: Bar, { min, max }: Bar): Bar {
   return { min: Math.max(0, min - begun.max), max: max - begun.min };
-}
-
-/** A survivor isn't replaced: it was stopped or cut off, or lost its disk and its process with it. */
-function waysBack(
-  target: Target,
-  fault: FaultHistory,
-  own: readonly Milestone[],
-  begun: Bar,
-  input: WaterfallInput,
-): Step[] {
-  const hostsMember = target.etcdMember !== undefined;
-  if (!target.survives && !runsAgain(target, own))
-    return [...replacementSteps(target, own, begun, input), ...(hostsMember ? restartSteps(own, begun) : [])];
-  const loose = own.findIndex(({ facet, state }) => facet === "volume" && state !== "attached");
-  const looksAtMember = hostsMember && isLookedAt(target, input);
-  if (loose < 0) return looksAtMember ? reunionSteps(own, begun) : survivorSteps(target, fault, own, begun, input);
-  const back = own.slice(loose).find(({ facet, state }) => facet === "volume" && state === "attached");
-  return [stepOf("volume attached", back, begun, "ec2"), ...(hostsMember ? restartSteps(own, begun) : [])];
-}
-
-function isLookedAt(target: Target, { milestones }: WaterfallInput): boolean {
-  return milestones.some(({ facet, subject }) => (facet === "member" || facet === "door") && isOf(subject, target));
-}
-
-/**
- * Up to the last required step: the member caught up, the new instance running, or a survivor's last step. Zero for a
- * survivor that was watched and never seen down.
- */
-function wholeOf(steps: readonly Step[], begun: Bar, target: Target, input: WaterfallInput): Bar | null {
-  const ends = steps.filter(({ step }) => survivorEnds.includes(step));
-  if (target.etcdMember !== undefined && isLookedAt(target, input)) {
-    const whole = sinceStep("member caught up", steps, begun);
-    const neverDown = target.survives && steps.every(({ step }) => step !== "member caught up");
-    return whole ?? (neverDown ? { min: 0, max: 0 } : null);
-  }
-  const isBack = target.survives || steps.some(({ step }) => step === "machine running again");
-  if (!isBack) return sinceStep("new instance running", steps, begun);
-  if (ends.length === 0 || ends.some(({ at }) => at === null)) return null;
-  return since(
-    begun,
-    ends.map(({ at }) => at!).reduce((a, b) => (b.max > a.max ? b : a)),
-  );
 }
 
 /** Observed steps by time; a missing one follows all that are listed before it. */
@@ -243,7 +156,10 @@ export interface OwnLength {
 export function ownLengths(waterfall: readonly RecoveryFacts[]): OwnLength[] {
   const longest = new Map<string, OwnLength>();
   for (const { fault, steps } of waterfall) {
-    const seen = new Map(steps.flatMap(({ step, at }) => (at ? [[step, (at.min + at.max) / 2] as const] : [])));
+    // The time of a check depends on when firedrill looked.
+    const seen = new Map(
+      steps.flatMap(({ step, at }) => (at && step !== checkStep ? [[step, (at.min + at.max) / 2] as const] : [])),
+    );
     for (const { step } of steps) {
       const endMs = seen.get(step);
       if (step === "fault" || endMs === undefined) continue;

@@ -70,6 +70,7 @@ export {
 } from "./rbac.ts";
 export {
   describeSelect,
+  isOutOfService,
   leaderOf,
   machineSelects,
   machinesIn,

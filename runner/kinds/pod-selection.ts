@@ -24,10 +24,19 @@ export const podSelects = ["namespace", "labels", "owner", "node", "zone", "notZ
 
 export const workloadSelects = ["namespace", "labels", "owner", "names", "pick"] as const;
 
-/** @throws ExpectedError when a fault selects too few pods */
-export function pickPods(spec: Pick<FaultSpec, "id" | "select">, { inventory, rng }: PlanContext): Pod[] {
+/**
+ * A number of pods is picked among the ready ones, if there are enough: the loss of another would prove nothing. Faults
+ * that overlap pick the same pods whatever the first has done to them.
+ *
+ * @throws ExpectedError when a fault selects too few pods
+ */
+export function pickPods(spec: Pick<FaultSpec, "id" | "select" | "overlaps">, { inventory, rng }: PlanContext): Pod[] {
   const select = spec.select ?? {};
-  const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? "all", rng);
+  const { pick = "all" } = select;
+  const matching = matchPods(clusterOf(inventory, spec.id), select);
+  const ready = matching.filter((pod) => pod.ready);
+  const hasEnough = pick !== "all" && !spec.overlaps && ready.length >= (typeof pick === "number" ? pick : 1);
+  const picked = pickFrom(hasEnough ? ready : matching, pick, rng);
   requireOnCluster(picked, spec, "pod", inventory);
   return picked;
 }

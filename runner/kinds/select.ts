@@ -8,6 +8,7 @@ import {
   matchesPatterns,
   mostFrequent,
   NothingSelected,
+  poolOf,
   shortName,
   type EtcdMember,
   type Group,
@@ -36,11 +37,33 @@ export function pickGroupNames({ id, select }: FaultSpec, { inventory, rng }: Pl
   return picked.map(({ name }) => name);
 }
 
-/** The running instances that match a selection, sorted by name, before `pick`. Zones must already be resolved. */
-export function matchInstances(inventory: Pick<Inventory, "instances">, select: Select): Instance[] {
+/**
+ * The running instances that match a selection, sorted by name, before `pick`. Zones must already be resolved. A pick
+ * is made among those in service: the loss of another would prove nothing.
+ */
+export function matchInstances(
+  inventory: Pick<Inventory, "instances"> & Partial<Pick<Inventory, "groups" | "etcd">>,
+  select: Select,
+): Instance[] {
+  const isPicked = (select.pick ?? "all") !== "all";
   return inventory.instances
-    .filter((instance) => instance.state === "running" && matches(instance, select))
+    .filter((one) => one.state === "running" && matches(one, select) && !(isPicked && isOutOfService(one, inventory)))
     .sort(byName);
+}
+
+/**
+ * Whether a machine's group doesn't use it: it is in Standby or a warm pool, or on its way in or out. An etcd member
+ * that answers is in service whatever its group says.
+ */
+export function isOutOfService(
+  { id, group: name }: Instance,
+  { groups, etcd }: Partial<Pick<Inventory, "groups" | "etcd">>,
+): boolean {
+  const group = groups?.find((one) => one.name === name);
+  if (!group || etcd?.members.some(({ instanceId, status }) => instanceId === id && status)) return false;
+  return !group.members.some(
+    ({ instanceId, lifecycle, healthy }) => instanceId === id && lifecycle === "InService" && healthy,
+  );
 }
 
 function matches(instance: Instance, select: Select): boolean {
@@ -109,15 +132,19 @@ export function requireTargets<T>(
 export function requireInstances<T>(
   found: readonly T[],
   { id, select }: Pick<FaultSpec, "id" | "select">,
-  { instances }: Inventory,
+  inventory: Inventory,
   what = "running EC2 instance",
 ): void {
+  const idle =
+    matchInstances(inventory, { ...select, pick: "all" }).length - matchInstances(inventory, select ?? {}).length;
   requireTargets(
     found,
     select,
     id,
-    what,
-    instances.filter(({ state }) => state === "running"),
+    idle === 0
+      ? what
+      : `${what} that is in service (${idle} more ${idle === 1 ? "is" : "are"} not, as in Standby or a warm pool)`,
+    inventory.instances.filter(({ state }) => state === "running"),
   );
 }
 
@@ -136,6 +163,7 @@ export function machinesIn(inventory: Inventory): Inventory {
 /** An instance as a fault's target, with the etcd member that it hosts. */
 export function targetOf(instance: Instance, inventory: Inventory): Target {
   const member = inventory.etcd?.members.find((candidate) => candidate.instanceId === instance.id);
+  const pool = poolOf(instance);
   return {
     kind: "instance",
     name: shortName(instance.name),
@@ -144,6 +172,7 @@ export function targetOf(instance: Instance, inventory: Inventory): Target {
     zone: instance.zone,
     roles: instance.roles,
     group: instance.group,
+    ...(pool !== undefined && { pool }),
     etcdMember: member?.id,
     ...(member?.endpoint !== undefined &&
       shortName(member.endpoint) !== shortName(instance.name) && { etcdHost: member.endpoint }),

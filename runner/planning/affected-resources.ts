@@ -11,7 +11,7 @@ import {
 import { inCluster, type Environment } from "../environment/index.ts";
 import { isOwnPod, machinesIn } from "../kinds/index.ts";
 import { membersByPod, type OwnPlace } from "../platform/index.ts";
-import { indexPods } from "./blast-radius.ts";
+import { indexPods } from "../targets/index.ts";
 
 /** A resource that a fault touches: a target, or something that goes down with one. */
 export interface AffectedResource {

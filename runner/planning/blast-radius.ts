@@ -9,6 +9,7 @@ import {
 } from "../core/index.ts";
 import { machinesIn } from "../kinds/index.ts";
 import { membersThere, unitsOf } from "../platform/index.ts";
+import { indexPods, isReady, ownerKey, ownerOfPod, type Unproven } from "../targets/index.ts";
 
 /**
  * These hit a process, disk, clock or resource, so they never take out a zone, however small. With any other fault, a
@@ -109,16 +110,10 @@ interface GroupSums {
   readonly unknown: readonly string[];
 }
 
-/**
- * The sum for each group that these faults hit. A rolling fault takes one instance of a group at a time.
- *
- * @param hit what was broken before: a group may not have noticed yet
- */
-export function groupSums(
-  faults: readonly PlannedFault[],
-  hit: readonly PlannedFault[],
-  inventory: Inventory,
-): GroupSums {
+const nothingHit: Unproven = { away: new Set(), serving: new Map() };
+
+/** The sum for each group that these faults hit. A rolling fault takes one instance of a group at a time. */
+export function groupSums(faults: readonly PlannedFault[], inventory: Inventory, { away } = nothingHit): GroupSums {
   const unknown: string[] = [];
   const taken = new Map<string, Set<string>>();
   for (const { targets, rolling } of faults) {
@@ -133,9 +128,8 @@ export function groupSums(
       taken.set(group, (taken.get(group) ?? new Set()).add(target.id));
     }
   }
-  const before = new Set(hit.flatMap(({ targets }) => targets.map(({ id }) => id)));
   const sums = [...taken].flatMap(([name, ids]): GroupSum[] => {
-    const sum = groupSum(name, ids, before, inventory);
+    const sum = groupSum(name, ids, away, inventory);
     if (!sum) unknown.push(`group ${name}`);
     return sum ? [sum] : [];
   });
@@ -145,13 +139,13 @@ export function groupSums(
 function groupSum(
   name: string,
   ids: ReadonlySet<Target["id"]>,
-  before: ReadonlySet<string>,
+  away: ReadonlySet<string>,
   inventory: Inventory,
 ): GroupSum | undefined {
   const group = inventory.groups.find((one) => one.name === name);
   if (!group) return undefined;
   const { members } = group;
-  const standing = membersThere(group, inventory, before);
+  const standing = membersThere(group, inventory, away);
   const size = Math.max(group.desired, unitsOf(members));
   const heaviest = Math.max(1, ...members.map(({ weight = 1 }) => weight));
   const taken = [...ids].flatMap((id): Pick<GroupMember, "weight">[] => {
@@ -182,34 +176,37 @@ interface WorkloadSum {
   readonly taken: number;
 }
 
-export function workloadSums(targets: readonly Target[], cluster: Cluster): WorkloadSum[] {
+export function workloadSums(
+  targets: readonly Target[],
+  cluster: Cluster,
+  { away, serving } = nothingHit,
+): WorkloadSum[] {
+  const { byUid, byOwner } = indexPods(cluster);
+  const isUp = (pod: Pod | undefined): boolean => pod !== undefined && isReady(pod) && !away.has(pod.uid);
+  const emptySum = (namespace: string, ref: string): WorkloadSum => {
+    const key = ownerKey({ namespace, name: ref });
+    const pods = byOwner.get(key) ?? [];
+    // An owner that doesn't state its size (a Job, a custom resource) wants the pods that it has, or had at the start.
+    const desired =
+      cluster.workloads.find((one) => one.namespace === namespace && one.ref === ref)?.desired ??
+      Math.max(serving.get(key) ?? 0, pods.filter(({ terminating }) => !terminating).length);
+    return { namespace, ref, desired, down: Math.max(0, desired - pods.filter(isUp).length), taken: 0 };
+  };
   const sums = new Map<string, WorkloadSum>();
   const add = (namespace: string, ref: string, more: number): void => {
-    const key = ownerKey(namespace, ref);
-    const sum = sums.get(key) ?? emptySum(namespace, ref, cluster);
+    const key = ownerKey({ namespace, name: ref });
+    const sum = sums.get(key) ?? emptySum(namespace, ref);
     sums.set(key, { ...sum, taken: sum.taken + more });
   };
-  const { byUid } = indexPods(cluster);
   const counted = new Set<string>();
-  for (const { kind, id, name, namespace = "", workload = byUid.get(id)?.workload, takes } of targets) {
+  for (const { kind, id, name, namespace = "", workload, takes } of targets) {
     if (counted.has(id)) continue;
     counted.add(id);
+    const pod = byUid.get(id);
     if (kind === "workload") add(namespace, workload ?? name, takes ?? 0);
-    if (kind === "pod") add(namespace, workload ?? `pod/${name}`, isUp(byUid.get(id)) ? 1 : 0);
+    if (kind === "pod") add(namespace, pod ? ownerOfPod(pod) : (workload ?? `pod/${name}`), isUp(pod) ? 1 : 0);
   }
   return [...sums.values()];
-}
-
-function isUp(pod: Pod | undefined): boolean {
-  return pod !== undefined && pod.ready && !pod.terminating;
-}
-
-function emptySum(namespace: string, ref: string, cluster: Cluster): WorkloadSum {
-  const workload = cluster.workloads.find((one) => one.namespace === namespace && one.ref === ref);
-  const { all, ready } = indexPods(cluster).ofOwner.get(ownerKey(namespace, ref)) ?? { all: 0, ready: 0 };
-  // A workload that isn't listed (a Job, a custom resource) is assumed to have all its pods.
-  const desired = workload?.desired ?? all;
-  return { namespace, ref, desired, down: Math.max(0, desired - ready), taken: 0 };
 }
 
 /** The most that may be down under a limit. Without one, at least one must stay up. */
@@ -252,40 +249,4 @@ function isKnown({ kind, id, namespace }: Target, cluster: Cluster | undefined):
     !isListed ||
     cluster.workloads.some((workload) => workload.namespace === pod.namespace && workload.ref === pod.workload)
   );
-}
-
-/** A cluster's pods, indexed for the guard, which runs hundreds of times in the search for limits that fit a drill. */
-interface PodIndex {
-  readonly byUid: ReadonlyMap<string, Pod>;
-  /** Those that aren't being deleted, by {@link ownerKey}. */
-  readonly ofOwner: ReadonlyMap<string, PodCount>;
-}
-
-interface PodCount {
-  readonly all: number;
-  readonly ready: number;
-}
-
-const known = new WeakMap<Cluster, PodIndex>();
-
-/** @param cluster must not change afterwards */
-export function indexPods(cluster: Cluster): PodIndex {
-  const before = known.get(cluster);
-  if (before) return before;
-  const ofOwner = new Map<string, { all: number; ready: number }>();
-  for (const pod of cluster.pods) {
-    if (pod.terminating) continue;
-    const key = ownerKey(pod.namespace, pod.workload ?? `pod/${pod.name}`);
-    const count = ofOwner.get(key) ?? { all: 0, ready: 0 };
-    count.all += 1;
-    if (pod.ready) count.ready += 1;
-    ofOwner.set(key, count);
-  }
-  const index = { byUid: new Map(cluster.pods.map((pod) => [pod.uid, pod])), ofOwner };
-  known.set(cluster, index);
-  return index;
-}
-
-function ownerKey(namespace: string, ref: string): string {
-  return `${namespace}/${ref}`;
 }

@@ -21,6 +21,7 @@ import {
   type OwnPlace,
   type UnverifiedLink,
 } from "../platform/index.ts";
+import type { Unproven } from "../targets/index.ts";
 import { hitsItself } from "./affected-resources.ts";
 import { isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { groupSums, missingTargets, mostDown, passesShare, takenFromZones, workloadSums } from "./blast-radius.ts";
@@ -39,6 +40,8 @@ export interface GuardInput {
   readonly faults: readonly PlannedFault[];
   /** What earlier faults have already broken; empty before the run. */
   readonly hit: readonly PlannedFault[];
+  /** From their records; absent before the run. */
+  readonly unproven?: Unproven | undefined;
   /** The platform as it was before the first fault; the same as `inventory` before the run. */
   readonly before: Inventory;
   readonly identity: Identity;
@@ -278,8 +281,8 @@ function tooMany(what: "instance" | "pod" | "node"): Refusal {
 
 /** In a group of one, one instance is 100%: to hit such groups, set no percentage, or 100%. */
 function tooMuchOfGroup(input: GuardInput): string[] {
-  const { faults, hit, inventory } = input;
-  const { sums, unknown } = groupSums(faults, hit, inventory);
+  const { faults, inventory, unproven } = input;
+  const { sums, unknown } = groupSums(faults, inventory, unproven);
   return [
     ...unknown.flatMap(
       (what) => unknownFor(input, "groupPercent", `cannot tell how much of the group would be down for ${what}`) ?? [],
@@ -373,9 +376,9 @@ function namespaceTerminating({ inventory, faults }: GuardInput): string[] {
 
 /** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */
 function tooManyPodsOfWorkload(input: GuardInput): string[] {
-  const { scenario, faults, inventory } = input;
+  const { scenario, faults, inventory, unproven } = input;
   if (!inventory.kubernetes) return [];
-  return workloadSums(faults.flatMap(takenAtOnce), inventory.kubernetes).flatMap(
+  return workloadSums(faults.flatMap(takenAtOnce), inventory.kubernetes, unproven).flatMap(
     ({ namespace, ref, desired, down, taken }) => {
       const total = down + taken;
       if (taken === 0) return [];

@@ -40,6 +40,7 @@ import { absentFrom, rightsOf } from "./permissions.ts";
 import { makePlan, quorumSum, withZones } from "./plan.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
+import { notReplacedWarnings } from "./not-replaced.ts";
 import { vantageWarnings } from "./foresee.ts";
 
 const lookDeadlineMs = 30_000;
@@ -166,6 +167,7 @@ export async function prepare(input: {
     ...vantageWarnings(scenario, plan),
     ...durationWarnings(scenario, plan),
     ...caveats,
+    ...notReplacedWarnings(scenario, plan, inventory),
     ...atEtcd.warnings,
     ...ofCredentials.warnings,
   ];

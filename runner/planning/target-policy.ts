@@ -12,6 +12,7 @@ import {
 import type { Environment } from "../environment/index.ts";
 import { machinesIn, podTarget, targetOf, type Kinds, type Permissions } from "../kinds/index.ts";
 import { denial, kubectl } from "../undoing/index.ts";
+import { indexPods, isReady, ownerKeyOf } from "../targets/index.ts";
 import { affectedBy, type AffectedResource } from "./affected-resources.ts";
 import { mostDown, workloadSums } from "./blast-radius.ts";
 
@@ -217,11 +218,21 @@ export function notToChoose(
   inventory: Inventory,
 ): Target[] {
   const allowed = select?.namespace === undefined ? environment.kubernetes?.namespaces : undefined;
-  const isLast = (target: Target): boolean =>
-    inventory.kubernetes !== undefined &&
-    workloadSums([target], inventory.kubernetes).some(
-      ({ desired, down, taken }) => down + taken > mostDown(environment.limits.podsOfWorkload, desired),
-    );
+  const cluster = inventory.kubernetes;
+  // The answer is the same for all ready pods of a workload, which may have thousands.
+  const lastOnes = new Map<string, boolean>();
+  const isLast = (target: Target): boolean => {
+    if (!cluster) return false;
+    const pod = indexPods(cluster).byUid.get(target.id);
+    const key = pod ? `${ownerKeyOf(pod)} ${isReady(pod)}` : target.id;
+    const known =
+      lastOnes.get(key) ??
+      workloadSums([target], cluster).some(
+        ({ desired, down, taken }) => down + taken > mostDown(environment.limits.podsOfWorkload, desired),
+      );
+    lastOnes.set(key, known);
+    return known;
+  };
   const isKept = (target: Target): boolean => {
     const alone = {
       id: "",

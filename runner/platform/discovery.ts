@@ -192,6 +192,14 @@ export function membersThere(
   );
 }
 
+/** Whether a group's latest launch failed. An autoscaler that lowers the group's size then has given up. */
+export function launchesFail(group: string, activities: readonly Activity[]): boolean {
+  const [latest] = activities
+    .filter((one) => one.group === group && /^Launching/i.test(one.description))
+    .sort((a, b) => b.startedAtMs - a.startedAtMs);
+  return latest?.status === "Failed" || latest?.status === "Cancelled";
+}
+
 /** In capacity units, which count weights if instances have them. */
 export function unitsOf(members: readonly Pick<GroupMember, "weight">[]): number {
   return members.reduce((units, { weight = 1 }) => units + weight, 0);

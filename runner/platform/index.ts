@@ -16,6 +16,7 @@ export { actFor, done, type Change, type ChangedService } from "./changes.ts";
 export { connect, connectInCluster, type OwnPlace } from "./clients.ts";
 export {
   allMachines,
+  launchesFail,
   listedMachines,
   membersThere,
   reachedAmong,

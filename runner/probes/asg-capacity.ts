@@ -78,7 +78,7 @@ export default defineProbe({
         return missing.length === 0 ? { value: "good" } : { value: "bad", why: namesOf(missing) };
       });
     };
-    return { streams: [{ name, indirect: true, ask }], close: async () => {} };
+    return { streams: [{ name, indirect: true, ask }], close: () => sizes.close() };
   },
 });
 

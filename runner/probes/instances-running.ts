@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, messageOf, shortName, type Answer, type Instance } from "../core/index.ts";
+import { ExpectedError, messageOf, poolOf, shortName, type Answer, type Instance } from "../core/index.ts";
 import { defineProbe, describeSelect, matchInstances } from "../kinds/index.ts";
 import type { PlatformView } from "../platform/index.ts";
 import { namesOf } from "./shared/counts.ts";
@@ -9,7 +9,7 @@ import { hitsInstance } from "./shared/hit-targets.ts";
 
 export default defineProbe({
   summary: "checks that as many EC2 instances are up as at the start",
-  description: "Replacements with the same group or name count; with `zone`, only those in the same zone.",
+  description: "Replacements with the same group, pool or name count; with `zone`, only those in the same zone.",
   example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
   watchesTargets: hitsInstance,
@@ -62,12 +62,12 @@ export default defineProbe({
         };
       });
     };
-    return { streams: [{ name, indirect: true, ask }], close: async () => {} };
+    return { streams: [{ name, indirect: true, ask }], close: () => sizes.close() };
   },
 });
 
 /**
- * The selected machines that are no longer running and have no replacement: a new machine of the same group or, since
+ * The selected machines that are no longer running and have no replacement: a new machine of the same group or pool or, since
  * groups may be replaced too, of the same name.
  *
  * @param fewer by how many instances someone has scaled a group down
@@ -91,7 +91,7 @@ function notReplaced(
     .filter(({ id }) => !there.has(id))
     .sort((a, b) => Number(selected.has(a.id)) - Number(selected.has(b.id)));
   const left = gone
-    .filter(({ group }) => group === undefined || !take((one) => one.group === group))
+    .filter((lost) => ownerOf(lost) === undefined || !take((one) => ownerOf(one) === ownerOf(lost)))
     .filter(({ name }) => !take((one) => one.name === name));
   const spared = new Map<string, number>();
   return left.filter(({ id, group = "" }) => {
@@ -99,4 +99,8 @@ function notReplaced(
     spared.set(group, count + 1);
     return count >= fewer(group) && selected.has(id);
   });
+}
+
+function ownerOf(instance: Instance): string | undefined {
+  return instance.group ?? poolOf(instance);
 }

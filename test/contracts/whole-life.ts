@@ -2,6 +2,7 @@ import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
 import { createMask, type UndoRecord } from "../../runner/core/index.ts";
+import { TargetRecords } from "../../runner/targets/index.ts";
 import { Injector } from "../../runner/execution/inject.ts";
 import {
   journalVersion,
@@ -135,6 +136,7 @@ export async function liveThrough({
   recordChanges(world, journal);
   const stopping = new AbortController();
   const injector = new Injector({
+    records: new TargetRecords({ world, clock, kinds, journal, inventory, note: () => {} }),
     scenario,
     plan,
     inventory,
@@ -177,6 +179,9 @@ export async function liveThrough({
     "g",
   ]);
   journal.append("observations", { probe: "p", stream: "p", raw });
+  // This platform replaces nothing; whether targets come back is tested in the simulation.
+  const checks = injector.hit().map(({ id }) => ({ fault: scenario.faults[0]!.id, id, absent: [], seen: endMs }));
+  journal.append("targets.checked", { checks });
   journal.append("returned", { missing: [] });
   journal.append("phase", { phase: "done" });
   const left = injector.leftBroken();

@@ -11,4 +11,4 @@ recovery peer-5: not seen, slowest old instance gone, fault 0..301, leader lost 
   instance gone 348..1498, leader elected 726..1477, new instance running not seen, volume attached not seen, DNS
   changed not seen, member started not seen, member caught up not seen, SLO met not seen
 stream groups: 4 good, 21 bad, 0 unknown, outage -1128..456 to not seen
-life peer-5 eu-west-1b: running, shutting-down, terminated
+life peer-5 eu-west-1b: running, down, shutting-down, terminated

@@ -20,4 +20,4 @@ recovery peer-2: 4669..6131, slowest volume attached, fault 1649..2092, SLO met 
   old instance gone 1980..2558, new instance running 3604..4802, DNS changed 3709..4807, volume attached 6691..7433,
   member started 6762..7780, member caught up 6762..7780
 stream quorum: 110 good, 0 bad, 1 unknown
-life peer-2 eu-west-1a: running, shutting-down, terminated, pending, running
+life peer-2 eu-west-1a: running, down, shutting-down, terminated, pending, running

@@ -35,7 +35,7 @@ stream writes: 709 good, 12 bad, 2 unknown, outage 27..304 to 1057..1233, outage
 stream members: 34 good, 31 bad, 0 unknown, outage -53..218 to 7601..7861
 stream lies: 17 good, 0 bad, 0 unknown
 stream groups: 13 good, 3 bad, 0 unknown, outage -562..1816 to 2437..3962
-life peer-1 eu-west-1a: running, terminated, pending, running
-life peer-2 eu-west-1a: running, terminated, pending, running
-life peer-3 eu-west-1a: running, terminated, pending, running
-life peer-8 eu-west-1c: running, shutting-down, terminated, pending, running
+life peer-1 eu-west-1a: running, down, terminated, pending, running
+life peer-2 eu-west-1a: running, down, terminated, pending, running
+life peer-3 eu-west-1a: running, down, terminated, pending, running
+life peer-8 eu-west-1c: running, down, shutting-down, terminated, pending, running

@@ -25,9 +25,9 @@ stream pods: 29 good, 27 bad, 2 unknown, outage 16..374 to 10282..10309
 stream workload: 52 good, 3 bad, 4 unknown, outage 5044..5271 to 10262..10493
 stream nodes: 37 good, 17 bad, 2 unknown, outage 16..374 to 7886..8233
 life worker eu-west-1a: pending, running
-life ip-10-200-1-10.eu-west-1.compute.internal eu-west-1a: ready, not ready
-life agent-4wdls ip-10-200-1-10.eu-west-1.compute.internal: ready, not ready, terminating
-life web-69bc4ccb7c-9vjfx ip-10-200-1-10.eu-west-1.compute.internal: ready, not ready, terminating
+life ip-10-200-1-10.eu-west-1.compute.internal eu-west-1a: ready, down, not ready
+life agent-4wdls ip-10-200-1-10.eu-west-1.compute.internal: ready, down, not ready, terminating
+life web-69bc4ccb7c-9vjfx ip-10-200-1-10.eu-west-1.compute.internal: ready, down, not ready, terminating
 life ip-10-200-1-19.eu-west-1.compute.internal eu-west-1a: pending, ready
 life agent-9jp7b ip-10-200-1-19.eu-west-1.compute.internal: pending, started, ready
 life web-69bc4ccb7c-m57b4 ip-10-200-1-19.eu-west-1.compute.internal: pending, started, ready

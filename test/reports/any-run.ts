@@ -249,6 +249,7 @@ export const anyRun: fc.Arbitrary<JudgedRun> = fc.record({
   responses,
   probes: few(fc.record({ name: text, kind: text, everyMs: fc.nat(), streams: few(stream) })),
   leader: few(fc.record({ ...from, leader: fc.option(text), term: fc.nat() })),
+  targets: fc.constant([]),
   lives: few(
     fc.record(
       {

@@ -60,7 +60,7 @@ export function serviceKinds(service: Service): Kinds {
     observe,
     ...(service.leavesTrace ? { leavesTrace: true } : {}),
     plan: async (spec) => ({
-      targets: targets.map((target) => ({ ...target, id: service.machineOf(spec.id) })),
+      targets: targets.map((target) => ({ ...target, id: service.machineOf(spec.id), survives: true })),
       says: "stop it",
       undo: { service: spec.id },
       objections: [],

@@ -198,6 +198,7 @@ export const remarkSchema = oneOf("remark", "What there is to know about a step 
     "It hadn't happened when the run ended; `detail` is the last reason given, or the SLO that wasn't met",
     { detail: recorded.optional() },
   ),
+  fact("absent", "Why the target is not proven back", { absent: list(absenceSchema) }),
   fact("detail", "A name, or the platform's own words", { detail: recorded }),
   fact("instance", "The new instance", { id: text }),
   fact("was-leader", "The target was the leader"),

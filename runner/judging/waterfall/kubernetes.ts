@@ -153,7 +153,7 @@ export function nodeSteps(target: Target, begun: Bar, input: WaterfallInput): Wa
       facet === "node" && subject === target.node && (state === "not ready" || state === "gone"),
   );
   const steps = [stepOf("instance gone", gone, begun, "ec2"), stepOf("node lost", noticed, begun, "kubernetes")];
-  if (target.group === undefined) return { steps, last: "node lost", notReplaced: "no-group" };
+  if ((target.group ?? target.pool) === undefined) return { steps, last: "node lost", notReplaced: "no-group" };
 
   const instance = newcomersOf(input).get(lossKey(target, begun));
   const running = after.find(
@@ -201,7 +201,7 @@ function lostNodes(input: WaterfallInput): ReadonlyMap<string, LostNode> {
           instance === undefined
             ? undefined
             : registered.find(({ detail }) => detail?.["instance"] === instance)?.subject;
-        return [target.node!, { atMs: begun.min, replaced: target.group !== undefined, heir }];
+        return [target.node!, { atMs: begun.min, replaced: (target.group ?? target.pool) !== undefined, heir }];
       }),
     ),
   );

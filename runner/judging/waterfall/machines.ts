@@ -4,6 +4,7 @@ import type { Remark } from "../facts/run.ts";
 import { faultBar } from "../history.ts";
 import type { Outage } from "../judged-run.ts";
 import type { FaultHistory, StreamHistory } from "../run-history.ts";
+import { undoBeganMs } from "../until-undo.ts";
 import {
   barOf,
   detailOf,
@@ -38,7 +39,7 @@ export function replacementSteps(target: Target, own: readonly Milestone[], begu
       : [stepOf("group noticed", noticed, begun, "autoscaling", detailOf(noticed?.detail?.["description"]))]),
     stepOf("old instance gone", gone, begun, "ec2"),
   ];
-  if (target.group === undefined) return steps;
+  if ((target.group ?? target.pool) === undefined) return steps;
   return [
     ...steps,
     stepOf("new instance running", running, begun, "ec2", { code: "instance", id: String(newcomer) }),
@@ -64,7 +65,7 @@ export function survivorSteps(
   fault: FaultHistory,
   own: readonly Milestone[],
   begun: Bar,
-  { changes, milestones }: WaterfallInput,
+  { changes, milestones, phases }: WaterfallInput,
 ): Step[] {
   const { stopped, back } = stopOf(target, own);
   const node = milestones.filter(
@@ -80,7 +81,9 @@ export function survivorSteps(
   ];
   if (seen.length > 0 || fault.undone?.verified !== true) return seen;
   const { atMs, said } = fault.undone;
-  const firstMs = changes.find((change) => change.fault === fault.id && change.during === "undo")?.atMs ?? begun.max;
+  const firstMs =
+    changes.find((change) => change.fault === fault.id && change.during === "undo")?.atMs ??
+    undoBeganMs(fault, { phases });
   return [
     {
       step: "restored",

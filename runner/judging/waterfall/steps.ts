@@ -17,7 +17,7 @@ export interface WayBack {
 
 export type WaterfallInput = Pick<
   History,
-  "started" | "faults" | "milestones" | "probes" | "phases" | "endMs" | "changes"
+  "rules" | "started" | "faults" | "milestones" | "probes" | "phases" | "endMs" | "changes"
 >;
 
 export const notSeen: Remark = { code: "not-seen" };
@@ -42,7 +42,8 @@ export function isOfDaemonSet({ workload }: Target): boolean {
  */
 function isNamesake({ facet, subject, detail }: Milestone, target: Target): boolean {
   const group = detail?.["group"];
-  if ((facet === "instance" || facet === "group") && group !== undefined) return group === target.group;
+  if ((facet === "instance" || facet === "group") && group !== undefined)
+    return group === (target.group ?? target.pool);
   if (!isOf(subject, target)) return false;
   return facet !== "dns" || target.host === undefined || detail?.["name"] === target.host;
 }
@@ -106,12 +107,12 @@ export function inTurn(
  *
  * @returns instance ids, by {@link lossKey}
  */
-export function newcomersOf({ faults, milestones }: WaterfallInput): ReadonlyMap<string, string> {
+export function newcomersOf({ faults, milestones, rules }: WaterfallInput): ReadonlyMap<string, string> {
   const lives = Map.groupBy(
     milestones.filter(({ facet }) => facet === "instance"),
     ({ detail }) => detail?.["id"],
   );
-  const arrivals = [...lives.values()].filter((life) => !hasFailed(life)).map(([first]) => first!);
+  const arrivals = [...lives.values()].flatMap((life) => arrivalIn(life, rules) ?? []).sort((a, b) => a.seen - b.seen);
   const lost: (Lost & { readonly target: Target })[] = faults.flatMap((fault) => {
     const machines = fault.targets.filter(({ kind, survives }) => kind === "instance" && !survives);
     return machines.map((target) => {
@@ -144,6 +145,11 @@ function idOf({ detail }: Milestone): string {
 /** Something may be lost more than once, by several faults. */
 export function lossKey({ id }: Target, { min }: Bar): string {
   return `${id} ${min}`;
+}
+
+/** A machine of a warm pool was there before, and arrives when it is started. */
+function arrivalIn(life: readonly Milestone[], rules: number): Milestone | undefined {
+  return hasFailed(life) ? undefined : life.find(({ state }) => rules < 3 || state !== "stopped");
 }
 
 function hasFailed(life: readonly Milestone[]): boolean {

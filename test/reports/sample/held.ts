@@ -104,6 +104,7 @@ export const heldRun: JudgedRun = {
     { fromMs: 8, toMs: 1_196, leader: null, term: 3 },
     { fromMs: 1_196, toMs: endMs - 40, leader: "peer-0", term: 4 },
   ],
+  targets: [],
   lives: peers.map((peer) => {
     const back = backMs[peer.name];
     const first = idOf(peer.index);

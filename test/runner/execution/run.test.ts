@@ -28,6 +28,7 @@ describe("a run", () => {
       "fault.effect",
       "fault.undone",
       "recover",
+      "targets.checked",
       "returned",
       "done",
       "run.ended",

@@ -18,6 +18,8 @@ const terminated = (id: string, notYet: number | null, seen: number): Milestone 
   source: "ec2",
 });
 
+const records = { openRemoved: (_fault: string, { id }: { id: string }) => ({ id, requires: [] }) };
+
 describe("what others remove while firedrill measures", () => {
   const inventory = samplePlatform();
   const measuring = drill({ faults: [], observe: "1h" });
@@ -32,6 +34,7 @@ describe("what others remove while firedrill measures", () => {
       undo: null,
     });
     const taken = takenByOthers({
+      records,
       scenario: measuring,
       inventory,
       environment: sampleEnvironment(),
@@ -43,6 +46,8 @@ describe("what others remove while firedrill measures", () => {
     taken.saw(terminated("i-unknown", runAt(1_000), runAt(1_500)));
     for (let time = 0; time < 2; time += 1) taken.saw(terminated(first!.id, runAt(1_000), runAt(1_500)));
     journal.observe("writes", answers(-5_000, 10_000)).add(9_000, "fault.injected", { fault: "others" });
+    const back = { fault: "others", id: first!.id, absent: [], seen: runAt(9_500) };
+    journal.add(9_500, "targets.checked", { checks: [back] });
     const run = judge(journal.end(9_000, 10_000).entries);
     assert.equal(journal.entries.filter(({ type }) => type === "others.took").length, 1);
     assert.deepEqual(
@@ -55,7 +60,13 @@ describe("what others remove while firedrill measures", () => {
 
   it("is not recorded if the drill has faults of its own", () => {
     assert.equal(
-      takenByOthers({ scenario: drill(), inventory, environment: sampleEnvironment(), journal: { append: () => {} } }),
+      takenByOthers({
+        records,
+        scenario: drill(),
+        inventory,
+        environment: sampleEnvironment(),
+        journal: { append: () => {} },
+      }),
       undefined,
     );
   });

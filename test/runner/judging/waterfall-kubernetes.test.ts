@@ -274,7 +274,7 @@ describe("the lanes of pods and nodes", () => {
         segments.map(({ state, fromMs }) => `${state} ${fromMs}`),
       ]),
       [
-        ["pod", "web-1", "node-1", ["ready 1", "terminating 30"]],
+        ["pod", "web-1", "node-1", ["ready 1", "down 8", "terminating 30"]],
         ["node", "node-1", "eu-west-1a", ["ready 1", "not ready 4000"]],
         ["pod", "web-9", "node-2", ["pending 50", "started 410", "ready 450"]],
       ],
@@ -381,7 +381,7 @@ describe("the waterfall of a node", () => {
     const found = recoveries(milestones, killed(alone, daemon("agent-1", "node-1"), pod("web-1", { node: "node-1" })));
     assert.deepEqual(found.map(recoveryTime), [
       "gone for good after 3.6 s ± 0.01 s: its machine is in no Auto Scaling Group",
-      "gone for good after 3.99 s ± 0.02 s: its node went with a machine that is in no Auto Scaling Group",
+      "gone for good after 3.99 s ± 0.02 s: its node went with a machine that nothing replaces",
       "back after 4.35 s ± 0.01 s",
     ]);
   });

@@ -77,7 +77,7 @@ describe("the recovery waterfall", () => {
     ]);
   });
 
-  it("doesn't report the return of a member that was never down, or stays down", () => {
+  it("doesn't report the return of a member that was not seen to be down, or stays down", () => {
     const stayed = recovery(before, lives);
     assert.deepEqual(told(stayed).at(-1), [
       "member unreachable",

@@ -250,7 +250,7 @@ describe("guard", () => {
     ],
     [
       "one of a group that has lost one to this drill and has not noticed yet",
-      kill([1], { platform: grouped(), limits: half, hit: [faultOn(machinesOf(grouped(), 2))] }),
+      kill([1], { platform: grouped(), limits: half, unproven: { away: new Set(["i-2"]), serving: new Map() } }),
       /^2 of 3 instances .* \(1 not in service now \+ 1 to be taken\)/,
     ],
     [

@@ -3,12 +3,13 @@ import {
   dataVolumes,
   fewAtOnce,
   messageOf,
+  poolOf,
   shortName,
   type FaultPlan,
   type Instance,
   type Inventory,
 } from "../../../core/index.ts";
-import type { InjectContext, ObserveContext, Sighting } from "../../../kinds/index.ts";
+import { isOutOfService, type InjectContext, type ObserveContext, type Sighting } from "../../../kinds/index.ts";
 import { codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
 
 /** What a group must be able to do to replace a terminated machine. */
@@ -20,15 +21,18 @@ export const termination = {
 
   says(
     instances: readonly Instance[],
-    { groups, instances: all }: Pick<Inventory, "groups" | "instances">,
+    inventory: Pick<Inventory, "groups" | "instances"> & Partial<Pick<Inventory, "etcd">>,
     call = "TerminateInstances without an OS shutdown",
   ): string {
+    const { groups, instances: all } = inventory;
     // The machines of a group often share its name.
     const isShared = ({ id, name }: Instance): boolean =>
       all.some((other) => other.id !== id && other.name === name && other.state === "running");
     const names = (some: readonly Instance[]): string =>
       some.map((one) => `${shortName(one.name)}${isShared(one) ? ` ${one.id}` : ""}`).join(", ");
-    const orphans = instances.filter((instance) => instance.group === undefined);
+    const orphans = instances.filter((instance) => (instance.group ?? poolOf(instance)) === undefined);
+    const idle = instances.filter((instance) => isOutOfService(instance, inventory));
+    const pools = [...Map.groupBy(instances, poolOf)].filter(([pool]) => pool !== undefined);
     const paused = instances.flatMap((instance) => {
       const processes =
         groups
@@ -38,6 +42,8 @@ export const termination = {
     });
     const healing = [
       ...(orphans.length > 0 ? [`nothing replaces ${names(orphans)}: no Auto Scaling Group`] : []),
+      ...(idle.length > 0 ? [`nothing has to replace ${names(idle)}: not in service`] : []),
+      ...pools.map(([pool, some]) => `pool ${pool!} has to replace ${names(some)}`),
       ...[...Map.groupBy(paused, ({ processes }) => processes)].map(
         ([processes, some]) =>
           `nothing replaces ${names(some.map(({ instance }) => instance))} while ${processes} of ${some.length === 1 ? "its Auto Scaling Group" : "their Auto Scaling Groups"} is suspended`,

@@ -1,7 +1,7 @@
 import type { Select } from "../../../../scenarios/select.ts";
 import { ExpectedError, shortName, type Answer, type Group, type Instance, type Target } from "../../../core/index.ts";
 import { matchInstances, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
-import type { Activity, PlatformWatch } from "../../../platform/index.ts";
+import { launchesFail, type Activity, type PlatformWatch } from "../../../platform/index.ts";
 
 /**
  * The answer without what the faults have killed. While a kill call is in flight, its target may be healthy or gone, so
@@ -39,13 +39,16 @@ interface Size {
   wanted: number;
   /** The size that a command of the drill set. */
   ours?: number | undefined;
+  /** Its latest launch failed. */
+  isFailing?: boolean;
   /** A change by someone else that has not been noted in the journal yet. */
   untold?: { readonly from: number; readonly sinceMs: number } | undefined;
 }
 
 /**
  * The expected sizes of Auto Scaling Groups: as before the faults, or as an autoscaler or a person has set them since,
- * which is noted in the journal. Changes made by a command of the drill don't count.
+ * which is noted in the journal. Changes made by a command of the drill don't count, and neither does a lower size
+ * while the group's launches fail: that is an autoscaler giving up.
  */
 export class GroupSizes {
   readonly #context: Pick<ProbeContext, "clock" | "note" | "inForce">;
@@ -67,18 +70,27 @@ export class GroupSizes {
         size.untold = { from: size.untold?.from ?? size.wanted, sinceMs: clock.now() };
         size.wanted = desired;
       }
+      // In a large account, each poll lists the activities of one group.
+      if (size && activities.some(({ group }) => group === name)) size.isFailing = launchesFail(name, activities);
       if (size?.untold) this.#tell(name, size, size.untold, activities);
     }
   }
 
+  /** Notes the changes whose cause AWS has yet to report. */
+  async close(): Promise<void> {
+    for (const [name, size] of this.#sizes)
+      if (size.untold) this.#tell(name, size, { ...size.untold, sinceMs: -Infinity }, []);
+  }
+
   wanted({ name, desired }: Pick<Group, "name" | "desired">): number {
-    return this.#sizes.get(name)?.wanted ?? desired;
+    const size = this.#sizes.get(name);
+    return size ? wantedOf(size) : desired;
   }
 
   /** By how much someone else has scaled the group down since before the faults. */
   fewer(group: string): number {
-    const { first = 0, wanted = 0 } = this.#sizes.get(group) ?? {};
-    return Math.max(0, first - wanted);
+    const size = this.#sizes.get(group);
+    return size ? Math.max(0, size.first - wantedOf(size)) : 0;
   }
 
   #tell(
@@ -94,9 +106,13 @@ export class GroupSizes {
     if (who === undefined && this.#context.clock.now() < sinceMs + namedWithinMs) return;
     size.untold = undefined;
     this.#context.note(
-      `the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? "not reported by AWS"}); using the new value from now on`,
+      `the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? "not reported by AWS"}); ${wantedOf(size) === size.wanted ? "using the new value from now on" : "that is no recovery, as its launches fail"}`,
     );
   }
+}
+
+function wantedOf({ first, wanted, isFailing }: Size): number {
+  return isFailing ? Math.max(first, wanted) : wanted;
 }
 
 /** In AWS's own words: `a monitor alarm … in state ALARM triggered policy …`. */

@@ -1,0 +1,71 @@
+import { z } from "zod";
+import { counts, fact, flag, list, number, oneOf, text } from "../core/index.ts";
+import { absenceSchema } from "./run-facts.ts";
+
+const serving = number.describe("How many of its kind were serving");
+const desired = number.describe("How many were wanted");
+const nodes = number.optional().describe("How many of them were ready nodes");
+
+export const requirementSchema = oneOf("requirement", "What a target was before its fault, and has to be again", [
+  fact("member", "An etcd member answered and followed the leader", { id: text, name: text, serving }),
+  fact("machine", "A machine was running", { id: text, name: text, isReplaceable: flag }),
+  fact("host", "A machine that no API reports ran a command", { id: text, name: text, address: text.optional() }),
+  fact("group", "Its Auto Scaling Group, in capacity units", { name: text, serving, desired, nodes }),
+  fact("pool", "A group that is only known by a tag of its machines", { name: text, serving, nodes }),
+  fact("node", "A node was ready", { name: text, wasCordoned: flag, isReplaceable: flag }),
+  fact("workload", "The owner of pods, of any kind; without `desired`, its kind is not one of Kubernetes' own", {
+    namespace: text,
+    name: text,
+    serving,
+    desired: desired.optional(),
+    containers: counts.describe("How many of the serving pods had each container"),
+  }),
+  fact("job", "A Job had not given up", { namespace: text, name: text }),
+  fact("fault-check", "What only the fault can check, such as processes and the ports that they listened on", {
+    ports: list(number).optional(),
+  }),
+  fact("undo", "The fault has to be undone, and that verified"),
+]);
+
+export const notReplacedSchema = z.enum([
+  "no-group",
+  "no-workload",
+  "node-without-group",
+  "launch-suspended",
+  "not-serving",
+  "drill",
+]);
+
+export const targetRecordSchema = z.object({
+  id: text,
+  requires: list(requirementSchema),
+  notReplaced: notReplacedSchema.optional(),
+  maySurvive: flag,
+});
+
+export const evidenceSchema = z
+  .enum(["answered", "reported", "undone"])
+  .describe("answered: firedrill asked it; reported: Kubernetes or AWS says so; undone: only the undo was verified");
+
+export const resizeSchema = z
+  .object({ name: text, from: number, to: number })
+  .describe("Somebody lowered the size of a group or workload, and the new size counted");
+
+/** The result of checking one target. It is back if nothing is `absent`, since between `notYet` and `seen`. */
+export const targetCheckSchema = z.object({
+  fault: text,
+  id: text,
+  absent: list(absenceSchema),
+  evidence: evidenceSchema.optional(),
+  resized: list(resizeSchema).optional(),
+  notYet: number.optional(),
+  seen: number.optional(),
+});
+
+export type Requirement = z.output<typeof requirementSchema>;
+export type NotReplaced = z.output<typeof notReplacedSchema>;
+/** Written before the fault. */
+export type TargetRecord = z.output<typeof targetRecordSchema>;
+export type TargetCheck = z.output<typeof targetCheckSchema>;
+export type Evidence = z.output<typeof evidenceSchema>;
+export type Resize = z.output<typeof resizeSchema>;

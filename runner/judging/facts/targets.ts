@@ -1,0 +1,60 @@
+import { z } from "zod";
+import { list, number, targetSchema, text } from "../../core/index.ts";
+import {
+  absenceSchema,
+  evidenceSchema,
+  notReplacedSchema,
+  requirementSchema,
+  resizeSchema,
+} from "../../journal/index.ts";
+import { part } from "./part.ts";
+import { bar, remarkSchema } from "./run.ts";
+
+export const targetFactsSchema = z.object({
+  fault: text,
+  id: text,
+  name: text,
+  kind: targetSchema.shape.kind,
+  before: list(requirementSchema).describe("What it was before the fault; empty in runs of older rules"),
+  state: z
+    .enum(["back", "gone-for-good", "not-proven"])
+    .describe("gone-for-good: the drill or the plan said beforehand that it needn't come back"),
+  down: bar.nullable().describe("When it went down; null if it wasn't seen to"),
+  back: bar.nullable().describe("When it, or its replacement, was back; null if it isn't, or was never away"),
+  evidence: evidenceSchema.optional(),
+  absent: list(absenceSchema).optional().describe("Why it is not proven back"),
+  notReplaced: notReplacedSchema.optional().describe("Why it needn't come back"),
+  resized: list(resizeSchema).optional(),
+});
+
+export type TargetFacts = z.output<typeof targetFactsSchema>;
+
+export const step = part({
+  keys: {
+    step: text.describe("Such as: leader elected, new instance running, member caught up, ready, SLO met"),
+    at: bar.nullable().describe("Null if it wasn't seen"),
+    tookMs: number.nullable().describe("Since the previous step, midpoint to midpoint"),
+    source: text,
+  },
+  facts: { remark: remarkSchema.optional() },
+  words: { note: text },
+});
+export const recovery = part({
+  keys: {
+    target: text,
+    zone: text,
+    node: text.optional().describe("For a machine that was a Kubernetes node, that node"),
+    fault: text,
+    slowest: text.nullable().describe("The step that took longest"),
+    whole: bar
+      .nullable()
+      .describe(
+        "From its fault until it was healthy; zero if it was never seen down; null if it wasn't seen to come back",
+      ),
+  },
+  facts: {
+    id: text.optional().describe("With `fault`, identifies its record in `targets`"),
+    notReplaced: notReplacedSchema.optional().describe("Why nothing replaces it; `whole` then ends when it was gone"),
+  },
+  words: { forGood: text.optional().describe("Why nothing replaces it") },
+});

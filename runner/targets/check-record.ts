@@ -1,0 +1,233 @@
+import { shortName, type Inventory, type Pod, type Target } from "../core/index.ts";
+import type { Absence, Evidence, Requirement, Resize, TargetCheck, TargetRecord } from "../journal/index.ts";
+import { membersThere, unitsOf } from "../platform/index.ts";
+import { isDaemon } from "./open-record.ts";
+import { countContainers, indexPods, isReady, ownerKey, readyNodes, runningIn, servingMembers } from "./serving.ts";
+
+/** All that was read and asked for one check of the records. */
+export interface Snapshot {
+  readonly inventory: Inventory;
+  /** The ids of what was killed: APIs go on listing it for a while. */
+  readonly killed: ReadonlySet<string>;
+  /** By uid, for the pods that were asked: whether they passed their health checks. */
+  readonly answers: ReadonlyMap<string, boolean>;
+  /** The uids of the pods that have run to completion since the first fault. */
+  readonly completed: ReadonlySet<string>;
+  /** The groups whose latest launch failed. */
+  readonly failingGroups: ReadonlySet<string>;
+  /** What other calls found, by {@link keyOf}: Jobs, instance refreshes and hosts. */
+  readonly found: ReadonlyMap<string, readonly Absence[] | undefined>;
+  /** Other people removed the targets, and may well remove their owners or change their containers. */
+  readonly isMeasured: boolean;
+}
+
+export type Finding = Pick<TargetCheck, "absent" | "evidence" | "resized">;
+export type RequirementOf<Code> = Extract<Requirement, { code: Code }>;
+
+interface Checked {
+  readonly absent: readonly Absence[];
+  readonly evidence: Evidence;
+  readonly resized?: Resize | undefined;
+  /** The ids of those that serve. A target that is among them is back, whatever happened to the others. */
+  readonly serving?: ReadonlySet<string>;
+}
+
+/** The same for the requirements of all targets that share an owner. */
+export function keyOf(requirement: Requirement): string | undefined {
+  if ("id" in requirement) return `${requirement.code} ${requirement.id}`;
+  if ("namespace" in requirement) return `${requirement.code} ${ownerKey(requirement)}`;
+  return "name" in requirement ? `${requirement.code} ${requirement.name}` : undefined;
+}
+
+const strongestFirst: readonly Evidence[] = ["answered", "reported", "undone"];
+
+/**
+ * Compares records with the platform as it is now. Pure.
+ *
+ * @returns the check of one record; `missing` is what its fault's own check has found
+ */
+export function recordChecker(
+  snapshot: Snapshot,
+): (target: Target, record: TargetRecord, missing: readonly string[]) => Finding {
+  const known = new Map<Requirement, Checked>();
+  return (target, { requires, notReplaced }, missing) => {
+    if (requires.length === 0 && !notReplaced) return { absent: [{ code: "unprovable", name: target.name }] };
+    const all = requires.map((requirement): Checked => {
+      const checked = known.get(requirement) ?? check(requirement, snapshot, missing);
+      known.set(requirement, checked);
+      return checked.serving?.has(target.machine ?? target.id) ? { absent: [], evidence: checked.evidence } : checked;
+    });
+    const absent = [
+      ...all.flatMap((one) => one.absent),
+      ...requires.flatMap((one) => snapshot.found.get(keyOf(one) ?? "") ?? []),
+    ];
+    if (absent.length > 0 || notReplaced) return { absent };
+    const resized = all.flatMap((one) => one.resized ?? []);
+    const evidence = strongestFirst.find((kind) => all.some((one) => one.evidence === kind));
+    return { absent, evidence, ...(resized.length > 0 && { resized }) };
+  };
+}
+
+function check(requirement: Requirement, snapshot: Snapshot, missing: readonly string[]): Checked {
+  switch (requirement.code) {
+    case "member":
+      return { absent: member(requirement, snapshot.inventory), evidence: "answered" };
+    case "machine":
+      return { absent: machine(requirement, snapshot.inventory), evidence: "reported" };
+    case "node":
+      return { absent: node(requirement, snapshot.inventory), evidence: "reported" };
+    case "group":
+      return group(requirement, snapshot);
+    case "pool":
+      return pool(requirement, snapshot);
+    case "workload":
+      return workload(requirement, snapshot);
+    case "fault-check":
+      return {
+        absent: missing.map((text) => ({ code: "recorded", text })),
+        evidence: requirement.ports ? "answered" : "undone",
+      };
+    // Its answer is in `found`.
+    case "host":
+      return { absent: [], evidence: "answered" };
+    case "job":
+      return {
+        absent: snapshot.found.get(keyOf(requirement)!) ? [] : jobByPods(requirement, snapshot),
+        evidence: "reported",
+      };
+    // No record is checked before its fault's undo is verified.
+    case "undo":
+      return { absent: [], evidence: "undone" };
+  }
+}
+
+function member({ id, name, serving }: RequirementOf<"member">, inventory: Inventory): Absence[] {
+  const now = servingMembers(inventory);
+  const isIt = (one: { id: string; name: string }): boolean => one.id === id || (name !== "" && one.name === name);
+  // A replacement may have a different id and name.
+  if (now.some(isIt) || now.length >= serving) return [];
+  const listed = inventory.etcd?.members.find(isIt);
+  return [
+    listed?.status
+      ? { code: "member-apart", name: name || id }
+      : { code: "member", name: name || id, why: listed?.silence },
+  ];
+}
+
+function machine(
+  { id, name, isReplaceable }: RequirementOf<"machine">,
+  { instances, machines = [] }: Inventory,
+): Absence[] {
+  const state = [...instances, ...machines].find((one) => one.id === id)?.state;
+  const isEnded = state === undefined || state === "shutting-down" || state === "terminated";
+  return state === "running" || (isEnded && isReplaceable) ? [] : [{ code: "machine", name, state }];
+}
+
+function node({ name, wasCordoned, isReplaceable }: RequirementOf<"node">, { kubernetes }: Inventory): Absence[] {
+  const now = kubernetes?.nodes.find((one) => one.name === name);
+  const absent = (state: "gone" | "not ready" | "cordoned"): Absence[] => [
+    { code: "node", name: shortName(name), state },
+  ];
+  if (!now) return isReplaceable ? [] : absent("gone");
+  if (!now.ready) return absent("not ready");
+  return now.unschedulable && !wasCordoned ? absent("cordoned") : [];
+}
+
+function group(was: RequirementOf<"group">, snapshot: Snapshot): Checked {
+  const { inventory, killed, failingGroups } = snapshot;
+  const name = shortName(was.name);
+  const now = inventory.groups.find((one) => one.name === was.name);
+  const members = now ? membersThere(now, inventory, killed) : [];
+  // An autoscaler lowers the size when it gives up on a launch.
+  const gaveUp = now && now.desired < was.desired && failingGroups.has(was.name);
+  const { wanted, resized } = sizeOf({ ...was, name }, gaveUp ? was.desired : now?.desired, snapshot.isMeasured);
+  const [ids, has] = [members.map(({ instanceId }) => instanceId), unitsOf(members)];
+  const absent: Absence[] =
+    has < wanted
+      ? [{ code: "group", name, counts: "machines", has, of: wanted, ...(gaveUp && { loweredTo: now.desired }) }]
+      : notJoined(name, was.nodes, ids, inventory);
+  return { absent, evidence: "reported", resized, serving: servingMachines(was, ids, inventory) };
+}
+
+function pool(was: RequirementOf<"pool">, { inventory, killed }: Snapshot): Checked {
+  const { name, serving } = was;
+  const ids = runningIn(name, inventory).flatMap(({ id }) => (killed.has(id) ? [] : [id]));
+  const absent: Absence[] =
+    ids.length < serving
+      ? [{ code: "group", name, counts: "machines", has: ids.length, of: serving }]
+      : notJoined(name, was.nodes, ids, inventory);
+  return { absent, evidence: "reported", serving: servingMachines(was, ids, inventory) };
+}
+
+/** A running machine may not have joined the cluster yet. */
+function notJoined(name: string, before = 0, ids: readonly string[], inventory: Inventory): Absence[] {
+  const [has = 0, of] = [readyNodes(ids, inventory), Math.min(before, ids.length)];
+  return has < of ? [{ code: "group", name, counts: "nodes", has, of }] : [];
+}
+
+function servingMachines(
+  { nodes = 0 }: RequirementOf<"group" | "pool">,
+  ids: readonly string[],
+  inventory: Inventory,
+): ReadonlySet<string> {
+  return new Set(nodes === 0 ? ids : ids.filter((id) => readyNodes([id], inventory) === 1));
+}
+
+/**
+ * As many have to serve as before, or as are wanted now if that is fewer.
+ *
+ * @param desired undefined if the owner is gone
+ * @param mayVanish whether an owner that is gone, or wants none, counts as scaled down
+ */
+function sizeOf(
+  was: { readonly name: string; readonly serving: number; readonly desired?: number | undefined },
+  desired: number | undefined,
+  mayVanish: boolean,
+): { wanted: number; resized?: Resize } {
+  if (was.desired === undefined) return { wanted: was.serving };
+  const before = Math.min(was.serving, was.desired);
+  const to = desired ?? 0;
+  if (to >= before || (to === 0 && !mayVanish)) return { wanted: before };
+  return { wanted: to, resized: { name: was.name, from: was.desired, to } };
+}
+
+function workload(was: RequirementOf<"workload">, snapshot: Snapshot): Checked {
+  const { inventory, killed, answers, completed, isMeasured } = snapshot;
+  const { namespace, name } = was;
+  const now = inventory.kubernetes?.workloads.find((one) => one.namespace === namespace && one.ref === name);
+  // A DaemonSet's size follows the number of nodes, which have records of their own.
+  const followsNodes = isDaemon(name) && now !== undefined;
+  const { wanted, resized } = sizeOf(was, now?.desired, isMeasured || followsNodes);
+  const ready = (indexPods(inventory.kubernetes).byOwner.get(ownerKey(was)) ?? []).filter(
+    (pod) => !killed.has(pod.uid) && (isReady(pod) || completed.has(pod.uid)),
+  );
+  const serving = ready.filter(({ uid }) => answers.get(uid) !== false);
+  const silent = ready.length - serving.length;
+  const short: Absence[] =
+    serving.length < wanted
+      ? [{ code: "workload", namespace, name, has: serving.length, of: wanted, ...(silent > 0 && { silent }) }]
+      : [];
+  return {
+    absent: short.length > 0 || isMeasured ? short : lackedContainers(was, serving, wanted),
+    evidence: serving.some(({ uid }) => answers.has(uid)) ? "answered" : "reported",
+    resized: followsNodes ? undefined : resized,
+    serving: new Set(serving.map(({ uid }) => uid)),
+  };
+}
+
+/** A pod that starts while its mesh's injector is down is ready, but has no proxy. */
+function lackedContainers(was: RequirementOf<"workload">, serving: readonly Pod[], wanted: number): Absence[] {
+  const now = new Map(Object.entries(countContainers(serving)));
+  return Object.entries(was.containers).flatMap(([container, before]): Absence[] => {
+    const [has = 0, of] = [now.get(container), before - (was.serving - wanted)];
+    return has < of ? [{ code: "container", namespace: was.namespace, name: was.name, container, has, of }] : [];
+  });
+}
+
+/** A Job that can't be read is judged by its pods. */
+function jobByPods({ namespace, name: job }: RequirementOf<"job">, { inventory, killed }: Snapshot): Absence[] {
+  const name = `job/${job}`;
+  const pods = indexPods(inventory.kubernetes).byOwner.get(ownerKey({ namespace, name })) ?? [];
+  const goesOn = pods.some((pod) => !killed.has(pod.uid) && (isReady(pod) || pod.phase === "Succeeded"));
+  return goesOn ? [] : [{ code: "workload", namespace, name, has: 0, of: 1 }];
+}

@@ -1,0 +1,277 @@
+import { isDeepStrictEqual } from "node:util";
+import type { FaultSpec } from "../../scenarios/schema.ts";
+import { messageOf, type Clock, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
+import type { Absence, Journal, Requirement, RunNote, TargetCheck, TargetRecord } from "../journal/index.ts";
+import { isNodeOf, type Kinds } from "../kinds/index.ts";
+import type { World } from "../platform/index.ts";
+import { keyOf, recordChecker, type Finding } from "./check-record.ts";
+import { HealthChecks } from "./health-checks.ts";
+import { openRecords, type OpenInput } from "./open-record.ts";
+import { ownerKey } from "./serving.ts";
+import { takeSnapshot } from "./snapshot.ts";
+
+export interface RecordsInput {
+  readonly world: World;
+  readonly clock: Clock;
+  readonly kinds: Kinds;
+  readonly journal: Pick<Journal, "append" | "runTime">;
+  /** As it was when the drill was planned. */
+  readonly inventory: Inventory;
+  note(fact: RunNote): void;
+}
+
+/** What the records have to know about a fault as it goes on. */
+export interface RecordedFault {
+  /** Without the targets that it has spared, or not reached. */
+  hit(): readonly Target[];
+  /** It was injected and, if it has an undo, that was verified. */
+  isOver(): boolean;
+  /** Its kind's own check. */
+  missing(signal: AbortSignal): Promise<readonly { readonly id: string; readonly says: string }[]>;
+}
+
+/** What the guard counts as down, whatever the platform reports. */
+export interface Unproven {
+  /** The ids of what was killed, or was hit and is not proven back. */
+  readonly away: ReadonlySet<string>;
+  /** By {@link ownerKey}: how many pods were serving before the first fault. */
+  readonly serving: ReadonlyMap<string, number>;
+}
+
+interface Tracked {
+  readonly fault: string;
+  readonly record: TargetRecord;
+  /** The pods that go down with its machine. */
+  readonly pods: readonly string[];
+  /** Undefined until it is first checked. */
+  finding?: Finding;
+  /** When the last check began that found it missing. */
+  notYetMs?: number;
+  /** When the first check after that ended. */
+  backMs?: number | undefined;
+  hasRelapsed?: true;
+  /** It came back and stayed. It is still checked, but its times are final. */
+  isSettled?: true;
+}
+
+interface Hit {
+  readonly tracked: Tracked;
+  readonly target: Target;
+  readonly source: RecordedFault;
+}
+
+/** The records of a run. Each starts as not proven, and only {@link check} closes it. Times are clock times. */
+export class TargetRecords {
+  readonly #input: RecordsInput;
+  readonly #healthChecks: HealthChecks;
+  readonly #sinceMs: number;
+  readonly #faults: { readonly source: RecordedFault; readonly byId: ReadonlyMap<string, Tracked> }[] = [];
+  readonly #noted = new Set<string>();
+  #baseline: Inventory | undefined;
+  #isMeasured = false;
+  #isClosed = false;
+
+  constructor(input: RecordsInput) {
+    this.#input = input;
+    this.#healthChecks = new HealthChecks(input.world, input.clock);
+    this.#sinceMs = input.clock.wall();
+  }
+
+  /** Finds out, before anything is broken, which of the planned targets can be asked. Never throws. */
+  async preflight(faults: readonly PlannedFault[], signal: AbortSignal): Promise<void> {
+    const { inventory } = this.#input;
+    const all = faults.flatMap((plan) => this.#open(plan, {}, inventory).flatMap(({ requires }) => requires));
+    const owners = new Set(all.flatMap((one) => (one.code === "workload" ? [ownerKey(one)] : [])));
+    const hosts = all.filter((one) => one.code === "host");
+    for (const error of await this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal))
+      if (!signal.aborted) this.#noteOnce({ code: "unreadable", what: "health checks", why: messageOf(error) });
+  }
+
+  /**
+   * Opens a record for each target of a fault that is about to be injected.
+   *
+   * @param live the platform as it is now
+   */
+  open(plan: PlannedFault, spec: FaultSpec, live: Inventory, source: RecordedFault): TargetRecord[] {
+    this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
+    const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#healthChecks.reachesHost(one.id);
+    const records = this.#open(plan, spec, live).map((one) => ({ ...one, requires: one.requires.filter(canBeMet) }));
+    const cluster = live.kubernetes ?? this.#baseline.kubernetes;
+    const tracked = records.map((record, index) => ({
+      fault: plan.id,
+      record,
+      pods: podsOn(plan.targets[index]!, cluster),
+    }));
+    this.#faults.push({ source, byId: new Map(tracked.map((one) => [one.record.id, one])) });
+    return records;
+  }
+
+  /**
+   * Opens a record for what other people have removed during a measurement. They may mean to, so only an owner that
+   * states its size is waited for.
+   */
+  openRemoved(fault: string, target: Target): TargetRecord {
+    this.#isMeasured = true;
+    const plan = { kind: "", targets: [{ ...target, pool: undefined }], undo: null };
+    const opened = this.#open(plan, {}, this.#input.inventory)[0]!;
+    const requires = opened.requires.filter((one) => !("containers" in one) || one.desired !== undefined);
+    const record: TargetRecord = { ...(requires.length === 0 && { notReplaced: "no-workload" }), ...opened, requires };
+    const source = { hit: () => [target], isOver: () => true, missing: async () => [] };
+    this.#faults.push({ source, byId: new Map([[target.id, { fault, record, pods: [] }]]) });
+    return record;
+  }
+
+  unproven(): Unproven {
+    const hits = this.#hits();
+    const away = hits.filter((hit) => isKilled(hit) || !isBack(hit.tracked));
+    const owners = hits.flatMap(({ tracked }) => tracked.record.requires.filter((one) => one.code === "workload"));
+    return {
+      away: new Set(away.map(({ target }) => target.id)),
+      serving: new Map(owners.map((one) => [ownerKey(one), one.serving])),
+    };
+  }
+
+  /** How many records {@link check} would look at: those of the faults that are over. */
+  get size(): number {
+    return this.#due().length;
+  }
+
+  /** Since when all of those are back; undefined if one is not. */
+  backSinceMs(): number | undefined {
+    const all = this.#due().map(({ tracked }) => tracked);
+    return all.every(isBack) ? all.reduce((last, { backMs }) => Math.max(last, backMs!), -Infinity) : undefined;
+  }
+
+  /** Why records are not closed, each reason once. */
+  absent(): Absence[] {
+    const all = this.#due().flatMap(({ tracked }) => tracked.finding?.absent ?? []);
+    return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
+  }
+
+  /**
+   * Compares the records with the platform, and writes what has changed to the journal.
+   *
+   * @throws if the platform can't be read
+   */
+  async check(signal: AbortSignal): Promise<void> {
+    const { world, clock, inventory } = this.#input;
+    const askedMs = clock.now();
+    const due = this.#due();
+    const killed = this.#hits().filter(isKilled);
+    const sources = [...new Set(due.map(({ source }) => source))];
+    const [snapshot, missing] = await Promise.all([
+      takeSnapshot({
+        world,
+        signal,
+        healthChecks: this.#healthChecks,
+        requirements: due.flatMap(({ tracked }) => tracked.record.requires),
+        targets: due.map(({ target }) => target),
+        killed: new Set(killed.flatMap(({ target, tracked }) => [target.id, ...tracked.pods])),
+        baseline: this.#baseline ?? inventory,
+        isMeasured: this.#isMeasured,
+        sinceMs: this.#sinceMs,
+        note: (fact) => this.#noteOnce(fact),
+      }),
+      Promise.all(sources.map((source) => source.missing(signal))),
+    ]);
+    signal.throwIfAborted();
+    const checkRecord = recordChecker(snapshot);
+    // Once a later step has hit the same owner, that step's record answers for it.
+    const taken = new Set(due.flatMap(({ tracked }) => (tracked.isSettled ? [] : tracked.record.requires.map(keyOf))));
+    const isOwn = (one: Requirement): boolean => keyOf(one) === undefined || !taken.has(keyOf(one));
+    this.#update(due, ({ tracked, target, source }) => {
+      const { record, isSettled } = tracked;
+      const says = missing[sources.indexOf(source)]!.flatMap((one) => (one.id === target.id ? [one.says] : []));
+      const finding = checkRecord(target, record, says);
+      if (isSettled && finding.absent.length > 0) {
+        const requires = record.requires.filter(isOwn);
+        const isFine = requires.length === 0 || checkRecord(target, { ...record, requires }, says).absent.length === 0;
+        return isFine ? { ...tracked.finding, absent: [] } : finding;
+      }
+      if (finding.absent.length === 0) tracked.backMs ??= clock.now();
+      else {
+        if (tracked.backMs !== undefined) tracked.hasRelapsed = true;
+        Object.assign(tracked, { notYetMs: askedMs, backMs: undefined });
+      }
+      return finding;
+    });
+  }
+
+  /** The platform couldn't be read, so what has not settled is not proven. */
+  checkFailed(why: string): void {
+    this.#update(this.#unsettled(), () => ({ absent: [{ code: "unchecked", why }] }));
+  }
+
+  /** Everything is back, and has stayed. */
+  settle(): void {
+    for (const { tracked } of this.#due()) tracked.isSettled = true;
+  }
+
+  /** Ends the records. What has come and gone is not back, unless it has stayed for `stableForMs` since. */
+  close(stableForMs: number): void {
+    const sinceMs = this.#input.clock.now() - stableForMs;
+    const unsteady = this.#unsettled().filter(
+      ({ tracked }) => tracked.hasRelapsed && isBack(tracked) && tracked.backMs! > sinceMs,
+    );
+    this.#update(unsteady, ({ target }) => ({ absent: [{ code: "unsteady", name: target.name }] }));
+    this.#isClosed = true;
+  }
+
+  #update(hits: readonly Hit[], find: (hit: Hit) => Finding): void {
+    const { journal } = this.#input;
+    const checks = hits.flatMap((hit): TargetCheck[] => {
+      const finding = find(hit);
+      const { fault, record, finding: before, notYetMs, backMs } = hit.tracked;
+      hit.tracked.finding = finding;
+      if (isDeepStrictEqual(finding, before)) return [];
+      const [notYet, seen] = [notYetMs, backMs].map((ms) => (ms === undefined ? ms : journal.runTime(ms)));
+      return [{ fault, id: record.id, ...finding, notYet, seen }];
+    });
+    if (checks.length > 0 && !this.#isClosed) journal.append("targets.checked", { checks });
+  }
+
+  #open(plan: OpenInput["plan"] & { readonly kind: string }, spec: OpenInput["spec"], live: Inventory): TargetRecord[] {
+    const { kinds, world, inventory } = this.#input;
+    return openRecords({
+      plan,
+      spec,
+      live,
+      baseline: this.#baseline ?? inventory,
+      hasOwnCheck: kinds.faults[plan.kind]?.missing !== undefined,
+      listed: new Set(world.environment.machines?.map(({ name }) => name)),
+    });
+  }
+
+  #hits(): Hit[] {
+    return this.#faults.flatMap(({ source, byId }) =>
+      source.hit().map((target) => ({ tracked: byId.get(target.id)!, target, source })),
+    );
+  }
+
+  #due(): Hit[] {
+    return this.#hits().filter(({ source }) => source.isOver());
+  }
+
+  #unsettled(): Hit[] {
+    return this.#due().filter(({ tracked }) => !tracked.isSettled);
+  }
+
+  #noteOnce(fact: RunNote): void {
+    const key = JSON.stringify(fact);
+    if (!this.#noted.has(key)) this.#input.note(fact);
+    this.#noted.add(key);
+  }
+}
+
+function isBack({ finding }: Tracked): boolean {
+  return finding?.absent.length === 0;
+}
+
+function isKilled({ target, tracked }: Hit): boolean {
+  return !target.survives && !tracked.record.maySurvive;
+}
+
+function podsOn(target: Target, cluster: Inventory["kubernetes"]): string[] {
+  const node = target.kind === "instance" ? cluster?.nodes.find((one) => isNodeOf(target, one)) : undefined;
+  return node ? cluster!.pods.flatMap((pod) => (pod.node === node.name ? [pod.uid] : [])) : [];
+}

@@ -1,0 +1,152 @@
+import { messageOf, shortName, type Inventory, type Pod, type Target } from "../core/index.ts";
+import type { Absence, Requirement, RunNote } from "../journal/index.ts";
+import { isNodeOf } from "../kinds/index.ts";
+import {
+  isDenied,
+  KubernetesFailure,
+  launchesFail,
+  resources,
+  takeInventory,
+  type Needs,
+  type V1Job,
+  type World,
+} from "../platform/index.ts";
+import { keyOf, type RequirementOf, type Snapshot } from "./check-record.ts";
+import type { HealthChecks } from "./health-checks.ts";
+import { indexPods, isReady, ownerKey } from "./serving.ts";
+
+export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
+  readonly world: World;
+  readonly healthChecks: HealthChecks;
+  readonly requirements: readonly Requirement[];
+  readonly targets: readonly Target[];
+  readonly baseline: Inventory;
+  /** When the run began, UTC. */
+  readonly sinceMs: number;
+  readonly signal: AbortSignal;
+  note(fact: RunNote): void;
+}
+
+/**
+ * Reads and asks what these requirements are about.
+ *
+ * @throws if the platform can't be read
+ */
+export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
+  const { world, healthChecks, baseline, signal, killed, isMeasured } = input;
+  const requirements = [...new Map(input.requirements.map((one) => [keyOf(one), one])).values()];
+  const [inventory, found] = await Promise.all([
+    takeInventory(world, needsOf(requirements), signal),
+    Promise.all(requirements.map(async (one) => [keyOf(one) ?? "", await lookUp(one, input)] as const)),
+  ]);
+  const pods = requirements.flatMap((one) =>
+    one.code === "workload" ? (indexPods(inventory.kubernetes).byOwner.get(ownerKey(one)) ?? []) : [],
+  );
+  const before = indexPods(baseline.kubernetes).byUid;
+  const completed = pods.filter(
+    ({ uid, apart, phase }) => apart && phase === "Succeeded" && before.get(uid)?.phase !== "Succeeded",
+  );
+  const [answers, failingGroups] = await Promise.all([
+    healthChecks.askPods(inDoubt(pods, inventory, input), signal),
+    failingAmong(requirements, inventory, input),
+  ]);
+  return {
+    inventory,
+    killed,
+    isMeasured,
+    answers,
+    failingGroups,
+    found: new Map(found),
+    completed: new Set(completed.map(({ uid }) => uid)),
+  };
+}
+
+function needsOf(requirements: readonly Requirement[]): Needs {
+  const namespaces = [...new Set(requirements.flatMap((one) => ("namespace" in one ? [one.namespace] : [])))];
+  const hasNodes = requirements.some((one) => one.code === "node" || ("nodes" in one && Boolean(one.nodes)));
+  return { kubernetes: hasNodes || namespaces.length > 0, namespaces };
+}
+
+/** The ready pods that are new, were hit, or are on a node that was. Nothing has happened to the others. */
+function inDoubt(pods: readonly Pod[], { kubernetes }: Inventory, input: SnapshotInput): Pod[] {
+  const { targets, baseline, killed } = input;
+  const before = indexPods(baseline.kubernetes).byUid;
+  const ids = new Set(targets.map(({ id }) => id));
+  const others = targets.filter(({ kind }) => kind !== "pod");
+  const nodes = new Set(
+    kubernetes?.nodes.flatMap((node) => (others.some((target) => isNodeOf(target, node)) ? [node.name] : [])),
+  );
+  const wasHit = ({ uid, node = "", namespace, workload }: Pod): boolean =>
+    ids.has(uid) || nodes.has(node) || others.some((one) => one.namespace === namespace && one.workload === workload);
+  return pods.filter((pod) => isReady(pod) && !killed.has(pod.uid) && (!before.get(pod.uid)?.ready || wasHit(pod)));
+}
+
+/** Only groups whose size was lowered are looked at. */
+async function failingAmong(
+  requirements: readonly Requirement[],
+  { groups }: Inventory,
+  { world, signal }: SnapshotInput,
+): Promise<ReadonlySet<string>> {
+  const lowered = groups.filter(({ name, desired }) =>
+    requirements.some((was) => was.code === "group" && was.name === name && desired < was.desired),
+  );
+  const failing = lowered.map(async ({ name: group }) =>
+    launchesFail(group, await (await world.autoScaling()).activities({ group, signal })) ? [group] : [],
+  );
+  return new Set((await Promise.all(failing)).flat());
+}
+
+async function lookUp(requirement: Requirement, input: SnapshotInput): Promise<Absence[] | undefined> {
+  if (requirement.code === "job") return stalledJob(requirement, input);
+  if (requirement.code === "group") return failedRefresh(requirement, input);
+  if (requirement.code !== "host") return [];
+  const why = await input.healthChecks.whyHostIsSilent(requirement, input.signal);
+  return why === undefined ? [] : [{ code: "host", name: shortName(requirement.name), why }];
+}
+
+type LookUpInput<Client extends keyof World> = Pick<SnapshotInput, "signal" | "note"> & {
+  readonly world: Pick<World, Client>;
+};
+
+/**
+ * A Job that lost a pod must run again or finish. If it gave up, only its owners know whether a rerun is safe.
+ *
+ * @returns undefined if the credentials may not read it
+ */
+export async function stalledJob(
+  { namespace, name }: Omit<RequirementOf<"job">, "code">,
+  { world, signal, note }: LookUpInput<"kubernetes">,
+): Promise<Absence[] | undefined> {
+  const job = { namespace, name };
+  try {
+    const found = await (await world.kubernetes()).find<V1Job>({ resource: resources.jobs, ...job }, { signal });
+    const { conditions = [], active = 0, ready = active } = found?.status ?? {};
+    const condition = (...types: string[]) =>
+      conditions.find(({ type, status }) => types.includes(type) && status === "True");
+    const failed = condition("Failed", "FailureTarget");
+    if (failed) return [{ code: "job", ...job, why: failed.reason }];
+    // Finished Jobs are often deleted at once.
+    if (!found || ready > 0 || condition("Complete", "SuccessCriteriaMet")) return [];
+    return [{ code: "workload", namespace, name: `job/${name}`, has: 0, of: 1 }];
+  } catch (error) {
+    if (!(error instanceof KubernetesFailure) || error.status !== 403) throw error;
+    note({ code: "job-denied", ...job });
+    return undefined;
+  }
+}
+
+/** An instance refresh that failed during the run: only the group's owners know whether to restart it. */
+export async function failedRefresh(
+  { name }: Pick<RequirementOf<"group">, "name">,
+  { world, signal, note, sinceMs }: LookUpInput<"autoScaling"> & Pick<SnapshotInput, "sinceMs">,
+): Promise<Absence[]> {
+  try {
+    const refresh = await (await world.autoScaling()).failedRefresh(name, signal);
+    if (!refresh || refresh.failedAtMs < sinceMs) return [];
+    return [{ code: "refresh", id: refresh.id, group: shortName(name), status: refresh.status, why: refresh.reason }];
+  } catch (error) {
+    signal.throwIfAborted();
+    note({ code: "refresh-unchecked", ...(!isDenied(error) && { why: messageOf(error) }) });
+    return [];
+  }
+}
