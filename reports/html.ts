@@ -72,6 +72,7 @@ ${readingsElement(run)}`,
 
 const legend = (run: JudgedRun): Markup => html`<ul class="legend" aria-label="legend">
 <li><i class="good"></i>good</li>
+<li><i class="late"></i>answered late</li>
 <li><i class="bad"></i>bad</li>
 <li><i class="unknown"></i>unknown</li>
 <li><i class="outage-key"></i>outage with error bars</li>

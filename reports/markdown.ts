@@ -26,6 +26,7 @@ import {
   effectInWords,
   exitMeaning,
   openFaults,
+  noOutageSeen,
   plainWords,
   recoverCommand,
   responsibility,
@@ -159,7 +160,7 @@ function work(run: JudgedRun, measured: MeasuredWork): string {
     after === undefined ? nothing : code(after),
   ]);
   return outages.length === 0
-    ? [says, plainWords.noOutage].join("\n\n")
+    ? [says, escaped(noOutageSeen(run))].join("\n\n")
     : `${says}\n\n${table(["from", "what was down", "for", "reason", "after this line of output"], outages, mostBytes.faults)}`;
 }
 

@@ -17,6 +17,7 @@ import {
   alarmWords,
   effectInWords,
   openFaults,
+  noOutageSeen,
   plainWords,
   reasonOf,
   recoverCommand,
@@ -80,7 +81,7 @@ function work(run: JudgedRun, style: Style): string[] {
   const says = `${run.measured.of === "command" ? "The command" : "The measurement"} ${endOfWork(run.measured)}`;
   return [
     style.strong(visible(says)),
-    ...(rows.length > 0 ? indented(rows, style) : [`  ${plainWords.noOutage}`]),
+    ...(rows.length > 0 ? indented(rows, style) : [`  ${visible(noOutageSeen(run))}`]),
     ...rest(more, "time"),
   ];
 }

@@ -10,6 +10,7 @@ import type {
 import { outputOf, phaseCalled } from "../words/events.ts";
 import { loadName, notSent, totalRequests } from "../words/requests.ts";
 import { cut, firstLabel } from "../words/sentences.ts";
+import { segmentInWords } from "../words/verdicts.ts";
 import { moment, zeroTimeOf } from "../words/times.ts";
 import { visible } from "../words/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/time.ts";
@@ -200,11 +201,7 @@ function ofProbe(run: JudgedRun, probe: JudgedProbe): Spoken[] {
       const values: Spoken = {
         group: probe.name,
         name: withoutPrefix(stream.name, probe.name),
-        said: stream.segments.map(({ fromMs, toMs, value, why }) => ({
-          fromMs,
-          toMs,
-          text: why === "" ? value : `${value}: ${why}`,
-        })),
+        said: stream.segments.map((one) => ({ fromMs: one.fromMs, toMs: one.toMs, text: segmentInWords(one) })),
       };
       return [values, ...figuresOf(probe, stream, judged, withRequests.has(stream))];
     }),

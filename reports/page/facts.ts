@@ -37,10 +37,12 @@ import { calledOf, cut, firstLabel, flattened } from "../words/sentences.ts";
 import { clock, moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
 import {
   blastInWords,
+  areOnlyStalls,
   certainOutages,
   effectInWords,
   longestOutage,
   outagesInWords,
+  noOutageSeen,
   plainWords,
   responsibility,
 } from "../words/verdicts.ts";
@@ -159,7 +161,8 @@ ${outageTable(run)}`;
 function outageCount({ outages }: Pick<JudgedStream, "outages">): Content {
   const certain = certainOutages(outages).length;
   const possible = outages.length - certain;
-  return possible === 0 ? certain : html`${certain} <small>and ${possible} possible</small>`;
+  const counted = possible === 0 ? certain : html`${certain} <small>and ${possible} possible</small>`;
+  return [counted, areOnlyStalls(outages) && html`<small>${plainWords.onlyStalls}</small>`];
 }
 
 function streamName(probe: JudgedProbe, { name: called, requests }: JudgedStream): Markup {
@@ -311,7 +314,7 @@ export function workSection(run: JudgedRun, work: MeasuredWork): Markup {
   return html`<p>${workInWords(work, work.of === "command" ? html`<code>${work.says}</code>` : work.says)}</p>
 ${
   outages.shown.length === 0
-    ? html`<p>${plainWords.noOutage}</p>`
+    ? html`<p>${noOutageSeen(run)}</p>`
     : html`<div class="scroll" tabindex="0" role="region" aria-label="what was down"><table class="plain">
 ${tableHead([["from"], ["what was down"], ["for"], ["reason"], ...(output.shown.length > 0 ? [["after this line"] as const] : [])])}
 <tbody>${outages.shown.map(

@@ -4,6 +4,7 @@ import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedStream, Outage } from "../../runner/judging/index.ts";
 import { cut } from "../words/sentences.ts";
 import { moment, momentWithError, outageLength } from "../words/times.ts";
+import { segmentInWords } from "../words/verdicts.ts";
 import { html, type Content, type Markup } from "./markup.ts";
 
 /** In the drawing's own units. It is stretched to the available width; its strokes are not. */
@@ -165,26 +166,37 @@ export function block(
   }</svg>`;
 }
 
+type Segment = JudgedStream["segments"][number];
+
+const lookOf = ({ value, late }: Segment): Segment["value"] | "late" => (late ? "late" : value);
+
 /**
  * Merges segments too short to see, so that a flapping stream doesn't bloat the page: the worst value within each
  * thousandth of the width wins.
  */
 export function drawable(segments: JudgedStream["segments"], axis: Axis): JudgedStream["segments"] {
-  const rank = { good: 0, unknown: 1, bad: 2 } as const;
-  const joined: { fromMs: number; toMs: number; value: JudgedStream["segments"][number]["value"]; why: string }[] = [];
+  const rank = { good: 0, late: 1, unknown: 2, bad: 3 } as const;
+  const joined: Segment[] = [];
   for (const segment of segments) {
     const last = joined.at(-1);
     const tiny = (one: { fromMs: number; toMs: number }): boolean => axis.at(one.toMs) - axis.at(one.fromMs) < 0.1;
     // A gap in the data stays a gap.
     const touches = last && tiny({ fromMs: last.toMs, toMs: segment.fromMs });
-    if (touches && (last.value === segment.value || (tiny(last) && tiny(segment)))) {
-      const worse = rank[segment.value] > rank[last.value] ? segment : last;
-      Object.assign(last, { toMs: segment.toMs, value: worse.value, why: worse.why });
+    if (touches && (lookOf(last) === lookOf(segment) || (tiny(last) && tiny(segment)))) {
+      const worse = rank[lookOf(segment)] > rank[lookOf(last)] ? segment : last;
+      joined[joined.length - 1] = { ...worse, fromMs: last.fromMs, toMs: segment.toMs };
     } else {
-      joined.push({ ...segment });
+      joined.push(segment);
     }
   }
   return joined;
+}
+
+/** A stream's answers as a row of blocks. */
+export function strip(axis: Axis, segments: readonly Segment[], y: number, heightPx: number): Content {
+  return drawable(segments, axis).map((segment) =>
+    block(axis, { ...segment, look: lookOf(segment), hint: segmentHint(segment) }, y, heightPx),
+  );
 }
 
 const stripPx = 14;
@@ -192,24 +204,21 @@ const bracketPx = 18;
 
 export function streamLane(view: View, stream: JudgedStream, name: Content, label: string, detail?: Content): Markup {
   const { axis } = view;
-  const strip = drawable(stream.segments, axis).map((segment) =>
-    block(axis, { ...segment, look: segment.value, hint: segmentHint(segment) }, 4, stripPx),
-  );
-  const outages = stream.outages.filter(
-    (outage) => (outage.end?.max ?? Infinity) >= axis.fromMs && outage.start.min <= axis.toMs,
-  );
+  // Late answers that prove no outage show in the strip alone.
+  const outages = stream.outages
+    .filter(({ late, length }) => !late || length.min > 0)
+    .filter((outage) => (outage.end?.max ?? Infinity) >= axis.fromMs && outage.start.min <= axis.toMs);
   return laneRow(view, {
     name,
     detail,
     label,
     heightPx: outages.length > 0 ? stripPx + bracketPx + 8 : stripPx + 8,
-    drawing: [brackets(axis, outages, stripPx + 13), strip],
+    drawing: [brackets(axis, outages, stripPx + 13), strip(axis, stream.segments, 4, stripPx)],
   });
 }
 
-export function segmentHint(segment: JudgedStream["segments"][number]): string {
-  const why = segment.why === "" ? "" : `: ${segment.why}`;
-  return `${segment.value}${why}\n${moment(segment.fromMs)} to ${moment(segment.toMs)}, ${time(segment.toMs - segment.fromMs)}`;
+function segmentHint(segment: Segment): string {
+  return `${segmentInWords(segment)}\n${moment(segment.fromMs)} to ${moment(segment.toMs)}, ${time(segment.toMs - segment.fromMs)}`;
 }
 
 /** The longest outages are drawn, without labels where those would overlap. */
@@ -230,14 +239,14 @@ function brackets(axis: Axis, outages: readonly Outage[], y: number): Content {
 /** Thick where the outage is certain; thin, with whiskers, for the error bars. */
 function bracket(axis: Axis, outage: Outage, y: number): Markup {
   const end = outage.end ?? { min: axis.toMs, max: axis.toMs };
-  return html`<g class="outage"><title>outage of ${outageInWords(outage)}: ${outage.why}
+  return html`<g class="${outage.late ? "stall" : "outage"}"><title>${!outage.late && "outage of "}${outageInWords(outage)}: ${outage.why}
 from ${momentWithError(outage.start)} to ${outage.end === null ? "after the run" : momentWithError(outage.end)}</title>
 ${line(axis, outage.start.max, Math.max(outage.start.max, end.min), y, "sure")}
 ${errorBar(axis, outage.start, y)}${outage.end && errorBar(axis, outage.end, y)}</g>`;
 }
 
 function outageInWords(outage: Outage): string {
-  return outage.end === null ? `${outageLength(outage)}, no end seen` : outageLength(outage);
+  return `${outage.late ? "stalled for " : ""}${outageLength(outage)}${outage.end === null ? ", no end seen" : ""}`;
 }
 
 interface BracketText {
@@ -245,6 +254,7 @@ interface BracketText {
   readonly text: string;
   readonly x: number;
   readonly anchor: "start" | "middle" | "end";
+  /** The room that it takes with its bracket, which no other text may cover. */
   readonly from: number;
   readonly to: number;
 }
@@ -257,10 +267,10 @@ function bracketText(axis: Axis, outage: Outage): BracketText {
   const [left, right] = [axis.at(outage.start.min), axis.at(outage.end?.max ?? axis.toMs)];
   const text = outageInWords(outage);
   const width = text.length * letterWidth;
-  if (right < 68) return { outage, text, x: right, anchor: "start", from: right, to: right + width };
-  if (left > 32) return { outage, text, x: left, anchor: "end", from: left - width, to: left };
+  if (right < 68) return { outage, text, x: right, anchor: "start", from: left, to: right + width };
+  if (left > 32) return { outage, text, x: left, anchor: "end", from: left - width, to: right };
   const x = (left + right) / 2;
-  return { outage, text, x, anchor: "middle", from: x - width / 2, to: x + width / 2 };
+  return { outage, text, x, anchor: "middle", from: Math.min(left, x - width / 2), to: Math.max(right, x + width / 2) };
 }
 
 /** Carries its time range, so that the script can keep it in view. */

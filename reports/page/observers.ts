@@ -3,7 +3,7 @@ import type { JudgedObserver, JudgedRun } from "../../runner/judging/index.ts";
 import { aboutObserver, mapCaption } from "../words/observers.ts";
 import { cut } from "../words/sentences.ts";
 import { certainOutages, longestOutage } from "../words/verdicts.ts";
-import { block, drawable, segmentHint, timeAxis, upright, type Axis } from "./lanes.ts";
+import { block, strip, timeAxis, upright, type Axis } from "./lanes.ts";
 import { andMore, html, name, type Markup } from "./markup.ts";
 
 type Seen = JudgedObserver["saw"][number];
@@ -43,7 +43,7 @@ function cell({ faults }: JudgedRun, axis: Axis, target: string, seen: Seen | un
   const longest = longestOutage(certainOutages(seen.outages));
   const hasFailed = seen.segments.some(({ value }) => value === "bad");
   const said = longest
-    ? `down ${roughTime(longest.lengthMs)}`
+    ? `${longest.late ? "stalled" : "down"} ${roughTime(longest.lengthMs)}`
     : hasFailed
       ? "some failed"
       : seen.unknownMs > 0 && "partly unknown";
@@ -51,7 +51,7 @@ function cell({ faults }: JudgedRun, axis: Axis, target: string, seen: Seen | un
   const ground = { fromMs: 0, toMs: axis.toMs, look: "unknown", hint: "unknown" };
   return html`<td data-to="${target.split("/").at(-1)}"><svg role="img" aria-label="${said || "reached throughout"}" width="100%" height="24">${[
     seen.unknownMs > 0 && block(axis, ground, 3, 18),
-    drawable(seen.segments, axis).map((one) => block(axis, { ...one, look: one.value, hint: segmentHint(one) }, 3, 18)),
+    strip(axis, seen.segments, 3, 18),
     cut(faults, 12).shown.map(({ injectedMs }) => injectedMs !== null && upright(axis, injectedMs, 0, 24, "injection")),
   ]}</svg><small${longest && html` class="bad"`}>${said}</small></td>`;
 }

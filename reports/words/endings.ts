@@ -12,6 +12,8 @@ import { aside, because, clauses, firstClauses } from "./sentences.ts";
 export interface Watched {
   /** Followed by `for 1.2 s`. */
   readonly failed: string;
+  /** Instead of `failed`, if answers were only late. */
+  readonly stalled?: string;
   /** Followed by `3 min after the fault`. */
   readonly still: string;
   /** Says that nothing went wrong; only for kinds that show what users notice. */
@@ -30,16 +32,26 @@ const kinds: Readonly<Record<string, Watched>> = {
   "audit-trail": stateOf("changes were", "missing from the audit log"),
   "consumer-lag": stateOf("consumers were", "behind"),
   endpoints: stateOf("Services were", "short of endpoints"),
-  "etcd-durability": stateOf("acknowledged writes were", "missing"),
+  "etcd-durability": stateOf("acknowledged etcd writes were", "missing"),
   "etcd-hash": { failed: "etcd's members held different data", still: "etcd's members still held different data" },
   "etcd-members": stateOf("members were", "down"),
   "etcd-quorum": stateOf("etcd was", "without a quorum"),
   "etcd-reachable": stateOf("members were", "unreachable"),
-  "etcd-write": { failed: "writes failed", still: "writes were still failing", fine: "no write failed" },
-  events: { ...stateOf("events were", "held up"), fine: "events kept flowing" },
-  http: { failed: "requests failed", still: "requests were still failing", fine: "no request failed" },
+  "etcd-write": {
+    failed: "etcd writes failed",
+    stalled: "etcd writes stalled",
+    still: "etcd writes were still failing",
+    fine: "no etcd write failed",
+  },
+  events: { ...stateOf("events were", "held up"), stalled: "events were held up", fine: "events kept flowing" },
+  http: {
+    failed: "requests failed",
+    stalled: "requests stalled",
+    still: "requests were still failing",
+    fine: "no request failed",
+  },
   "instances-running": stateOf("machines were", "missing"),
-  "kube-api": { ...stateOf("the API was", "down"), fine: "the API stayed up" },
+  "kube-api": { ...stateOf("the API was", "down"), stalled: "the API stalled", fine: "the API stayed up" },
   "nodes-ready": stateOf("nodes were", "missing"),
   "pods-gone": stateOf("pods were", "stuck terminating"),
   "pods-ready": stateOf("pods were", "not ready"),
@@ -136,7 +148,7 @@ export function waitingInWords(troubles: readonly Trouble[], leftMs: number): st
   return `waiting up to ${roughTime(leftMs)} more: ${firstClauses(troubles.map((one) => troubleInWords(one, "still")))}`;
 }
 
-/** Such as `writes failed for 60 s (probe writes: connection refused)`. */
+/** Such as `etcd writes failed for 60 s (probe writes: connection refused)`. */
 function troubleInWords({ stream, kind, isWall, value, why }: Trouble, tense: "failed" | "still", lasted = ""): string {
   const label = isWall ? stream : `probe ${stream}`;
   if (value !== "bad") return `there was no ${value === "unknown" ? "data" : "answer"} from ${label}${aside(why)}`;

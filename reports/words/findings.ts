@@ -33,9 +33,9 @@ export function basisInWords(basis: FindingBasis): string {
     case "not-linearizable":
       return `not linearizable${basis.key === undefined ? "" : `: key ${JSON.stringify(basis.key)}`}`;
     case "durable":
-      return `no acknowledged write was lost on ${count(basis.keys, "key")}`;
+      return `no acknowledged etcd write was lost on ${count(basis.keys, "key")}`;
     case "write-lost":
-      return `an acknowledged write to key ${basis.key} was lost`;
+      return `an acknowledged etcd write to key ${basis.key} was lost`;
     case "not-read":
       return `${basis.keys === 1 ? `key ${basis.key}` : `${basis.keys} keys, such as ${basis.key},`} ${was(basis.keys)} not read after the last write`;
     case "leases-kept":
@@ -186,7 +186,7 @@ export function consistencyInWords({ findings, cost }: NonNullable<JudgedRun["co
   const { operations, ok, failed, ambiguous, writesPerSecond, operationsPerSecond, latency, writes } = cost;
   const took = latency ? `; answers took ${time(latency.p50)} (p50), ${time(latency.p99)} (p99)` : "";
   const added = writes
-    ? `; a write took ${time(writes.aloneMs)} before, ${time(writes.besideMs)} beside it until the first fault (p50)`
+    ? `; an etcd write took ${time(writes.aloneMs)} before, ${time(writes.besideMs)} beside it until the first fault (p50)`
     : "";
   return {
     verdict,

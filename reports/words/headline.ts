@@ -5,7 +5,7 @@ import { whatBroke } from "./broken-slo.ts";
 import { partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
-import { whatUsersNoticed } from "./impact.ts";
+import { longestImpactMs, whatUsersNoticed } from "./impact.ts";
 import { amongInWords, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
@@ -121,11 +121,11 @@ function held(run: RunFacts, withinMs = 0): string[] {
     : whatWasHit(run);
   const noticed = whatUsersNoticed(run);
   // An outage's error bar may begin before the fault, and "within" must not be less than the figure next to it.
-  const outagesMs = run.slos.map(({ measure }) => (measure.code === "outage" ? measure.length.max : 0));
+  const outageMs = longestImpactMs(run);
   // Not worth a sentence of its own if it is about as long as the replacement took.
   const recovered =
     !run.measured && withinMs > 1.25 * replacedMs
-      ? [`Everything was back to normal within ${roughTime(Math.max(withinMs, ...outagesMs), "up")} of the fault.`]
+      ? [`Everything was back to normal within ${roughTime(Math.max(withinMs, outageMs), "up")} of the fault.`]
       : [];
   const outcome =
     noticed.length + recovered.length + replacedMs > 0
@@ -169,7 +169,7 @@ function decidedBy(slo: SloFacts, others: number, doubt: string, run: RunFacts):
   const cause = causedBy && !isSaid ? [causeInWords(causedBy)] : [];
   const more =
     others > 0 ? [`${others === 1 ? "another SLO" : `${others} other SLOs`} ${was(others)} ${verdict} too`] : [];
-  const seen = whoSawWhat(slo.probe, run);
+  const seen = whoSawWhat([slo.probe], run);
   const isGapSaid =
     slo.basis.code === "gap" &&
     measure.code !== "no-recovery" &&

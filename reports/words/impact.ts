@@ -1,21 +1,24 @@
 import { count } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { Bar } from "../../runner/core/index.ts";
-import type { JudgedProbe, RunFacts, SloFacts } from "../../runner/judging/index.ts";
+import type { JudgedProbe, Outage, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { whoSawWhat } from "./observers.ts";
-import { latencyOf, watchedBy } from "./probes.ts";
+import { latencyOf, total, watchedBy } from "./probes.ts";
 import { sentence } from "./sentences.ts";
 import { againstLimit, partOf } from "./slos.ts";
 import { atMost } from "./times.ts";
+import { certainOutages } from "./verdicts.ts";
 
 /** The sentences of a held headline about what the faults did to the service and its data. */
 export function whatUsersNoticed(run: RunFacts): string[] {
   const byProbe = [...Map.groupBy(run.slos, ({ probe }) => probe)];
-  const seen = new Map(byProbe.map(([name]) => [name, whoSawWhat(name, run)]));
   const service = byProbe.flatMap(([name, slos]) =>
-    slos[0]!.counts === "attempts" || seen.get(name)!.length > 0 ? [] : serviceOf(name, slos, run),
+    slos[0]!.counts === "attempts" || isToldByObservers(name, run) ? [] : serviceOf(name, slos, run),
   );
-  const ofObservers = [...seen.values()].flat();
+  const ofObservers = whoSawWhat(
+    byProbe.map(([name]) => name),
+    run,
+  );
   const data = run.slos.flatMap((slo) => dataOf(slo, run));
   const walls = run.slos.flatMap(({ measure }) =>
     measure.code === "attempts"
@@ -23,7 +26,7 @@ export function whatUsersNoticed(run: RunFacts): string[] {
       : [],
   );
   return [
-    ...new Set(ofObservers),
+    ...ofObservers,
     ...new Set(
       [
         ...(service.length + ofObservers.length > 0 ? service : run.slos.flatMap((slo) => outageOf(slo, run))),
@@ -32,6 +35,36 @@ export function whatUsersNoticed(run: RunFacts): string[] {
     ),
     ...walls,
   ];
+}
+
+/** No outage in {@link whatUsersNoticed} is given as longer than this. */
+export function longestImpactMs(run: RunFacts): number {
+  const lengths = run.slos.flatMap((slo) => {
+    const { probe, fine } = watchedBy(slo.probe, run);
+    const isTold = probe && (isToldByObservers(probe.name, run) || (fine !== undefined && slo.form !== "never"));
+    return lengthsOf([slo], isTold ? outagesOf(probe) : []);
+  });
+  return longestOf(lengths)?.max ?? 0;
+}
+
+function isToldByObservers(name: string, { observers }: RunFacts): boolean {
+  return observers?.outages.some(({ probe }) => probe === name) ?? false;
+}
+
+function outagesOf({ streams }: Pick<JudgedProbe, "streams">): Outage[] {
+  return streams.flatMap((stream) => stream.outages).filter(({ end }) => (end?.max ?? Infinity) > 0);
+}
+
+/** An SLO's figure also covers gaps in the data. */
+function lengthsOf(slos: readonly SloFacts[], outages: readonly Outage[]): Bar[] {
+  return [
+    ...slos.flatMap(({ measure }) => (measure.code === "outage" ? [measure.length] : [])),
+    ...outages.flatMap(({ length, end }) => (end ? [length] : [])),
+  ];
+}
+
+function longestOf(lengths: readonly Bar[]): Bar | undefined {
+  return lengths.reduce<Bar | undefined>((a, b) => (a && a.max >= b.max ? a : b), undefined);
 }
 
 /** For drills without a probe of what users see. */
@@ -52,26 +85,41 @@ function serviceOf(name: string, slos: readonly SloFacts[], run: RunFacts): stri
         ]
       : [],
   );
-  const [good, bad] = [sum(probe, "good"), sum(probe, "bad")];
-  if (probe.kind === "http" && bad > 0) return [`${bad} of ${count(good + bad, "request")} failed${label}`, ...slow];
-  const outages = probe.streams.flatMap((stream) => stream.outages).filter(({ end }) => (end?.max ?? Infinity) > 0);
-  // An SLO also counts blind spots, and with one of those we can't say that all was fine.
-  const bySlo = slos.flatMap(({ measure }) => (measure.code === "outage" ? [measure.length] : []));
-  const longest = [...bySlo, ...outages.map(({ length }) => length)].reduce<Bar | undefined>(
-    (a, b) => (a && a.max >= b.max ? a : b),
-    undefined,
+  const failures = failuresOf(probe, slos, run);
+  if (failures !== undefined) return [failures, ...slow];
+  // Observers' sentences name no probe, so "none failed" would seem to deny them.
+  if (run.slos.some((one) => isToldByObservers(one.probe, run) && watchedBy(one.probe, run).fine === fine)) return slow;
+  return [`${fine}${isKindFine(probe, run) ? "" : label}${blindSpotOf(slos, run)}`, ...slow];
+}
+
+/** What failed or stalled, and for how long; undefined if nothing did. */
+function failuresOf(probe: JudgedProbe, slos: readonly SloFacts[], run: RunFacts): string | undefined {
+  const { failed, label } = watchedBy(probe.name, run);
+  const [good, bad] = [total(probe, "good"), total(probe, "bad")];
+  const outages = outagesOf(probe);
+  const hasEnded = outages.length > 0 && outages.every(({ end }) => end);
+  const longest = hasEnded ? longestOf(lengthsOf(slos, outages)) : undefined;
+  const several = probe.streams.some((stream) => certainOutages(outagesOf({ streams: [stream] })).length > 1);
+  const lasted = longest && (several ? `up to ${roughTime(longest.max, "up")} at a time` : atMost(longest));
+  if (probe.kind === "http" && bad > 0)
+    return `${bad} of ${count(good + bad, "request")} failed${label}${lasted ? `, in ${several ? "outages" : "an outage"} of ${lasted}` : ""}`;
+  if (lasted && (bad > 0 || certainOutages(outages).length > 0 || lengthsOf(slos, []).length > 0))
+    return `${failed}${label} for ${lasted}`;
+  return bad > 0 ? `${failed}${label} in ${bad} of ${count(good + bad, "check")}` : undefined;
+}
+
+function isKindFine({ kind }: JudgedProbe, { probes, loads = [] }: RunFacts): boolean {
+  return (
+    probes.every((one) => one.kind !== kind || total(one, "bad") === 0) &&
+    loads.every((load) => Object.keys(load.failed).length === 0)
   );
-  const several = probe.streams.some((stream) => stream.outages.filter(({ length }) => length.min > 0).length > 1);
-  if (longest && longest.max < Infinity && (bad > 0 || longest.min > 0 || bySlo.length > 0))
-    return [
-      `${bad > 0 || probe.kind !== "etcd-write" ? failed : "writes stalled"}${label} for ${several ? `up to ${roughTime(longest.max, "up")} at a time` : atMost(longest)}`,
-      ...slow,
-    ];
-  if (bad > 0) return [`${failed}${label} in ${bad} of ${count(good + bad, "check")}`, ...slow];
-  const allFine =
-    run.probes.every((one) => one.kind !== probe.kind || sum(one, "bad") === 0) &&
-    (run.loads ?? []).every((load) => Object.keys(load.failed).length === 0);
-  return [`${fine}${allFine ? "" : label}`, ...slow];
+}
+
+/** Explains why an SLO has a figure for an outage that nobody saw. Observers' gaps have a sentence of their own. */
+function blindSpotOf(slos: readonly SloFacts[], { observers }: RunFacts): string {
+  const gap = longestOf(lengthsOf(slos, []));
+  const isSaid = observers?.all.some(({ saw }) => saw.some((one) => one.probe === slos[0]!.probe && one.unknownMs > 0));
+  return gap && !isSaid ? `, but an outage of up to ${roughTime(gap.max, "up")} could have been missed` : "";
 }
 
 function dataOf(slo: SloFacts, run: RunFacts): string[] {
@@ -81,9 +129,5 @@ function dataOf(slo: SloFacts, run: RunFacts): string[] {
     form === "consistent"
       ? run.consistency?.some((one) => one.probe === probe && one.findings.some(({ check }) => check === "durability"))
       : form === "always" && partOf(slo) === "" && watchedBy(probe, run).probe?.kind === "etcd-durability";
-  return isDurable ? ["no acknowledged write was lost"] : [];
-}
-
-function sum({ streams }: JudgedProbe, of: "good" | "bad"): number {
-  return streams.reduce((total, stream) => total + stream[of], 0);
+  return isDurable ? ["no acknowledged etcd write was lost"] : [];
 }

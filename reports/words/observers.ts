@@ -9,58 +9,93 @@ const namesOf = (some: readonly { readonly name: string }[]): string =>
   listedInProse(some.map(({ name }) => nameOf(name)));
 
 /**
- * Which of a probe's observers saw its worst outages, and what the others have to say. Whole sentences, as they begin
- * with names; none if all observers were there and saw no outage.
+ * Which observers saw the worst outages of these probes, and what the others have to say. Whole sentences, as they
+ * begin with names; none if all observers were there and saw no outage.
  */
-export function whoSawWhat(probe: string, { observers, probes }: RunFacts): string[] {
-  const all = (observers?.all ?? []).flatMap((one) => {
-    const saw = one.saw.filter((seen) => seen.probe === probe);
-    return saw.length === 0 ? [] : [{ ...one, unknownMs: Math.max(...saw.map(({ unknownMs }) => unknownMs)) }];
-  });
-  const outages = (observers?.outages ?? [])
-    .filter((one) => one.probe === probe)
-    .sort((a, b) => b.lengthMs - a.lengthMs);
-  const worst = outages.filter(({ lengthMs }) => lengthMs >= outages[0]!.lengthMs / 2);
-  const alike = [...Map.groupBy(worst, ({ by }) => by.join()).values()].slice(0, 2);
-  const noun = all.every(isZone) ? "zone" : "observer";
-  const whoOf = ({ by }: SharedOutage): string => {
-    if (by.length === all.length && by.length > 1) return `${by.length === 2 ? "Both" : `All ${by.length}`} ${noun}s`;
-    return by.length > 3 ? `${by.length} of ${count(all.length, noun)}` : listedInProse(by.map(nameOf));
-  };
-  const isEtcd = probes.find(({ name }) => name === probe)?.kind === "etcd-write";
-
-  const others = all.filter(({ name }) => !alike.some(([one]) => one!.by.includes(name)));
-  const quiet = others.filter(({ unknownMs, saw }) => unknownMs === 0 && !saw.some(hasFailed));
+export function whoSawWhat(probes: readonly string[], run: RunFacts): string[] {
+  const all = observersOf(probes, run);
+  const troubles = probes.flatMap((probe) => worstOutages(probe, run));
+  const others = all.filter(({ name }) => !troubles.some(([one]) => one!.by.includes(name)));
+  // "Nothing" goes for all that an observer watched, not only for these probes.
+  const quiet = others.filter(({ saw }) => saw.every(isUneventful));
   const isRest = quiet.length > 1 && quiet.length === others.length;
+  const noun = nounOf(all);
   const rest = isRest ? `The other ${noun}s` : quiet.length > 3 ? count(quiet.length, noun) : namesOf(quiet);
-  const unknown = all.filter(({ unknownMs }) => unknownMs > 0);
-  const unknownFor = `${unknown.length > 1 ? "up to " : ""}${roughTime(Math.max(0, ...unknown.map(({ unknownMs }) => unknownMs)))}`;
+  const gapsOf = ({ saw }: JudgedObserver): Seen[] =>
+    saw.filter(({ probe, unknownMs }) => probes.includes(probe) && unknownMs > 0);
+  const unknown = all.filter((one) => gapsOf(one).length > 0);
   const hit = all.filter((one) => one.hitBy !== undefined && (unknown.includes(one) || !others.includes(one)));
   const plural = hit.length === 1 ? "" : "s";
   return [
-    ...alike.map((some) => `${whoOf(some[0]!)} ${troubleOf(some, isEtcd)} for ${lengthOf(some)}.`),
-    alike.length > 0 && quiet.length > 0 && `${rest} noticed nothing.`,
-    unknown.length > 0 && `Nothing is known from ${namesOf(unknown)} for ${unknownFor}.`,
+    ...new Set(troubles.map((some) => `${whoOf(some[0]!, run)} ${troubleOf(some, run)} for ${lengthOf(some, run)}.`)),
+    troubles.length > 0 && quiet.length > 0 && `${rest} noticed nothing.`,
+    unknown.length > 0 &&
+      `Nothing is known from ${namesOf(unknown)} for ${unknown.length > 1 ? "up to " : ""}${unknownTime(unknown.flatMap(gapsOf))}.`,
     hit.length > 0 &&
       `${hit.every(isZone) ? `The observer${plural} in` : `Observer${plural}`} ${namesOf(hit)} ran inside what was hit.`,
   ].filter((sentence) => sentence !== false);
 }
 
-const isZone = ({ name, zone }: Pick<JudgedObserver, "name" | "zone">): boolean => name === zone;
-const hasFailed = ({ segments }: JudgedObserver["saw"][number]): boolean =>
-  segments.some(({ value, toMs }) => value === "bad" && toMs >= 0);
+type Seen = JudgedObserver["saw"][number];
 
-function troubleOf(some: readonly SharedOutage[], isEtcd: boolean): string {
+const isZone = ({ name, zone }: JudgedObserver): boolean => name === zone;
+const nounOf = (all: readonly JudgedObserver[]): string => (all.every(isZone) ? "zone" : "observer");
+
+function observersOf(probes: readonly string[], { observers }: RunFacts): JudgedObserver[] {
+  return (observers?.all ?? []).filter(({ saw }) => saw.some(({ probe }) => probes.includes(probe)));
+}
+
+/** Longest first, grouped by who saw them. */
+function worstOutages(probe: string, { observers }: RunFacts): SharedOutage[][] {
+  const outages = (observers?.outages ?? [])
+    .filter((one) => one.probe === probe)
+    .sort((a, b) => b.lengthMs - a.lengthMs);
+  const worst = outages.filter(({ lengthMs }) => lengthMs >= outages[0]!.lengthMs / 2);
+  return [...Map.groupBy(worst, ({ by }) => by.join()).values()].slice(0, 2);
+}
+
+function isUneventful({ unknownMs, segments, outages }: Seen): boolean {
+  return (
+    unknownMs === 0 &&
+    !segments.some(({ value, toMs }) => value === "bad" && toMs >= 0) &&
+    !outages.some(({ length, end }) => length.min > 0 && (end?.max ?? Infinity) > 0)
+  );
+}
+
+/** A sum of short gaps must not read as one stretch, which could have hidden an outage of that length. */
+function unknownTime(gaps: readonly Seen[]): string {
+  const total = roughTime(Math.max(...gaps.map(({ unknownMs }) => unknownMs)));
+  const longest = roughTime(Math.max(...gaps.map((one) => one.longestUnknownMs ?? one.unknownMs)));
+  return total === longest ? total : `${total} in total, in gaps of up to ${longest}`;
+}
+
+function whoOf({ by, probe }: SharedOutage, run: RunFacts): string {
+  const all = observersOf([probe], run);
+  const noun = nounOf(all);
+  if (by.length === all.length && by.length > 1) return `${by.length === 2 ? "Both" : `All ${by.length}`} ${noun}s`;
+  return by.length > 3 ? `${by.length} of ${count(all.length, noun)}` : listedInProse(by.map(nameOf));
+}
+
+function troubleOf(some: readonly SharedOutage[], { probes }: RunFacts): string {
   const [{ probe, why }] = some as [SharedOutage];
   const targets = [...new Set(some.map(({ target }) => target))].sort();
-  if (isEtcd)
-    return `couldn't write to ${listedInProse(targets.map((one) => (one === probe ? "etcd" : one.slice(probe.length + 1))))}`;
+  if (probes.find(({ name }) => name === probe)?.kind === "etcd-write") {
+    const members = targets.flatMap((one) => (one === probe ? [] : one.slice(probe.length + 1)));
+    return `couldn't write to etcd${members.length > 0 ? ` through ${listedInProse(members)}` : ""}`;
+  }
   return `${/^(\d|wrong answer)/.test(why) ? "got errors from" : "couldn't reach"} ${listedInProse(targets)}`;
 }
 
-function lengthOf(some: readonly SharedOutage[]): string {
+/** The longest that one observer saw: outages that overlap in part add up to more than anybody went through. */
+function lengthOf(some: readonly SharedOutage[], { observers }: RunFacts): string {
   const [{ length, lengthMs, by }] = some as [SharedOutage];
-  const max = Math.max(...some.map((one) => one.length.max));
+  const seen = observers!.all.flatMap(({ name, saw }) => (by.includes(name) ? saw : []));
+  const own = some.flatMap(({ target, start, end }) =>
+    seen
+      .flatMap((one) => (one.target === target ? one.outages : []))
+      .filter((one) => one.start.min >= start.min && (one.end?.max ?? Infinity) <= (end?.max ?? Infinity)),
+  );
+  const max = Math.max(...own.map((one) => one.length.max));
   if (max === Infinity) return `at least ${roughTime(length.min, "down")}`;
   const isExact = some.length === 1 && by.length === 1 && max - length.min <= max / 10;
   return isExact ? roughTime(lengthMs) : `up to ${roughTime(max, "up")}`;

@@ -40,7 +40,7 @@ function remarkInWords(remark: Remark): string {
     case "elected":
       return `${remark.leader}${remark.term === undefined ? "" : `, term ${remark.term}`}`;
     case "writes-went-on":
-      return "writes went on";
+      return "etcd writes went on";
     case "unwatched":
       return "no probe of this drill watches single members, or it saw no change";
     case "never-down":

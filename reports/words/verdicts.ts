@@ -9,6 +9,7 @@ import type {
   VerdictValue,
 } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
+import { because } from "./sentences.ts";
 import { countOutages } from "./slos.ts";
 import { moment, outageLength, utcOf } from "./times.ts";
 
@@ -88,9 +89,23 @@ export function certainOutages(outages: readonly Outage[]): Outage[] {
   return outages.filter(({ length }) => length.min > 0);
 }
 
+export function areOnlyStalls(outages: readonly Outage[]): boolean {
+  return outages.length > 0 && outages.every(({ late }) => late);
+}
+
 export function outagesInWords(outages: readonly Outage[]): string {
   const certain = certainOutages(outages).length;
-  return countOutages({ certain, possible: outages.length - certain });
+  const counted = countOutages({ certain, possible: outages.length - certain });
+  return areOnlyStalls(outages) ? `${counted}, ${plainWords.onlyStalls}` : counted;
+}
+
+export function segmentInWords({ value, late, why }: JudgedStream["segments"][number]): string {
+  return `${late ? "answered late" : value}${because(why)}`;
+}
+
+/** Names the kinds of probe: the default ones may not watch the service that the reader has in mind. */
+export function noOutageSeen({ probes }: JudgedRun): string {
+  return `No outage was seen by the probes (${listed([...new Set(probes.map(({ kind }) => kind))])}).`;
 }
 
 /** A stream in one sentence, for screen readers. */
@@ -183,7 +198,7 @@ export const alarmWords = {
 export const plainWords = {
   noFault: "no fault was injected",
   nothingBroken: "Nothing: no fault was injected.",
-  noOutage: "No outage was seen.",
+  onlyStalls: "only late answers",
   noTargetDown: "no target was seen to be down",
   noSlo: "No objective was judged.",
   noPlan: "There is no plan in the journal.",

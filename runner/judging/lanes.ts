@@ -5,10 +5,10 @@ import type { JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./j
 import { ObservationColumns, type Observation } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
+import { badness, segmentsOf } from "./segments.ts";
 import { countedRequests } from "./traffic/latencies.ts";
 
 /** A chart can't show more than this, and the report would only grow. */
-const maxSegments = 600;
 const maxSlices = 300;
 
 export function judgedProbe({ name, kind, everyMs, streams, stands }: ProbeHistory): JudgedProbe {
@@ -46,8 +46,9 @@ function together(name: string, streams: readonly StreamHistory[], everyMs: numb
   };
 }
 
-function judgedStream({ name, observations, outages, requests }: StreamHistory, everyMs: number): JudgedStream {
-  if (requests) return { name, segments: segmentsOf(observations, everyMs), outages, ...countedRequests(requests) };
+function judgedStream(stream: StreamHistory, everyMs: number): JudgedStream {
+  const { name, observations, outages, requests } = stream;
+  if (requests) return { name, segments: segmentsOf(stream, everyMs), outages, ...countedRequests(requests) };
   const reasons = new Map<string, number>();
   observations.each((_start, _end, value, why) => {
     if (value !== "good" && why) reasons.set(why, (reasons.get(why) ?? 0) + 1);
@@ -55,61 +56,10 @@ function judgedStream({ name, observations, outages, requests }: StreamHistory, 
   return {
     name,
     ...observations.counts,
-    segments: segmentsOf(observations, everyMs),
+    segments: segmentsOf(stream, everyMs),
     outages,
     latency: latencySlices(observations),
     reasons: [...reasons].map(([why, count]) => ({ why, count })).sort((a, b) => b.count - a.count),
-  };
-}
-
-type Segment = JudgedStream["segments"][number];
-
-/** Joins neighbours with the same value and reason. Segments too short to see are merged, and the worse value wins. */
-export function segmentsOf(observations: ObservationColumns, everyMs: number): Segment[] {
-  const joiner = joinerOf(everyMs, true);
-  observations.each(joiner.add);
-  const joined = joiner.segments;
-  if (joined.length <= maxSegments) return joined;
-  const values = join(joined, everyMs, false);
-  if (values.length <= maxSegments) return values;
-  const sliceMs = (values.at(-1)!.toMs - values[0]!.fromMs) / maxSegments;
-  const coarse: Segment[] = [];
-  for (const one of values) {
-    const before = coarse.at(-1);
-    if (before && one.toMs - before.fromMs < sliceMs) {
-      const worse = badness[one.value] > badness[before.value] ? one : before;
-      coarse[coarse.length - 1] = { ...worse, fromMs: before.fromMs, toMs: one.toMs };
-    } else coarse.push(one);
-  }
-  return join(coarse, everyMs, false);
-}
-
-const badness = { good: 0, unknown: 1, bad: 2 } as const;
-
-function join(segments: readonly Segment[], everyMs: number, byReason: boolean): Segment[] {
-  const joiner = joinerOf(everyMs, byReason);
-  for (const { fromMs, toMs, value, why } of segments) joiner.add(fromMs, toMs, value, why);
-  return joiner.segments;
-}
-
-/** Takes segments sorted by start, and extends each to the start of the next unless there is a gap. */
-function joinerOf(
-  everyMs: number,
-  byReason: boolean,
-): { segments: Segment[]; add(fromMs: number, toMs: number, value: Segment["value"], why: string): void } {
-  const segments: { fromMs: number; toMs: number; value: Segment["value"]; why: string }[] = [];
-  return {
-    segments,
-    add(fromMs, toMs, value, why) {
-      const before = segments.at(-1);
-      // A slow check overlaps later ones, so only start times count.
-      const follows = before !== undefined && fromMs - before.toMs <= 2.5 * everyMs;
-      if (follows) before.toMs = fromMs;
-      if (follows && before.value === value && (!byReason || before.why === why)) before.toMs = Math.max(fromMs, toMs);
-      else segments.push({ fromMs, toMs, value, why });
-      const last = segments.at(-1)!;
-      last.toMs = Math.max(last.toMs, Math.min(toMs, fromMs + everyMs));
-    },
   };
 }
 

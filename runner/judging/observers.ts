@@ -1,10 +1,10 @@
 import type { Bar } from "../core/index.ts";
 import type { JudgedObserver, SharedOutage } from "./facts/run.ts";
 import type { Outage, SloFacts } from "./judged-run.ts";
-import { segmentsOf } from "./lanes.ts";
 import { joined, type Stall } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
+import { segmentsOf } from "./segments.ts";
 import {
   absencesOf,
   endsUnknown,
@@ -81,6 +81,26 @@ export function withoutGone(probe: ProbeHistory, slos: readonly SloFacts[], wind
   return size > 0 && isSpare ? { ...probe, streams: probe.streams.filter((one) => !gone.includes(one)) } : probe;
 }
 
+/** A window of requests is unknown if most were skipped, but each one that succeeded ends a gap. */
+function gapsIn({ from, to }: Stall, { requests }: StreamHistory): number[] {
+  const gapsMs: number[] = [];
+  let knownMs = from;
+  for (const { good } of requests?.windows ?? []) {
+    if (!good || good.lastMs < from || good.firstMs >= to) continue;
+    gapsMs.push(good.firstMs - knownMs);
+    knownMs = good.lastMs;
+  }
+  return [...gapsMs, to - knownMs].filter((ms) => ms > 0);
+}
+
+function unknownTime(stream: StreamHistory, probe: ProbeHistory, window: Window) {
+  const gapsMs = absencesOf(stream, probe, window).flatMap((absence) => gapsIn(absence, stream));
+  return {
+    unknownMs: gapsMs.reduce((sum, ms) => sum + ms, 0),
+    longestUnknownMs: gapsMs.reduce((max, ms) => Math.max(max, ms), 0),
+  };
+}
+
 /** Who saw what; undefined if no probe has observers. */
 export function judgedObservers(history: History): { all: JudgedObserver[]; outages: SharedOutage[] } | undefined {
   const asked = history.probes.flatMap((probe) =>
@@ -106,9 +126,9 @@ export function judgedObservers(history: History): { all: JudgedObserver[]; outa
       saw: own.map(({ probe, stream }) => ({
         probe: probe.name,
         target: stream.by!.target,
-        segments: segmentsOf(stream.observations, probe.everyMs),
+        segments: segmentsOf(stream, probe.everyMs),
         outages: stream.outages,
-        unknownMs: absencesOf(stream, probe, window).reduce((sum, { from, to }) => sum + to - from, 0),
+        ...unknownTime(stream, probe, window),
       })),
     };
   });

@@ -208,6 +208,7 @@ export function sharedOutages(
       },
       lengthMs: most((one) => one.lengthMs),
       why: mostFrequent(outages.map(({ why }) => why))!,
+      ...(outages.every(({ late }) => late) && { late: true }),
       by: [...new Set(all.map(({ by }) => by))].sort(),
     };
   });
@@ -308,7 +309,14 @@ function outageBetween(gap: Gap): Outage | undefined {
     min: Math.max(0, (end?.min ?? lastBad) - start.max),
     max: end ? end.max - start.min : Number.POSITIVE_INFINITY,
   };
-  return { start, end, length, lengthMs: bestEnd - bestStart, why: mostFrequent(reasons) ?? "answered late" };
+  return {
+    start,
+    end,
+    length,
+    lengthMs: bestEnd - bestStart,
+    why: mostFrequent(reasons) ?? "answered late",
+    ...(reasons.length === 0 && { late: true }),
+  };
 }
 
 /** When the service most likely answered: halfway or, for a slow answer, just before it arrived. */

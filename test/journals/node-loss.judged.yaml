@@ -1,5 +1,5 @@
 verdict: held, exit 0, held
-summary: A worker node was lost and replaced within 7.7 s. The API was down for 3.6 s at most. Everything was back to
+summary: A worker node was lost and replaced within 7.7 s. The API stalled for 3.6 s at most. Everything was back to
   normal within 11 s of the fault.
 phases: baseline -4190, inject -712, recover 376, done 13649
 leader: ""

@@ -218,7 +218,7 @@ export function readingRow({ group, said }: GroupReading): HTMLElement {
   const row = made("div", "");
   const values = made("dd", "");
   for (const { text, lanes } of said) {
-    const value = made("span", /^(bad|unknown|none)\b/.test(text) ? "odd" : "");
+    const value = made("span", /^(bad|unknown|none|answered late)\b/.test(text) ? "odd" : "");
     if (lanes.length > 1 || lanes[0] !== group)
       lanes.forEach((lane, index) => value.append(index === 0 ? "" : ", ", made("span", "lane-said", lane)));
     value.append(value.hasChildNodes() ? ": " : "", made("b", "", text));

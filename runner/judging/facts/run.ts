@@ -42,12 +42,18 @@ const outage = z
     length: bar,
     lengthMs: endless.describe("The best single figure for its length"),
     why: recorded.describe("The most frequent reason"),
+    late: z.literal(true).optional().describe("A stall: no check failed, but their answers came only when it ended"),
   })
   .describe("From the last good answer before it to the first one after");
 
-const segments = list(z.object({ ...stretch, value: z.enum(["good", "bad", "unknown"]), why: recorded })).describe(
-  "Its answers over time, with equal neighbours joined",
-);
+const segments = list(
+  z.object({
+    ...stretch,
+    value: z.enum(["good", "bad", "unknown"]),
+    why: recorded,
+    late: z.literal(true).optional().describe("The answers were good, but had to wait for the end of an outage"),
+  }),
+).describe("Its answers over time, with equal neighbours joined");
 
 const stream = z.object({
   name: text,
@@ -80,7 +86,13 @@ const observer = z.object({
   restarts: number,
   clockMs: number.describe("How far its clock may have been off; the error bars include that"),
   saw: list(
-    z.object({ ...asked, segments, outages: list(outage), unknownMs: number.describe("From the first fault on") }),
+    z.object({
+      ...asked,
+      segments,
+      outages: list(outage),
+      unknownMs: number.describe("In total, from the first fault on"),
+      longestUnknownMs: number.optional().describe("The longest stretch of that"),
+    }),
   ),
 });
 const sharedOutage = outage.extend({ ...asked, by: list(text).describe("The observers that saw it") });

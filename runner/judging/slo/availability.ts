@@ -129,7 +129,9 @@ function spentOn(stream: StreamHistory, probe: ProbeHistory, window: Window) {
     min: outages.reduce((sum, one) => sum + one.length.min, 0),
     max: mostMs + isolated.length * (2 * probe.everyMs + (probe.delayMs ?? 0)),
   };
-  const bestMs = outages.reduce((sum, one) => sum + one.lengthMs, 0) + isolated.length * probe.everyMs;
+  const sumMs = outages.reduce((sum, one) => sum + one.lengthMs, 0) + isolated.length * probe.everyMs;
+  // The estimates of neighbouring outages may overlap.
+  const bestMs = Math.max(length.min, Math.min(sumMs, length.max));
   const by = { outages: countOutages(outages), singles: isolated.length };
   return { length, bestMs, by, isSure: isolated.length > 0 || outages.some(isCertain) };
 }

@@ -57,7 +57,7 @@ describe("what a change costs", () => {
     assert.deepEqual([failed.verdict.value, failed.verdict.exitCode, failed.measured!.exitCode], ["held", 7, 3]);
     assert.match(
       failed.verdict.headline,
-      /^Held: The command ran for 9 s\. Writes failed for 1(\.1)? s.* The command failed with exit code 3\.$/,
+      /^Held: The command ran for 9 s\. etcd writes failed for 1(\.1)? s.* The command failed with exit code 3\.$/,
     );
     const xml = junit.render(failed);
     assert.match(xml, /tests="2" failures="1" errors="0"/);

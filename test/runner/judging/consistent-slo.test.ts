@@ -36,7 +36,7 @@ describe("an SLO on etcd's consistency", () => {
     const { slo, run } = judged(honest);
     assert.equal(slo.verdict, "held", slo.reason);
     assert.equal(slo.measured, "no violation in 2 operations");
-    assert.match(run.verdict.headline, /^Held: .* No acknowledged write was lost\.$/);
+    assert.match(run.verdict.headline, /^Held: .* No acknowledged etcd write was lost\.$/);
   });
 
   it("is broken by one check, with the counterexample in the reason and in the run", () => {

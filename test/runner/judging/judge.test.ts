@@ -40,7 +40,7 @@ describe("the verdict on a run", () => {
       figure: { of: "writes are back within 5 s", measured: "1.24 s ± 0.03 s" },
     });
     assert.equal(verdict.basis!.code, "held");
-    assert.match(verdict.summary, /^An etcd member was terminated\. Writes failed for 1\.3 s\./);
+    assert.match(verdict.summary, /^An etcd member was terminated\. etcd writes failed for 1\.3 s\./);
     assert.equal(run.outcome, "finished");
   });
 
@@ -78,7 +78,10 @@ describe("the verdict on a run", () => {
     const { verdict } = judge(started(strict).end(1_000, endMs).entries);
     assert.equal(verdict.value, "broken");
     assert.equal(verdict.exitCode, 1);
-    assert.match(verdict.headline, /^Broken: Writes failed for 1.2 s \(connection refused\), and the limit is 1 s\./);
+    assert.match(
+      verdict.headline,
+      /^Broken: etcd writes failed for 1.2 s \(connection refused\), and the limit is 1 s\./,
+    );
   });
 
   it("is inconclusive when an SLO is and none is broken; broken outranks it", () => {

@@ -361,7 +361,7 @@ describe("the recovery waterfall", () => {
       tookMs: 17,
       source: "etcd",
       remark: { code: "writes-went-on" },
-      note: "writes went on",
+      note: "etcd writes went on",
     });
   });
 
