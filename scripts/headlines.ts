@@ -1,6 +1,7 @@
 // Prints a headline for each kind of verdict and fault, all made from journals: `npm run headlines`. Read it aloud
 // after changing reports/words.
-import { globSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { reportOf } from "../cli/report/judged-run.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
@@ -9,6 +10,7 @@ import { someTargets } from "../test/contracts/some-targets.ts";
 import { liveThrough } from "../test/contracts/whole-life.ts";
 import { sabotaged } from "../test/e2e/catalogue-drills.ts";
 import { judge } from "../test/judged.ts";
+import { savedJournals } from "../test/released/stored-runs.ts";
 import { verdictJournals } from "../test/reports/verdict-journals.ts";
 import { catalogue } from "../test/simulation/catalogue.ts";
 import { drills, impatient, judged } from "../test/simulation/catalogue-runs.ts";
@@ -21,12 +23,12 @@ chapter("Each kind of verdict");
 for (const [name, entries] of Object.entries(verdictJournals)) show(name, judge(entries));
 
 chapter("Stored runs");
-for (const path of globSync(
-  join(import.meta.dirname, "../test/{journals/*,released/stored/*/journal}.ndjson"),
-).sort()) {
+const unpacked = mkdtempSync(join(tmpdir(), "firedrill-headlines-"));
+for (const path of savedJournals(unpacked)) {
   const { run } = await reportOf(path);
   show(run.run.drill, run);
 }
+rmSync(unpacked, { recursive: true });
 
 chapter("With observers");
 for (const [name, fate, faultMs] of [

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { parseReport, reportOf, writeReports } from "../../cli/report/judged-run.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
+import { tempFolder, textAt } from "../scratch.ts";
+import { storedRuns, unpack } from "./stored-runs.ts";
+
+describe("a stored run of 0.2.0", function () {
+  this.timeout(60_000);
+
+  for (const name of storedRuns)
+    it(`opens whole, and keeps its verdicts and the keys of its report.json: ${name}`, async () => {
+      const folder = unpack(name, tempFolder());
+      const then = textAt(folder, "report.json");
+      const { run, problems } = await reportOf(folder);
+      const { failures } = await writeReports(folder, run);
+      const now = textAt(folder, "report.json");
+      assert.deepEqual([run.run.rules, problems, failures], [2, [], []]);
+      assert.deepEqual(resultsOf(parseReport(now)), resultsOf(parseReport(then)));
+      const keys = new Set(keysOf(JSON.parse(now)));
+      assert.deepEqual(
+        [...new Set(keysOf(JSON.parse(then)))].filter((key) => !keys.has(key)),
+        [],
+      );
+    });
+});
+
+function resultsOf({ verdict, slos, probes, faults, phases, milestones, waterfall }: JudgedRun): unknown {
+  return {
+    verdict: [verdict.value, verdict.exitCode, verdict.basis?.code],
+    slos: slos.map((slo) => [slo.name, slo.verdict, slo.times]),
+    answers: probes.flatMap(({ streams }) => streams.map(({ name, good, bad, unknown }) => [name, good, bad, unknown])),
+    faults: faults.map(({ id, targets, injectedMs, undone }) => [id, targets, injectedMs, undone]),
+    recoveries: waterfall.map(({ target }) => target),
+    phases,
+    milestones,
+  };
+}
+
+/** Such as `.slos[].verdict`. */
+function keysOf(value: unknown, path = ""): string[] {
+  if (typeof value !== "object" || value === null) return [path];
+  const isList = Array.isArray(value);
+  return [path, ...Object.entries(value).flatMap(([key, item]) => keysOf(item, `${path}${isList ? "[]" : `.${key}`}`))];
+}
