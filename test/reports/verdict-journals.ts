@@ -155,12 +155,16 @@ export const verdictJournals = {
   "inconclusive: others changed something": ended(undone(cutOff(), { notAsBefore: ["subnet-0b1c2d was deleted"] })),
   "inconclusive: a gap in the journal": ended(memberLost(fine)).filter(({ seq }) => seq !== 1),
   "inconclusive: the run was killed": cutOff().entries,
-  "inconclusive: no steady baseline": endedFor(new JournalBuilder(), "no-baseline", {
-    code: "no-baseline",
-    forMs: 5_000,
-    withinMs: 60_000,
-    troubles: [refused],
-  }),
+  "inconclusive: no steady baseline": endedFor(
+    new JournalBuilder().observe("writes", answers(-5_000, 0, "b")),
+    "no-baseline",
+    {
+      code: "no-baseline",
+      forMs: 5_000,
+      withinMs: 60_000,
+      troubles: [refused],
+    },
+  ),
   "inconclusive: undone by somebody else": ended(undone(cutOff()), "not-undone", "fault zone: AWS did not answer"),
   aborted: endedFor(memberLost(downFor(7_300)), "aborted", {
     code: "stop-condition",

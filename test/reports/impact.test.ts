@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { chartsMarkup } from "../../reports/wall/wall.ts";
+import type { Entry, RawObservation } from "../../runner/journal/index.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
+import { judge } from "../judged.ts";
+import { unpack } from "../released/stored-runs.ts";
+import { answers, drill, instance, JournalBuilder } from "../runner/journal-builder.ts";
+import { tempFolder, textAt } from "../scratch.ts";
+import { checked } from "./invariants.ts";
+
+const stored = (name: string): Entry[] => parseJournal(textAt(unpack(name, tempFolder()), "journal.ndjson"), name);
+
+/** A run whose probe is good, except for these answers in the first second. */
+function runWith(kind: string, first: readonly RawObservation[], slo: object = { longestOutage: "5s" }): JudgedRun {
+  const probes = { p: { kind, every: "20ms", timeout: "2s" } };
+  const { entries } = new JournalBuilder(drill({ probes, slos: [{ name: "it goes on", probe: "p", ...slo }] }))
+    .fault(0, "zone", [instance(3)])
+    .observe("p", [...answers(-5_000, 0), ...first, ...answers(1_000, 10_000)])
+    .end(1_000, 10_000);
+  return checked(judge(entries));
+}
+
+const waiting = (fromMs: number): RawObservation[] => answers(fromMs, 1_000).map(([start]) => [start, 1_000, "g"]);
+
+describe("a probe's lane, in the report and on the live page", () => {
+  it("is not green while checks wait for the end of an outage", () => {
+    const run = runWith("etcd-write", [...answers(0, 100, "b"), ...waiting(100)]);
+    assert.deepEqual(
+      run.probes[0]!.streams[0]!.segments.map(({ fromMs, value, late }) => `${late ? "late" : value} ${fromMs}`),
+      ["good -5000", "bad 0", "late 100", "good 1000"],
+    );
+    assert.match(chartsMarkup(run).text, /class="outage".*class="block late"/s);
+  });
+
+  it("has a stall, not an outage bar, under “no bad answer”", () => {
+    const run = runWith("etcd-quorum", waiting(0), { always: true });
+    const chart = chartsMarkup(run).text;
+    assert.equal(run.slos[0]!.margin, "no bad answer");
+    assert.match(chart, />stalled for /);
+    assert.doesNotMatch(chart, /class="outage"/);
+  });
+});
+
+describe("what a headline says that users noticed", () => {
+  it("is no failure if there only was a gap in the data", () => {
+    assert.match(
+      runWith("http", []).verdict.summary,
+      /No request failed, but an outage of up to 1\.1 s could have been/,
+    );
+  });
+
+  it("is a stall if answers were only late", () => {
+    assert.match(runWith("kube-api", waiting(0)).verdict.headline, /^Held: .* The API stalled for 1/);
+    assert.match(
+      runWith("etcd-write", waiting(0), { longestOutage: "500ms" }).verdict.headline,
+      /^Broken: etcd writes stalled/,
+    );
+  });
+
+  it("has how long requests failed, besides how many", () => {
+    assert.match(
+      judge(stored("outage-ended-by-undo")).verdict.summary,
+      /16 of 42 requests failed, in an outage of [\d.]+ s/,
+    );
+  });
+
+  it("is over no sooner than its longest outage", () => {
+    const { summary } = judge(stored("zones-split")).verdict;
+    assert.match(summary, /for up to 18 s\. eu-west-1a noticed nothing\..* back to normal within 18 s/);
+    assert.doesNotMatch(summary, /No etcd write failed/);
+  });
+
+  it("is not “nothing” for a zone that saw an outage with another probe", () => {
+    const withElection = (row: RawObservation): RawObservation =>
+      row[0] > 19_000 && row[0] < 21_000 ? [row[0], row[1], "b", "no leader"] : row;
+    const entries = stored("zones-split").map((entry) =>
+      entry.type === "observations" && entry.probe === "writes"
+        ? { ...entry, raw: entry.raw.map(withElection) }
+        : entry,
+    );
+    const { summary } = checked(judge(entries)).verdict;
+    assert.match(summary, /All 3 zones couldn't write to etcd for up to 2\.\d s\. eu-west-1c couldn't/);
+    assert.doesNotMatch(summary, /noticed nothing/);
+  });
+});

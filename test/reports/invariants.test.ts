@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { parseReport, reportOf } from "../../cli/report/judged-run.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
+import { judge } from "../judged.ts";
+import { savedJournals, unpack } from "../released/stored-runs.ts";
+import { tempFolder, textAt } from "../scratch.ts";
+import { contradictionsIn, invariants } from "./invariants.ts";
+import { verdictJournals } from "./verdict-journals.ts";
+
+/** The report as 0.2.0 wrote it. */
+const released = (name: string): JudgedRun => parseReport(textAt(unpack(name, tempFolder()), "report.json"));
+
+/** Today's report, with its JSON edited. */
+async function edited(name: string, ...edits: (readonly [RegExp, string])[]): Promise<JudgedRun> {
+  const { run } = await reportOf(unpack(name, tempFolder()));
+  return parseReport(edits.reduce((text, [from, to]) => text.replaceAll(from, to), JSON.stringify(run)));
+}
+
+const contradictions: Record<keyof typeof invariants, () => JudgedRun | Promise<JudgedRun>> = {
+  laneIsNotGoodDuringOutage: () => released("etcd-zone-plus-one"),
+  outageHasBadAnswerOrIsStall: () => released("etcd-zone-plus-one"),
+  estimateIsWithinErrorBar: () => released("etcd-zone-plus-one"),
+  failedOnlyWithBadAnswer: () => edited("frozen-pod", [/No etcd write failed/g, "etcd writes failed for 1 s at most"]),
+  noneFailedOnlyWithoutBadAnswer: () => edited("frozen-pod", [/"bad":0/g, '"bad":1']),
+  heldHeadlineGivesOutageLength: () => released("outage-ended-by-undo"),
+  writesAreCalledEtcdWrites: () => released("etcd-zone-plus-one"),
+  quietObserverSawNoOutage: () => edited("zones-split", [/1a noticed/g, "1c noticed"]),
+  outageFitsIntoRecovery: () => released("zones-split"),
+  heldSloHasNoLongerOutage: () => edited("outage-too-long", [/"broken"/g, '"held"']),
+  heldSloHasNoLongerGap: () => edited("zones-split", [/"longestUnknownMs":0/g, '"longestUnknownMs":6000']),
+  sumOfGapsIsCalledTotal: () => edited("zones-split", [/1b for 1 s/g, "1b for 4 s"]),
+  heldRunHasOnlyHeldSlos: () => edited("outage-too-long", [/"value":"broken"/g, '"value":"held"']),
+  downTargetIsNotDrawnAsUp: async () => ({
+    ...(await edited("etcd-zone-plus-one")),
+    lives: released("etcd-zone-plus-one").lives,
+  }),
+  tableAgreesWithRecord: () => edited("frozen-pod", [/"whole":\{.*?\}/g, '"whole":{"min":0,"max":0}']),
+  heldRunHasEverythingBack: () =>
+    edited("member-not-replaced", [/"inconclusive"/g, '"held"'], [/"rules":2/g, '"rules":3']),
+  heldHeadlineNamesLosses: () => edited("frozen-pod", [/"state":"back"/g, '"state":"gone-for-good"']),
+  normalOnlyAfterUndo: () => edited("frozen-pod", [/normal within \S+/g, "normal within 1.6"]),
+  normalOnlyWithEverythingBack: () => edited("frozen-pod", [/"whole":/g, '"forGood":"nothing replaces it","whole":']),
+  normalOnlyAfterLastOutage: () => edited("zones-split", [/normal within \S+/g, "normal within 10"]),
+};
+
+describe("the invariants of a report", function () {
+  this.timeout(60_000);
+
+  it("hold for every saved journal", async () => {
+    for (const path of savedJournals(tempFolder()))
+      assert.deepEqual([path, ...contradictionsIn((await reportOf(path)).run)], [path]);
+  });
+
+  it("hold for every kind of verdict", () => {
+    for (const [name, entries] of Object.entries(verdictJournals))
+      assert.deepEqual([name, ...contradictionsIn(judge(entries))], [name]);
+  });
+
+  for (const [name, check] of Object.entries(invariants))
+    it(`catch a contradiction: ${name}`, async () => {
+      assert.notDeepEqual(check(await contradictions[name as keyof typeof invariants]()), []);
+    });
+});
