@@ -10,13 +10,16 @@ export const whyNotReplaced: Readonly<Record<NotReplaced, string>> = {
   "node-without-group": "its node went with a machine that nothing replaces",
   "launch-suspended": "its Auto Scaling Group may not launch",
   "not-serving": "it was not serving before the fault",
+  "scaled-down": "its owner was scaled down meanwhile",
   drill: "the drill says that it needn't come back",
 };
 
 /** How the platform differs from before although the run held, a clause each. */
 export function lastingChanges({ targets, measured }: RunFacts): string[] {
   const gone = Map.groupBy(
-    targets.filter(({ notReplaced }) => notReplaced && notReplaced !== "node-without-group"),
+    targets.filter(
+      ({ notReplaced }) => notReplaced && notReplaced !== "node-without-group" && notReplaced !== "scaled-down",
+    ),
     ({ notReplaced }) => (notReplaced === "drill" || notReplaced === "not-serving" ? notReplaced : "plan"),
   );
   const losses = [...gone].map(([why, some]) => {

@@ -82,6 +82,8 @@ function recordOf(one: Followed, peers: Peers, history: History): TargetFacts {
       : { ...about, state: "not-proven" };
   }
   const { notYet = -Infinity, seen, evidence = "reported", resized } = check;
+  if (resized && !end && !target.survives)
+    return { ...about, state: "gone-for-good", notReplaced: "scaled-down", resized };
   const isSlower = end !== null && notYet > end.max && peers.last === one;
   const earliestMs = Math.max(notYet, hitBar(fault, target).min, (down && heldDownUntilMs(one, history)) ?? -Infinity);
   const back = end && !isSlower ? end : down && { min: Math.min(earliestMs, seen), max: seen };

@@ -214,7 +214,7 @@ function heldRunHasEverythingBack(run: JudgedRun): string[] {
 }
 
 function heldHeadlineNamesLosses(run: JudgedRun): string[] {
-  const isSaid = /gone for good|did not wait for/.test(run.verdict.headline);
+  const isSaid = /gone for good|did not wait for|was lowered from/.test(run.verdict.headline);
   return run.targets
     .filter(({ state }) => isHeld(run) && state === "gone-for-good" && !isSaid)
     .map(({ name }) => `the headline leaves out that ${name} is gone for good`);

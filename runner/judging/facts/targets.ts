@@ -10,6 +10,8 @@ import {
 import { part } from "./part.ts";
 import { bar, remarkSchema } from "./run.ts";
 
+const notReplaced = z.enum([...notReplacedSchema.options, "scaled-down"]);
+
 export const targetFactsSchema = z.object({
   fault: text,
   id: text,
@@ -18,12 +20,14 @@ export const targetFactsSchema = z.object({
   before: list(requirementSchema).describe("What it was before the fault; empty in runs of older rules"),
   state: z
     .enum(["back", "gone-for-good", "not-proven"])
-    .describe("gone-for-good: the drill or the plan said beforehand that it needn't come back"),
+    .describe(
+      "gone-for-good: the drill or the plan said beforehand that it needn't come back, or its owner was scaled down",
+    ),
   down: bar.nullable().describe("When it went down; null if it wasn't seen to"),
   back: bar.nullable().describe("When it, or its replacement, was back; null if it isn't, or was never away"),
   evidence: evidenceSchema.optional(),
   absent: list(absenceSchema).optional().describe("Why it is not proven back"),
-  notReplaced: notReplacedSchema.optional().describe("Why it needn't come back"),
+  notReplaced: notReplaced.optional().describe("Why it needn't come back"),
   resized: list(resizeSchema).optional(),
 });
 
@@ -54,7 +58,7 @@ export const recovery = part({
   },
   facts: {
     id: text.optional().describe("With `fault`, identifies its record in `targets`"),
-    notReplaced: notReplacedSchema.optional().describe("Why nothing replaces it; `whole` then ends when it was gone"),
+    notReplaced: notReplaced.optional().describe("Why nothing replaces it; `whole` then ends when it was gone"),
   },
   words: { forGood: text.optional().describe("Why nothing replaces it") },
 });

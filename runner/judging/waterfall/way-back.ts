@@ -29,6 +29,7 @@ const losses: ReadonlySet<string> = new Set([
   "gone",
   "node lost",
   "machine stopped",
+  "instance gone",
   "old instance gone",
   "member unreachable",
   "volume attached",

@@ -122,6 +122,24 @@ describe("asg-capacity", () => {
     ]);
   });
 
+  it("stays bad when an autoscaler lowers the size because launches fail", async () => {
+    const { ask, view, activities } = await setUp();
+    const group = view.groups[0]!.name;
+    const description = "Launching a new EC2 instance.  Status Reason: insufficient capacity";
+    activities.push({
+      id: "a",
+      group,
+      status: "Failed",
+      description,
+      cause: "",
+      statusMessage: undefined,
+      startedAtMs: 0,
+      endedAtMs: 1,
+    });
+    view.groups[0] = { ...view.groups[0]!, desired: 0, members: [] };
+    assert.equal((await ask()).why, "peer-1: 0 of 1");
+  });
+
   it("checks the selected zone even if a group spans others", async () => {
     const member = (n: number, zone: string): GroupMember => ({
       instanceId: `i-${n}`,
