@@ -52,9 +52,6 @@ export function whatBroke(slo: SloFacts, run: RunFacts): string {
       return `${share} of ${max === 0 ? "the " : ""}${measure.counts === "requests" ? `requests${label} got through` : `checks (probe ${slo.probe}) succeeded`}${partOf(slo)}, and ${limit === 1 ? "all" : `at least ${percent(limit)}`} should have`;
     }
     case "outage":
-      // Lost writes stay missing for however long the run goes on, so that time says nothing.
-      if (probe?.kind === "etcd-durability" && basis.code === "longest-outage" && timed?.length.max === Infinity)
-        return `${failed}${label}${aside(basis.why)}`;
       return `${failed}${label} for ${overLimit}`;
     case "recovery":
       return `${failed}${label} until ${above(timed!.length, timed!.limitMs)} after the ${run.measured ? "start" : "fault"}, and the limit is ${time(timed!.limitMs)}`;

@@ -118,7 +118,7 @@ export function againstLimit({
     case "recovery":
       return { length: measure.length, limitMs: slo.recoversWithin! };
     case "no-recovery":
-      return { length: { min: measure.leastMs, max: Infinity }, limitMs: slo.recoversWithin! };
+      return { length: { min: measure.leastMs, max: Infinity }, limitMs: slo.recoversWithin ?? slo.longestOutage! };
     case "budget":
       return { length: measure.length, limitMs: measure.allowedMs };
     case "latency":

@@ -128,6 +128,7 @@ function judgeSlos(
         probe: asked,
         window,
         faults: history.faults,
+        rules: history.rules,
         apart: new Set(
           scenario.slos.flatMap((other) => (other.probe === slo.probe && other.from !== undefined ? [other.from] : [])),
         ),

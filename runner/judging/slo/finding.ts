@@ -29,6 +29,8 @@ export interface SloInput {
   /** How long a streak of good answers must last to be a recovery. */
   readonly stableForMs: number;
   readonly blind: readonly Stall[];
+  /** The rules that the run is judged by. */
+  readonly rules?: number;
   readonly consistency?: JudgedConsistency | undefined;
   readonly events?: EventHistory | undefined;
 }

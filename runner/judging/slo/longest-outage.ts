@@ -22,12 +22,16 @@ import {
   type Finding,
   type SloInput,
 } from "./finding.ts";
+import { justMore } from "./recovers-within.ts";
 
 /**
  * The longest outage of any stream that overlaps the window. The upper bound is the longest period without a good
  * answer, for whatever reason, so a gap in the data never counts as uptime.
  */
-export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Finding {
+export function judgeLongestOutage(input: SloInput): Finding {
+  const { slo, probe, window, blind, rules = 0 } = input;
+  const lost = rules >= 3 && judgeLoss(input);
+  if (lost) return lost;
   const limit = slo.longestOutage!;
   const measured = probe.streams.map((stream) => measureOf({ stream, probe, window, limit, blind }));
   const worst = measured.sort((a, b) => rank[b.verdict] - rank[a.verdict] || b.length.max - a.length.max)[0];
@@ -70,6 +74,21 @@ export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Fin
   const basis = whyOpen(worst, probe, limit, blind);
   if (!outage && length.max === Infinity) return notMeasured(basis);
   return { ...base, measure: outage || gap ? measure : { code: "nothing" }, basis, used: outage ? base.used : null };
+}
+
+/** Lost data stays lost, so that outage exceeds any limit, however soon the run ended. */
+function judgeLoss({ slo, probe, window, stableForMs }: SloInput): Finding | undefined {
+  const stream = probe.streams.find(({ isLost }) => isLost);
+  const outage = stream && outagesIn(stream, window).find(({ end }) => end === null);
+  if (!outage) return undefined;
+  const last = { value: "bad", why: outage.why } as const;
+  return {
+    verdict: "broken",
+    measure: { code: "no-recovery", afterMs: window.toMs, leastMs: outage.length.min },
+    basis: { code: "not-recovered", last, down: [stream.name], of: probe.streams.length, isLost: true, stableForMs },
+    used: Math.max(justMore, usedOf(outage.length.min, slo.longestOutage!)),
+    times: [timeOf("longest outage", outage.length)],
+  };
 }
 
 interface Measured {

@@ -53,7 +53,7 @@ export function judgeRecovery(given: SloInput): Finding {
 }
 
 /** A broken SLO has always used more than its whole limit. */
-const justMore = 1.001;
+export const justMore = 1.001;
 
 function wasHit({ injectedMs, failedMs }: FaultHistory): boolean {
   return injectedMs !== null || failedMs !== null;

@@ -103,6 +103,18 @@ describe("a run", () => {
     );
   });
 
+  it("breaks any limit on the longest outage when data is lost, though the run ends sooner", async () => {
+    const lose = (): void => void (service.answer = () => ({ value: "bad", why: "5 s of writes lost", forGood: true }));
+    const { entries } = await runDrill(
+      service,
+      { faults: [{ id: "f", kind: "stop", for: 5_000 }], slos: [{ name: "kept", probe: "p", longestOutage: 600_000 }] },
+      { during: (clock) => void clock.schedule(clock.now() + 2_000, lose) },
+    );
+    const { verdict } = judge(entries);
+    assert.equal(verdict.value, "broken");
+    assert.match(verdict.headline, /5 s of writes lost.*can't heal/);
+  });
+
   it("doesn't wait for what is permanently lost, says so, and breaks its SLO", async () => {
     const { outcome, entries, of } = await runDrill(
       service,
