@@ -126,7 +126,7 @@ function writesAreCalledEtcdWrites({ verdict }: JudgedRun): string[] {
   return verdict.headline
     .replaceAll(/“.*?”|\(.*?\)|probe \S+/g, "")
     .split(/\. /)
-    .filter((sentence) => /\bwrites?\b/i.test(sentence) && !sentence.includes("etcd"))
+    .filter((sentence) => /\b(writes|(no|acknowledged|couldn.t) write)\b/i.test(sentence) && !sentence.includes("etcd"))
     .map((sentence) => `“${sentence}” doesn't say that it means etcd`);
 }
 

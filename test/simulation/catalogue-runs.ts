@@ -7,6 +7,7 @@ import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { catalogueSeed, drillsFor, patienceFor, type SabotagedDrill } from "../e2e/catalogue-drills.ts";
 import { judge } from "../judged.ts";
+import { checked } from "../reports/invariants.ts";
 import { catalogue, withParameters } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnDrill, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
@@ -38,7 +39,7 @@ export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>, see
   const histories = entries.flatMap((entry) =>
     entry.type === "history" ? [[entry.probe, historyIn(recorded)] as const] : [],
   );
-  return judge(entries, { recorded: new Map(histories) });
+  return checked(judge(entries, { recorded: new Map(histories) }));
 }
 
 function historyIn(text: string): EtcdHistory {

@@ -5,6 +5,7 @@ import { parseJournal } from "../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { openFaults } from "../../runner/recovery/recover.ts";
 import { judge } from "../judged.ts";
+import { contradictionsIn } from "../reports/invariants.ts";
 import { knowsTheTruth } from "./knows-the-truth.ts";
 import { isFair } from "./life.ts";
 import { stalledAtMs, type Lived } from "./live.ts";
@@ -111,6 +112,7 @@ const invariants: readonly Invariant[] = [
   endsFaultsInTime,
   goesOnWithTheJournal,
   knowsTheTruth,
+  reportAgreesWithItself,
   holdsOnlyWhatWasSeen,
   isNotBetterWhenCut,
   isJudgedTheSameAgain,
@@ -128,6 +130,10 @@ export function violationsOf(lived: Lived): Violation[] {
   return invariants.flatMap((invariant) =>
     invariant(lived, run, entries).map((says) => ({ of: invariant.name, says })),
   );
+}
+
+function reportAgreesWithItself(_lived: Lived, run: JudgedRun | undefined): string[] {
+  return run ? contradictionsIn(run) : [];
 }
 
 function endsWell({ ending }: Lived): string[] {

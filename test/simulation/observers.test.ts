@@ -55,6 +55,23 @@ describe("observers in simulated time", function () {
     }
   });
 
+  it("leave an SLO inconclusive after one unknown stretch that is longer than its limit", async () => {
+    for (const fate of [{ diesMs: 500, replacedMs: 4_500 }, { pausedMs: 4_000 }]) {
+      const { run } = await liveFleet({
+        fates: [{}, fate],
+        faultMs: 12_000,
+        slo: { longestOutage: 3_000 },
+        timeoutMs: 10_000,
+      });
+      assert.match(run.verdict.headline, /^Inconclusive: Nothing is known from m1 for [\d.]+ s\./);
+    }
+  });
+
+  it("say that the unknown time is a sum of short gaps, if it is", async () => {
+    const { run } = await live([{}, { unheardMs: 14_000 }], { longestOutage: 3_000 });
+    assert.match(run.verdict.headline, /^Held: .* from m1 for 4(\.\d)? s in total, in gaps of up to 1 s\./);
+  });
+
   it("may be gone if a share of them is enough", async () => {
     const { run } = await live([{}, { diesMs: 0 }], { always: true, observers: "50%" }, 1_000);
     assert.match(run.verdict.headline, /^Held: .* Nothing is known from m1/);

@@ -9,6 +9,7 @@ import { valueOfWindow, type Sender } from "../../runner/platform/http/request.t
 import type { ObserversClient } from "../../runner/platform/observers/client.ts";
 import type { Slo } from "../../scenarios/schema.ts";
 import { judge } from "../judged.ts";
+import { checked, contradictionsIn } from "../reports/invariants.ts";
 import { runDrill, Service } from "../runner/engine.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 
@@ -38,7 +39,13 @@ interface Fleet {
 
 export const perSecond = 20;
 
-export async function liveFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
+export async function liveFleet(fleet: Fleet) {
+  const lived = await runFleet(fleet);
+  checked(lived.run);
+  return lived;
+}
+
+async function runFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
   const service = new Service();
   /** By observer, on the true clock. */
   const sent = fates.map((): number[] => []);
@@ -165,7 +172,7 @@ function drawFleet(seed: number): Fleet {
 export async function untruthsOf(seed: number): Promise<string[]> {
   const fleet = drawFleet(seed);
   const { fates, faultMs } = fleet;
-  const { run, sent, isRemoved } = await liveFleet(fleet);
+  const { run, sent, isRemoved } = await runFleet(fleet);
   const { verdict } = run.slos[0]!;
   const isTooLong = faultMs > 5_000 && fates.some(({ isCutOff }) => isCutOff);
   const wasAway = fates.some(({ diesMs, replacedMs = 0 }) => diesMs !== undefined && replacedMs - diesMs > 5_000);
@@ -190,5 +197,6 @@ export async function untruthsOf(seed: number): Promise<string[]> {
   }
   if (fates.every(({ diesMs }) => diesMs === undefined))
     found["one outage counts as several"] = run.observers!.outages.length > 1;
+  for (const contradiction of contradictionsIn(run)) found[contradiction] = true;
   return Object.entries(found).flatMap(([what, isSo]) => (isSo ? [`seed ${seed}: ${what}`] : []));
 }
