@@ -263,6 +263,10 @@ function whoIn(
         : `${n} of ${count(total, noun)}`;
   const named = (noun: string): string =>
     n > 3 ? count(n, noun) : `${noun}${n === 1 ? "" : "s"} ${listedInProse(targets.map(({ name }) => name))}`;
+  // A whole unit goes by its name, however many processes it has.
+  const processes = targets.every(({ unit }) => unit !== undefined)
+    ? undefined
+    : targets.reduce((sum, target) => sum + (target.processes ?? 1), 0);
   const who = (): string => {
     if (first.kind !== "process" && targets.every(({ etcdMember }) => etcdMember !== undefined))
       return `${some("etcd member", plan?.quorum?.voters)}${zone && ` (all${zone})`}`;
@@ -284,14 +288,15 @@ function whoIn(
       case "node":
         return some("node");
       case "process":
-        return n === 1 ? `a process (${first.name})` : count(n, "process", "processes");
+        if (processes === undefined) return named("unit");
+        return `${processes === 1 ? "a process" : `${processes} processes`}${n === 1 ? ` (${first.name})` : ""}`;
       case "load-balancer":
         return named("load balancer");
       default:
         return named(first.kind);
     }
   };
-  return { who: who(), isOne: n === 1 };
+  return { who: who(), isOne: (processes ?? n) === 1 };
 }
 
 /** The upper bound of the slowest replacement, if all the faults' subjects were lost and replaced. */

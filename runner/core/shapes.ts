@@ -50,6 +50,8 @@ export const targetSchema = z
       "The id of an instance, the name of a machine that the environment lists, a uid in Kubernetes or an etcd member's id; for a process, its machine's id and what identifies it there",
     ),
     machine: text.optional().describe("The id of a process's machine"),
+    unit: text.optional().describe("The systemd unit, if all of its processes are hit"),
+    processes: number.optional().describe("How many processes are hit, if there are several"),
     zone: text.describe("Empty if it is in no zone, or in several"),
     roles: list(text),
     group: text.optional().describe("Its Auto Scaling Group"),

@@ -3,7 +3,7 @@ import type { FaultPlan } from "../core/index.ts";
 import { defineFault, machineSelects, type InjectContext } from "../kinds/index.ts";
 import { MachineUnreachable } from "../platform/index.ts";
 import { changeKey } from "./shared/machines/change.ts";
-import { choosePlaces, placeNames, refusalsOf } from "./shared/machines/targets.ts";
+import { choosePlaces, placeNames, portsByTarget, refusalsOf } from "./shared/machines/targets.ts";
 import {
   findsProcesses,
   identityLibrary,
@@ -13,13 +13,19 @@ import {
   type HitProcesses,
   type ProcessRef,
 } from "./shared/machines/processes.ts";
+import { footprintSchema } from "./shared/machines/process-tree.ts";
 import { machineRef } from "./shared/undo-records.ts";
 
 const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
 /** By target: which processes are selected, and the PID, start time and name of each at planning time. */
 const beforeSchema = z.record(
   z.string(),
-  z.object({ process: placedProcessSchema, processes: z.array(z.string()), services: z.string().optional() }),
+  z.object({
+    process: placedProcessSchema,
+    processes: z.array(z.string()),
+    footprint: footprintSchema,
+    services: z.string().optional(),
+  }),
 );
 
 export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
@@ -56,11 +62,12 @@ export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
       undo: null,
       settings: { places: places.map(({ target, machine }) => ({ target, machine })) },
       before: Object.fromEntries(
-        places.map(({ target, process, processes, facts: { services } }) => [
+        places.map(({ target, process, processes, footprint, facts: { services } }) => [
           target,
-          { process, processes, ...(services !== undefined && { services }) },
+          { process, processes, footprint, ...(services !== undefined && { services }) },
         ]),
       ),
+      ports: portsByTarget(places),
       objections: refusalsOf(places),
     };
   },

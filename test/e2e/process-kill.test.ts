@@ -93,7 +93,7 @@ if (hasOwnKernel) {
       assert.match(plan.says, /shop\.service restarts it/);
       await fault.inject(plan);
       assert.deepEqual(await fault.observe(plan), [
-        { id: "i-1/shop.service", took: true, says: "sleep on peer-1 has exited" },
+        { id: "i-1/shop.service", took: true, says: "shop.service on peer-1 has exited" },
       ]);
       await machine.sh('until [ "$(systemctl show --property=NRestarts --value shop)" = 1 ]; do sleep 0.1; done');
 

@@ -11,7 +11,8 @@ import {
   type MachineChange,
 } from "../../../platform/index.ts";
 import { ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
-import { choosePlaces, placeNames, refusalsOf, type Looked } from "./targets.ts";
+import { choosePlaces, placeNames, portsByTarget, refusalsOf, type Looked } from "./targets.ts";
+import { footprintSchema } from "./process-tree.ts";
 import { isEnded, notRunning, placedProcessSchema, processSchema, type ProcessRef } from "./processes.ts";
 import { machineRef, refOfMachine } from "../undo-records.ts";
 
@@ -78,6 +79,8 @@ const record = z.strictObject({
   settings: settingsSchema,
 });
 
+const footprintsSchema = z.record(z.string(), footprintSchema);
+
 const hitAt = ({ target, also = [] }: z.output<typeof place>): readonly string[] => [target, ...also];
 
 /** The name of a change on its machines; valid for a file, a systemd unit and an nftables table. */
@@ -131,8 +134,13 @@ export function changesMachines<P extends object, S extends object = P>(
       );
       const settings = (await kind.settle?.(spec, context, chosen.drawn)) ?? (own as S);
       const before = await kind.around?.(settings, context, chosen.drawn);
+      const footprints = Object.fromEntries(chosen.places.map(({ target, footprint }) => [target, footprint]));
       return {
         ...(before && { before }),
+        ...(chosen.places.some(({ process }) => process) && {
+          before: { ...before, footprints },
+          ports: portsByTarget(chosen.places),
+        }),
         targets: kind.silences?.(settings)
           ? chosen.targets.map((target) => ({ ...target, silenced: true as const }))
           : chosen.targets,
@@ -154,7 +162,7 @@ export function changesMachines<P extends object, S extends object = P>(
       };
     },
 
-    async inject({ undo, before }, context) {
+    async inject({ undo, before: { footprints: _footprints, ...before } = {} }, context) {
       const { fault, lastsMs, places, settings } = record.parse(undo);
       const machines = await context.world.machines();
       const begun = places.map((one) => {
@@ -172,7 +180,7 @@ export function changesMachines<P extends object, S extends object = P>(
       if (failed) throw failed.reason;
     },
 
-    async observe({ undo, targets, before }, context) {
+    async observe({ undo, targets, before: { footprints: _footprints, ...before } = {} }, context) {
       const { fault, places, settings } = record.parse(undo);
       const machines = await context.world.machines();
       const seen = places.map(async (one) => {
@@ -230,13 +238,21 @@ export function changesMachines<P extends object, S extends object = P>(
       return (await Promise.all(restored)).join("; ");
     },
 
-    missing: ({ undo }, context) =>
+    missing: ({ undo, before }, context) =>
       notRunning(
-        record
-          .parse(undo)
-          .places.flatMap(({ target, machine, process, facts }) =>
-            process ? [{ target, machine, process, services: facts?.["services"] }] : [],
-          ),
+        record.parse(undo).places.flatMap(({ target, machine, process, facts }) =>
+          process
+            ? [
+                {
+                  target,
+                  machine,
+                  process,
+                  services: facts?.["services"],
+                  footprint: footprintsSchema.parse(before?.["footprints"])[target]!,
+                },
+              ]
+            : [],
+        ),
         context,
       ),
 

@@ -4,9 +4,10 @@ import { quoted } from "../../../../scenarios/shell.ts";
 import { shortName } from "../../../core/index.ts";
 import type { MissingTarget, ObserveContext } from "../../../kinds/index.ts";
 import { asRoot, MachineUnreachable, onMachineByHand, type MachineRef } from "../../../platform/index.ts";
+import { describesTree, readTree, whyNotBack, type Footprint } from "./process-tree.ts";
 
 const processShape = {
-  port: z.int().min(1).max(65_535).optional().describe("The process that listens on this TCP port"),
+  port: z.int().min(1).max(65_535).optional().describe("The process that listens on this TCP port, and its children"),
   unit: z.string().min(1).optional().describe("All processes of this systemd unit, such as `etcd.service`"),
   name: z.string().min(1).optional().describe("All processes with this name, as `ps -o comm` shows it"),
   container: z
@@ -104,9 +105,26 @@ is_alive() { [ -n "$1" ] && case $(state_of "$1") in '' | Z) false ;; esac; }
 runs() { is_same "$1" "$2" && is_alive "$1"; }
 unit_of() { sed -n 's|.*/\\([^/]*\\.service\\).*|\\1|p' "/proc/$1/cgroup" 2>/dev/null | head -n 1; }`;
 
+/**
+ * A filter that adds the descendants of the PIDs that it reads. It adds none of PID 1 or of this script's ancestors,
+ * through which firedrill reaches the machine.
+ */
+const withDescendants = `{ sed 's/^/root /'; cat /proc/[0-9]*/stat 2>/dev/null | sed 's/ .*) . / /'; } | awk -v self=$$ '
+  $1 == "root" { queue[++size] = $2; listed[$2]; next }
+  { parent[$1] = $2; children[$2] = children[$2] " " $1 }
+  END {
+    for (pid = self; pid > 1 && !(pid in ours); pid = parent[pid]) ours[pid]
+    for (at = 1; at <= size; at++) {
+      print queue[at]
+      if (queue[at] == 1 || queue[at] in ours) continue
+      total = split(children[queue[at]], own)
+      for (i = 1; i <= total; i++) if (!(own[i] in listed)) { listed[own[i]]; queue[++size] = own[i] }
+    }
+  }'`;
+
 /** Adds shell functions for the selected processes, without zombies. `processes` prints PID, start time and name. */
 export const processLibrary = (process: ProcessRef): string => `${identityLibrary}
-listed_pids() {${pidsOf(process)}
+listed_pids() {${pidsOf(process)}${process.port === undefined ? "" : ` | ${withDescendants}`}
 }
 pids() { for pid in $(listed_pids); do if is_alive "$pid"; then echo "$pid"; fi; done; }
 processes() {
@@ -131,12 +149,13 @@ services=$(if [ -d /run/systemd/system ]; then for pid in $(echo "$found" | cut 
 above=$$
 ours=' '
 while [ "\${above:-0}" -gt 1 ]; do ours="$ours$above "; above=$(parent_of "$above"); done
-processes | while read -r pid since comm; do
+[ -z "$found" ] || echo "$found" | while read -r pid since comm; do
   echo "process: $pid $since $comm"
   [ "$pid" != 1 ] || echo "refused: $comm is PID 1, which the kernel protects from signals"
   case $ours in *" $pid "*) echo "refused: firedrill itself reaches this machine through $comm ($pid)" ;; esac
   kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || echo "refused: not allowed to send signals to $comm ($pid): log in as root, as its user, or as a user with passwordless sudo"
-done`;
+done
+${describesTree}`;
 
 type Context = Pick<ObserveContext, "world" | "signal">;
 
@@ -146,23 +165,29 @@ export interface HitProcesses {
   readonly process: ProcessRef;
   /** As reported by `findsProcesses`. */
   readonly services?: string | undefined;
+  readonly footprint: Footprint;
 }
 
 /**
- * Implements `Fault.missing`: the processes that were not restarted, with the command to start them if systemd has
+ * Implements `Fault.missing`: the processes that are not back as before, with the command to start them if systemd has
  * given up.
  */
 export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<MissingTarget[]> {
   const { world, signal } = context;
   const machines = await world.machines();
-  const looks = all.map(async ({ machine, process, services }) => {
+  const looks = all.map(async ({ machine, process, services, footprint }) => {
     const failed =
       services === undefined
         ? ""
         : `for unit in ${services.split(" ").map(quoted).join(" ")}; do if systemctl is-failed --quiet "$unit"; then echo "failed: $unit"; fi; done`;
+    const script = `${processLibrary(process)}
+found=$(processes)
+echo "$found" | sed 's/^/process: /'
+${describesTree}
+${failed}`;
     let output: string;
     try {
-      ({ output } = await machines.run(machine, `${processLibrary(process)}\nprocesses\n${failed}`, { signal }));
+      ({ output } = await machines.run(machine, script, { signal }));
     } catch (error) {
       if (await isEnded(machine, error, context)) return [];
       throw error;
@@ -173,7 +198,8 @@ export async function notRunning(all: readonly HitProcesses[], context: Context)
       return [
         `systemd has given up on ${units} on ${name} (start it with: ${onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`)})`,
       ];
-    if (output.trim() !== "") return [];
+    const tree = readTree(output);
+    if (tree.processes.size > 0) return [whyNotBack(footprint, tree, name) ?? []].flat();
     return [
       process.port === undefined
         ? `${processWords(process)} has no process on ${name}`

@@ -19,6 +19,7 @@ import {
   type PlanContext,
 } from "../../../kinds/index.ts";
 import { listedMachines, type MachineRef } from "../../../platform/index.ts";
+import { footprintOf, readTree, type Footprint, type ProcessTree } from "./process-tree.ts";
 import { processText, tellsProcesses, type ProcessRef } from "./processes.ts";
 import { refOfMachine } from "../undo-records.ts";
 
@@ -33,6 +34,7 @@ export interface Looked extends Place {
   readonly refused: readonly string[];
   /** The PID, start time and name of each process, as one string. */
   readonly processes: readonly string[];
+  readonly footprint: Footprint;
   /** What else the script printed, one `fact: <name> <value>` per line. */
   readonly facts: Readonly<Record<string, string>>;
   /** For a whole machine: the other machines that are the same computer, and so are hit too. */
@@ -123,6 +125,7 @@ export async function choosePlaces(
       const said = (what: string): string[] =>
         [...output.matchAll(new RegExp(`^${what}: (.*)$`, "gm"))].map(([, text]) => text!);
       const processes = said("process");
+      const tree = readTree(output);
       const members = one.member ? [one.member] : membersAmong(there, processes, said("is"));
       const refused = [...said("refused"), ...severalMembers(members)];
       const facts = Object.fromEntries(
@@ -139,10 +142,11 @@ export async function choosePlaces(
           ...(one.process && { process: one.process }),
           refused,
           processes,
+          footprint: footprintOf(tree),
           facts,
           also,
         },
-        target: targetAt(one, members[0], processes, machines),
+        target: targetAt(one, members[0], tree, machines),
       };
     }),
   );
@@ -173,12 +177,14 @@ function isCalled({ name, address = name, addresses = [] }: Instance, own: reado
 function targetAt(
   one: Candidate,
   member: EtcdMember | undefined,
-  processes: readonly string[],
+  { processes }: ProcessTree,
   machines: Inventory,
 ): Target {
   const whole = targetOf(one.instance, machines);
   if (!one.process) return { ...whole, survives: true };
-  const name = processes[0]?.split(" ")[2] ?? processText(one.process);
+  const { unit, container } = one.process;
+  const [oldest] = processes.values();
+  const name = (unit ?? container) === undefined && oldest ? oldest.name : processText(one.process);
   // Compare addresses: a member that was hit no longer has a machine when the next fault is planned.
   const isAlone =
     member === undefined ||
@@ -191,6 +197,8 @@ function targetAt(
     id: idOf(one),
     machine: one.instance.id,
     etcdMember: member?.id,
+    ...(unit !== undefined && { unit }),
+    ...(processes.size > 1 && { processes: processes.size }),
     survives: true,
   };
 }
@@ -248,10 +256,15 @@ function severalMembers(members: readonly EtcdMember[]): string[] {
 export function placeNames({ targets, places }: Chosen): string {
   return places
     .map(
-      ({ target, also }) =>
-        `${targets.find(({ id }) => id === target)!.name}${also.length === 0 ? "" : ` (the same computer as ${machineNames(also)})`}`,
+      ({ target, also, processes }) =>
+        `${targets.find(({ id }) => id === target)!.name}${processes.length > 1 ? ` with its ${processes.length} processes` : ""}${also.length === 0 ? "" : ` (the same computer as ${machineNames(also)})`}`,
     )
     .join(", ");
+}
+
+/** For `FaultPlan.ports`. */
+export function portsByTarget(places: readonly Looked[]): Record<string, readonly number[]> {
+  return Object.fromEntries(places.map(({ target, footprint }) => [target, footprint.ports]));
 }
 
 export function machineNames(machines: readonly Instance[]): string {
