@@ -31,5 +31,5 @@ export function needsFailover(
   // Blocking a group's launches prolongs an outage, but fails no request by itself.
   const onlyBlocksLaunches = fault?.groups !== undefined && fault.targets.length === 0;
   const isAboutOtherFault = (slo.from ?? faultId) !== faultId || (onlyBlocksLaunches && slo.availability !== undefined);
-  return limitsOutages(slo) && !isAboutReturn && !isAboutOtherFault;
+  return limitsOutages(slo) && !isAboutReturn && !isAboutOtherFault && !fault?.undoOnlyCleansUp;
 }

@@ -28,6 +28,8 @@ export interface FaultPlan {
   readonly settings?: Readonly<Record<string, unknown>>;
   /** The targets that were not selected but are hit anyway; allowed by role in the drill's limits. */
   readonly bystanders?: readonly Target[];
+  /** Its undo brings no target back, and only removes what another tool needed to kill them. */
+  readonly undoOnlyCleansUp?: true;
   /** By its settings it hits a service as a whole, which leaves no replica to fail over to. */
   readonly hitsWholeService?: true;
   /** It doesn't hold its targets down: they are meant to start elsewhere, and then it has done its work. */

@@ -132,6 +132,7 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
         peers: peers.map(refOf),
         spec: spec.spec,
       },
+      ...(kills(spec) && { undoOnlyCleansUp: true as const }),
       waitsMs: injectsWithinMs,
       objections: [
         ...(spec.peers && spec.chaos !== "NetworkChaos"

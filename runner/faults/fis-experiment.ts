@@ -146,6 +146,7 @@ export default defineFault<{ template: string }>({
         own: [],
       },
       settings: { actions: template.actions, stops: [...stops].sort() },
+      ...(stops.size === 0 && { undoOnlyCleansUp: true as const }),
       waitsMs: beginsWithinMs,
       // An action may begin long after the first.
       effectWithinMs: lastsMs,

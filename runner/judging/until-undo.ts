@@ -32,6 +32,7 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
   return history.faults.flatMap((fault) => {
     const inForce = { fromMs: faultBar(fault).min, toMs: undoBeganMs(fault, history) };
     if (!fault.undone || inForce.toMs === Infinity) return [];
+    if (history.plan?.faults.find(({ id }) => id === fault.id)?.undoOnlyCleansUp) return [];
     const minMs = Math.min(Math.max(minFailureMs, probe.timeoutMs), (inForce.toMs - faultBar(fault).max) / 2);
     const beganByMs = inForce.toMs - minMs;
     const down = probe.streams.filter(({ outages }) =>

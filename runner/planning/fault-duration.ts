@@ -38,7 +38,7 @@ export function withHolds(plan: Planned, scenario: Scenario, environment: Enviro
 export function durationWarnings(scenario: Scenario, plan: Planned): string[] {
   return plan.faults.flatMap((fault) => {
     const { id, undo, hold, movesTargets } = fault;
-    if (undo === null) return [];
+    if (undo === null || fault.undoOnlyCleansUp) return [];
     const lastsMs = specOf(fault, scenario).for ?? hold?.maxMs;
     if (lastsMs === undefined)
       return movesTargets || isOutlasted(fault, scenario)

@@ -23,7 +23,7 @@ probes:
 baseline: { for: 1s }
 faults:
 ${faults.map((fault) => `  - { ${fault} }\n`).join("")}slos:
-  - { name: writes are back within 20 s, probe: writes, longestOutage: 20s }
+  - { name: writes are back within 20 s, probe: writes, longestOutage: 20s, outageUntilUndo: expected }
 limits: { ${limits.join(", ")} }
 recovery: { timeout: 60s, stableFor: 1s }
 `;

@@ -147,6 +147,7 @@ describe("chaos-mesh", () => {
       plan.targets.map(({ survives }) => survives),
       [undefined, undefined],
     );
+    assert.equal(plan.undoOnlyCleansUp, true);
     await one.inject(plan);
     assert.equal(one.kubernetes.all("podchaos")[0].spec.duration, undefined);
     assert.deepEqual(await one.took(plan), [false, false]);

@@ -12,7 +12,7 @@ const everyThird = answers(-2_000, 20_000).map(([start, end], index): RawObserva
 ]);
 
 /** A fault of 10 s. */
-function verdictOn(slo: object, rows: readonly RawObservation[], { rules = 3, limits = {} } = {}) {
+function verdictOn(slo: object, rows: readonly RawObservation[], { rules = 3, limits = {}, planned = {} } = {}) {
   const scenario = drill({
     probes: { writes: { kind: "etcd-write", every: "20ms", timeout: "1s" } },
     faults: [{ id: "cut", kind: "network-cut", for: "10s" }],
@@ -20,6 +20,16 @@ function verdictOn(slo: object, rows: readonly RawObservation[], { rules = 3, li
     limits,
   });
   const journal = new JournalBuilder(scenario, { rules })
+    .add(-5_950, "plan", {
+      plan: {
+        faults: [
+          { id: "cut", kind: "network-cut", when: "0s", says: "", targets: [], undo: {}, objections: [], ...planned },
+        ],
+        blastRadius: { instances: 0, zonesLost: [], etcdMembersDown: 0 },
+        quorum: null,
+        zones: {},
+      },
+    })
     .fault(0, "cut", [], {}, "network-cut")
     .observe("writes", rows)
     .undone(10_100, "cut", "restored")
@@ -82,6 +92,12 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
   it("is not a hiccup at the moment of the undo", () => {
     const rows = timeline(-2_000, "g", 0, "b", 1_000, "g", 9_900, "b", 11_000, "g", 20_000);
     assert.equal(verdictOn(minute, rows).value, "held");
+  });
+
+  it("is the platform's own recovery if the undo only cleans up after a kill", () => {
+    const { value, headline } = verdictOn(minute, untilUndo, { planned: { undoOnlyCleansUp: true } });
+    assert.equal(value, "held");
+    assert.doesNotMatch(headline, /undid/);
   });
 
   it("stays held in a stored run", () => assert.equal(verdictOn(minute, untilUndo, { rules: 2 }).value, "held"));
