@@ -223,9 +223,10 @@ function leftBehind(
   if (actsOf(run).length === 0) return "nothing was broken";
   const restored = wasUndone ? "all faults were undone" : "there was nothing to undo";
   if (notBack.length === 0 && run.waterfall.length === 0) return restored;
-  if (notBack.length === 0)
-    return stillBad.length > 0
-      ? `${restored}, but checks were still failing (probe ${listed(stillBad, 3)})`
-      : `${restored}, and everything that was hit is back`;
-  return `${restored}, but ${listedInProse(notBack)} ${notBack.length === 1 ? "is" : "are"} not back yet`;
+  if (notBack.length > 0)
+    return `${restored}, but ${listedInProse(notBack)} ${notBack.length === 1 ? "is" : "are"} not back yet`;
+  if (stillBad.length > 0) return `${restored}, but checks were still failing (probe ${listed(stillBad, 3)})`;
+  return run.targets.every(({ state }) => state === "back")
+    ? `${restored}, and everything that was hit is back`
+    : clauses(restored, ...lastingChanges(run));
 }

@@ -120,13 +120,21 @@ function endOf(history: History, records: readonly TargetFacts[]): VerdictBasis 
   };
 }
 
-/** The longest from a fault until it was undone, and its targets and the probes with an SLO had recovered. */
+/** The longest from a fault until it was undone, and its targets and the probes had recovered. */
 function heldWithin(history: History, records: readonly TargetFacts[]): VerdictBasis {
   const ofProbes = history.faults.flatMap((fault) =>
     sloMet(fault, history).map(({ at, remark }) =>
       remark?.code === "never-bad" ? 0 : (at?.max ?? Infinity) - faultBar(fault).min,
     ),
   );
+  // A probe without an SLO counts from the last fault before its recovery.
+  const probes = history.probes.filter(
+    ({ name }) => !history.started.scenario.slos.some(({ probe }) => probe === name),
+  );
+  const ofOthers = recoveriesOf({ ...history, probes }, windowOf(history).toMs).flatMap(({ wasBad, at }) => {
+    const startsMs = history.faults.map((fault) => faultBar(fault).min).filter((ms) => ms <= at.min);
+    return wasBad && at.max < Infinity ? at.max - Math.max(0, ...startsMs) : [];
+  });
   const ofTargets = records.map(({ fault, id, state, back }) => {
     const hit = hitBar(
       history.faults.find((one) => one.id === fault)!,
@@ -135,11 +143,11 @@ function heldWithin(history: History, records: readonly TargetFacts[]): VerdictB
     return state === "back" ? (back?.max ?? hit.min) - hit.min : Infinity;
   });
   // A fault that harmed nothing leaves nothing to get back to.
-  const wasHarmed = [...ofProbes, ...ofTargets].some((ms) => ms > 0);
+  const wasHarmed = [...ofProbes, ...ofOthers, ...ofTargets].some((ms) => ms > 0);
   const ofUndos = history.faults.map((fault) =>
     wasHarmed && fault.undone ? fault.undone.atMs - faultBar(fault).min : 0,
   );
-  const withinMs = Math.max(0, ...ofProbes, ...ofTargets, ...ofUndos);
+  const withinMs = Math.max(0, ...ofProbes, ...ofOthers, ...ofTargets, ...ofUndos);
   return { code: "held", ...(withinMs < Infinity && { withinMs }) };
 }
 

@@ -42,6 +42,28 @@ describe("a probe's lane, in the report and on the live page", () => {
   });
 });
 
+describe("a headline that says that everything is back", () => {
+  it("counts the outage of a probe without an SLO", () => {
+    const probe = { kind: "etcd-write", every: "20ms", timeout: "1s" };
+    const slos = [{ name: "it goes on", probe: "judged", longestOutage: "5s" }];
+    const downFor = (ms: number) => [...answers(-5_000, 0), ...answers(0, ms, "b"), ...answers(ms, 20_000)];
+    const { entries } = new JournalBuilder(drill({ probes: { judged: probe, other: probe }, slos }))
+      .fault(0, "zone")
+      .observe("judged", downFor(1_000))
+      .observe("other", downFor(7_000))
+      .end(1_000, 20_000);
+    assert.match(checked(judge(entries)).verdict.summary, /back to normal within 7\.1 s/);
+  });
+
+  it("doesn't stand above “gone for good” in an interrupted run", () => {
+    const { entries } = new JournalBuilder()
+      .fault(0, "zone", [{ ...instance(3), group: undefined, etcdMember: undefined }])
+      .observe("writes", answers(-5_000, 10_000))
+      .end(1_000, 10_000, "interrupted", "Ctrl-C");
+    assert.match(checked(judge(entries)).verdict.summary, /nothing to undo; machine peer-3 is gone for good/);
+  });
+});
+
 describe("what a headline says that users noticed", () => {
   it("is no failure if there only was a gap in the data", () => {
     assert.match(
