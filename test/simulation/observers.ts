@@ -136,7 +136,7 @@ async function runFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
     {
       probes: { pay: { kind: "requests", timeout: timeoutMs, observers: { machines: {} } } },
       faults: [{ id: "f", kind: "stop", at: 0, for: faultMs }],
-      slos: [{ name: "customers can pay", probe: "pay", ...slo }],
+      slos: [{ name: "customers can pay", probe: "pay", outageUntilUndo: "expected", ...slo }],
       recovery: { timeout: 25_000, stableFor: 1_000 },
     },
     {
