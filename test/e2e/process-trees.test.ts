@@ -12,8 +12,8 @@ import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts"
 /** Listens on the ports, hands the first socket to each helper, and starts a `cat` for each connection. */
 const server = `
 const { spawn } = require("child_process");
-const { ports, helpers } = JSON.parse(process.argv[1]);
-process.title = "tree";
+const { ports, helpers, title } = JSON.parse(process.argv[1]);
+process.title = title;
 const [first] = ports.map((port) =>
   require("net").createServer({ pauseOnConnect: true }, (socket) => spawn("cat", { stdio: [socket, socket] })).listen(port));
 for (const helper of helpers) spawn("sh", ["-c", helper], { stdio: ["ignore", "ignore", "ignore", first._handle.fd] });
@@ -35,8 +35,8 @@ describe("a tree of processes, selected by its port", function () {
     execFileSync("ps", ["-o", `${column}=`, "-s", String(started.at(-1)!.pid)], { encoding: "utf8" })
       .trim()
       .split("\n");
-  async function start(more: number[] = [], helpers: string[] = []): Promise<void> {
-    const args = ["-e", server, JSON.stringify({ ports: [port, ...more], helpers })];
+  async function start(more: number[] = [], helpers: string[] = [], title = "tree"): Promise<void> {
+    const args = ["-e", server, JSON.stringify({ ports: [port, ...more], helpers, title })];
     const child = spawn(process.execPath, args, { detached: true, stdio: ["ignore", "pipe", "inherit"] });
     started.push(child);
     await once(child.stdout, "data");
@@ -84,6 +84,23 @@ describe("a tree of processes, selected by its port", function () {
     const missing = await killed();
     await start();
     assert.match((await missing()).join(), /^nothing listens on port \d+ of peer-1$/);
+  });
+
+  it("is not back without its child, even if only the parent was selected, by its name", async () => {
+    const name = `tree${port}`;
+    await start([], ["exec sleep 1000"], name);
+    const fault = faultHere(processKill);
+    const plan = await fault.plan({ process: { name }, restartedBy: "the test" });
+    await Promise.all([once(started[0]!, "exit"), fault.inject(plan)]);
+    assert.deepEqual(ps("comm"), ["sleep"]);
+    // As systemd does with the rest of a unit.
+    process.kill(-started[0]!.pid!, "SIGKILL");
+    await start([], [], name);
+    assert.deepEqual(await fault.missing(plan), ["sleep has no process on peer-1"]);
+    started[1]!.kill("SIGKILL");
+    await once(started[1]!, "exit");
+    await start([], ["exec sleep 1000"], name);
+    assert.deepEqual(await fault.missing(plan), []);
   });
 
   it("is not back while only its supervisor holds the socket", async () => {

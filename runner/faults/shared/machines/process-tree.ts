@@ -47,14 +47,14 @@ export interface ProcessTree {
 /** The unit of start times in /proc (`USER_HZ`). */
 const ticksPerSecond = 100;
 
-/** Reads the `process:` lines of a script's output, and those of {@link describesTree}. */
+/** Reads the `process:` and `child:` lines of a script's output, and those of {@link describesTree}. */
 export function readTree(output: string): ProcessTree {
   const lines = (key: string): string[][] =>
     [...output.matchAll(new RegExp(`^${key}: (.+)$`, "gm"))].map(([, text]) => text!.split(" "));
   const states = new Map(lines("state").map(([pid, ...rest]) => [pid, rest]));
   const uptime = Number(lines("uptime")[0]?.[0] ?? Infinity);
   const [lowest = 32_768, highest = 60_999] = lines("ephemeral")[0]?.map(Number) ?? [];
-  const processes = lines("process")
+  const processes = [...lines("process"), ...lines("child")]
     // One without a state has exited since it was listed.
     .filter(([pid]) => states.size === 0 || states.has(pid))
     .sort((a, b) => Number(a[1]) - Number(b[1]) || Number(a[0]) - Number(b[0]))

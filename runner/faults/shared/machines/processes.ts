@@ -133,6 +133,20 @@ processes() {
   done 2>/dev/null
 }`;
 
+/**
+ * Describes the processes in `$found`. A name selects no descendants, but those often end with their parent and have
+ * to come back too, so they are added as `child:` lines.
+ */
+const describesFamily = ({ name }: ProcessRef): string =>
+  name === undefined
+    ? describesTree
+    : `[ -z "$found" ] || (
+listed_pids() { echo "$found" | cut -d ' ' -f 1 | ${withDescendants}; }
+found=$(processes)
+echo "$found" | sed 's/^/child: /'
+${describesTree}
+)`;
+
 /** Prints `is: <key> <pid>` for each process of each entry. */
 export const tellsProcesses = (all: ReadonlyMap<string, ProcessRef>): string =>
   [...all].map(([key, process]) => `for pid in $(${pidsOf(process)}); do echo "is: ${key} $pid"; done`).join("\n");
@@ -155,7 +169,7 @@ while [ "\${above:-0}" -gt 1 ]; do ours="$ours$above "; above=$(parent_of "$abov
   case $ours in *" $pid "*) echo "refused: firedrill itself reaches this machine through $comm ($pid)" ;; esac
   kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || echo "refused: not allowed to send signals to $comm ($pid): log in as root, as its user, or as a user with passwordless sudo"
 done
-${describesTree}`;
+${describesFamily(process)}`;
 
 type Context = Pick<ObserveContext, "world" | "signal">;
 
@@ -183,7 +197,7 @@ export async function notRunning(all: readonly HitProcesses[], context: Context)
     const script = `${processLibrary(process)}
 found=$(processes)
 echo "$found" | sed 's/^/process: /'
-${describesTree}
+${describesFamily(process)}
 ${failed}`;
     let output: string;
     try {

@@ -70,7 +70,7 @@ export async function choosePlaces(
   check: (process: ProcessRef | undefined) => string,
 ): Promise<Chosen> {
   const machines = machinesIn(inventory);
-  const { names, pick = "all", ...select } = spec.select ?? {};
+  const { names, ...select } = spec.select ?? {};
   const byMember = of !== undefined && of.process === undefined;
   if (byMember && (inventory.etcd?.members.length ?? 0) === 0)
     throw new ExpectedError(
@@ -92,7 +92,7 @@ export async function choosePlaces(
     const own = [one.instance.name, shortName(one.instance.name), one.instance.id, idOf(one), one.member?.name ?? ""];
     return names === undefined || names.some((name) => own.includes(name));
   };
-  const picked = pickFrom(all.filter(isNamed), pick, rng);
+  const picked = pickFrom(all.filter(isNamed), select.pick ?? "all", rng);
   const astray = byMember ? membersAstray(inventory) : undefined;
   if (astray !== undefined) throw new ExpectedError(`fault ${spec.id}: ${astray}`);
   requireTargets(picked, spec.select, spec.id, byMember ? "etcd member on a reachable machine" : "machine", inventory);
@@ -146,7 +146,7 @@ export async function choosePlaces(
           facts,
           also,
         },
-        target: targetAt(one, members[0], tree, machines),
+        target: targetAt(one, members[0], tree, processes.length, machines),
       };
     }),
   );
@@ -178,6 +178,7 @@ function targetAt(
   one: Candidate,
   member: EtcdMember | undefined,
   { processes }: ProcessTree,
+  selected: number,
   machines: Inventory,
 ): Target {
   const whole = targetOf(one.instance, machines);
@@ -198,7 +199,7 @@ function targetAt(
     machine: one.instance.id,
     etcdMember: member?.id,
     ...(unit !== undefined && { unit }),
-    ...(processes.size > 1 && { processes: processes.size }),
+    ...(selected > 1 && { processes: selected }),
     survives: true,
   };
 }
