@@ -116,6 +116,7 @@ export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {
   mostObserversApart,
   observersOf,
+  rollingSteps,
   type BlastRadius,
   type Draw,
   type FaultPlan,

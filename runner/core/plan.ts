@@ -106,6 +106,12 @@ export interface PlannedFault extends FaultPlan {
   readonly hold?: { readonly minMs: number; readonly maxMs: number };
 }
 
+/** The targets that a rolling fault hits in turn. Pods that are lost with their machine go in its turn. */
+export function rollingSteps({ targets }: Pick<FaultPlan, "targets">): Target[] {
+  const nodes = new Set(targets.flatMap(({ kind, node }) => (kind === "instance" ? (node ?? []) : [])));
+  return targets.filter(({ kind, node = "" }) => kind !== "pod" || !nodes.has(node));
+}
+
 export interface BlastRadius {
   readonly instances: number;
   /** Kubernetes counts; absent if none is hit. */

@@ -2,6 +2,7 @@ import { actsOf, type FaultSpec } from "../../scenarios/schema.ts";
 import {
   messageOf,
   Refused,
+  rollingSteps,
   type Clock,
   type Inventory,
   type Plan,
@@ -200,7 +201,7 @@ export class Injector {
   async #injectOneByOne(spec: FaultSpec, signal: AbortSignal): Promise<void> {
     const { fault } = await this.#inTurn(() => this.#planLive(spec, signal));
     const { rolling: _rolling, ...once } = spec;
-    for (const [index, { id, name }] of fault.targets.entries()) {
+    for (const [index, { id, name }] of rollingSteps(fault).entries()) {
       if (index > 0) await this.#input.whole(signal);
       await this.#inject({ ...once, id: `${spec.id}/${name}`, select: { names: [id] } }, signal);
     }

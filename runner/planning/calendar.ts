@@ -1,7 +1,7 @@
 import { beginOf, days, endOf, type Calendar, type Day, type Window } from "../../scenarios/calendar.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
-import { utcOf, wallTimeAt, type PlannedFault, type WallTime } from "../core/index.ts";
+import { rollingSteps, utcOf, wallTimeAt, type PlannedFault, type WallTime } from "../core/index.ts";
 
 export type { Blackout, Calendar, Window } from "../../scenarios/calendar.ts";
 
@@ -135,5 +135,5 @@ export function longestFaultMs(spec: Pick<FaultSpec, "for">, fault: PlannedFault
 /** Between two targets of a rolling fault everything has to be healthy again. */
 function injectionMs(fault: PlannedFault | undefined, recovery: Drill["recovery"]): number {
   if (!fault) return 0;
-  return (fault.waitsMs ?? 0) + (fault.rolling ? Math.max(0, fault.targets.length - 1) * recovery.timeout : 0);
+  return (fault.waitsMs ?? 0) + (fault.rolling ? Math.max(0, rollingSteps(fault).length - 1) * recovery.timeout : 0);
 }
