@@ -20,7 +20,12 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
     desired: desired.optional(),
     containers: counts.describe("How many of the serving pods had each container"),
   }),
-  fact("job", "A Job had not given up", { namespace: text, name: text }),
+  fact("job", "A Job had not given up; until it has finished, its pods count like a workload's", {
+    namespace: text,
+    name: text,
+    serving,
+    containers: counts,
+  }),
   fact("fault-check", "What only the fault can check, such as processes and the ports that they listened on", {
     ports: list(number).optional(),
   }),

@@ -91,10 +91,9 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly s
     case "host":
       return { absent: [], evidence: "answered" };
     case "job":
-      return {
-        absent: snapshot.found.get(keyOf(requirement)!) ? [] : jobByPods(requirement, snapshot),
-        evidence: "reported",
-      };
+      return snapshot.found.get(keyOf(requirement)!)
+        ? { absent: [], evidence: "reported" }
+        : workload(podOwnerOf(requirement)[0]!, snapshot);
     // No record is checked before its fault's undo is verified.
     case "undo":
       return { absent: [], evidence: "undone" };
@@ -224,10 +223,8 @@ function lackedContainers(was: RequirementOf<"workload">, serving: readonly Pod[
   });
 }
 
-/** A Job that can't be read is judged by its pods. */
-function jobByPods({ namespace, name: job }: RequirementOf<"job">, { inventory, killed }: Snapshot): Absence[] {
-  const name = `job/${job}`;
-  const pods = indexPods(inventory.kubernetes).byOwner.get(ownerKey({ namespace, name })) ?? [];
-  const goesOn = pods.some((pod) => !killed.has(pod.uid) && (isReady(pod) || pod.phase === "Succeeded"));
-  return goesOn ? [] : [{ code: "workload", namespace, name, has: 0, of: 1 }];
+/** The owner whose pods a requirement counts, if it has one. */
+export function podOwnerOf(requirement: Requirement): RequirementOf<"workload">[] {
+  if (requirement.code === "job") return [{ ...requirement, code: "workload", name: `job/${requirement.name}` }];
+  return requirement.code === "workload" ? [requirement] : [];
 }

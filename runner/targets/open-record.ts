@@ -66,10 +66,11 @@ export function openRecords(input: OpenInput): TargetRecord[] {
   return plan.targets.map((target) => {
     const notReplaced = whyNotReplaced(target, input);
     const ports = plan.ports?.[target.id];
+    const host = withMachine(target, input);
     const own: Requirement[] = [
       ...member(target.etcdMember ?? inPods.get(target.id), input),
-      ...machine(target, input),
-      ...group(machineOfDaemon(target, plan) ?? target, input),
+      ...machine(host, input),
+      ...group(machineOfDaemon(target, plan) ?? host, input),
       ...node(target, input),
       ...workloads.of(target),
       ...(hasOwnCheck ? [{ code: "fault-check" as const, ...(ports && { ports }) }] : []),
@@ -83,6 +84,13 @@ export function openRecords(input: OpenInput): TargetRecord[] {
       ...(plan.maySurvive && { maySurvive: true as const }),
     };
   });
+}
+
+/** A node is reported ready for a while after its machine has died, so its record covers the machine too. */
+function withMachine(target: Target, input: OpenInput): Target {
+  const id = target.kind === "node" ? nodeOf(target, input)?.instanceId : undefined;
+  const instance = input.live.instances.find((one) => one.id === id);
+  return instance ? { ...target, machine: instance.id, group: instance.group, pool: poolOf(instance) } : target;
 }
 
 function member(id: string | undefined, { baseline, live }: OpenInput): Requirement[] {
@@ -185,14 +193,16 @@ class Workloads {
   }
 
   #count(namespace: string, name: string): Requirement[] {
-    if (isJob(name)) return [{ code: "job", namespace, name: name.slice("job/".length) }];
     const counted = [this.#input.baseline, this.#input.live].map(({ kubernetes }) => {
       const pods = indexPods(kubernetes).byOwner.get(ownerKey({ namespace, name }))?.filter(isReady) ?? [];
       const desired = kubernetes?.workloads.find((one) => one.namespace === namespace && one.ref === name)?.desired;
       const containers = countContainers(pods);
       return { code: "workload" as const, namespace, name, serving: pods.length, desired, containers };
     });
-    return [counted.find(({ serving }) => serving > 0) ?? counted[0]!];
+    const found = counted.find(({ serving }) => serving > 0) ?? counted[0]!;
+    if (!isJob(name)) return [found];
+    const { serving, containers } = found;
+    return [{ code: "job", namespace, name: name.slice("job/".length), serving: Math.max(1, serving), containers }];
   }
 }
 

@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { FaultSpec } from "../../scenarios/schema.ts";
-import { messageOf, type Clock, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
+import { messageOf, type Clock, type Cluster, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
 import type { Absence, Journal, Requirement, RunNote, TargetCheck, TargetRecord } from "../journal/index.ts";
 import { isNodeOf, type Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
-import { keyOf, recordChecker, type Finding } from "./check-record.ts";
+import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
 import { HealthChecks } from "./health-checks.ts";
+import { clusterOfMachines } from "./hit-nodes.ts";
 import { openRecords, type OpenInput } from "./open-record.ts";
 import { ownerKey } from "./serving.ts";
 import { takeSnapshot } from "./snapshot.ts";
@@ -68,6 +69,8 @@ export class TargetRecords {
   readonly #faults: { readonly source: RecordedFault; readonly byId: ReadonlyMap<string, Tracked> }[] = [];
   readonly #noted = new Set<string>();
   #baseline: Inventory | undefined;
+  /** Read before the first fault, for a drill that hits nodes as machines and so reads no pods itself. */
+  #cluster: Cluster | undefined;
   #isMeasured = false;
   #isClosed = false;
 
@@ -79,9 +82,15 @@ export class TargetRecords {
 
   /** Finds out, before anything is broken, which of the planned targets can be asked. Never throws. */
   async preflight(faults: readonly PlannedFault[], signal: AbortSignal): Promise<void> {
-    const { inventory } = this.#input;
+    if (!hasPods(this.#input.inventory))
+      this.#cluster = await clusterOfMachines(
+        faults.flatMap(({ targets }) => targets),
+        this.#input,
+        signal,
+      );
+    const inventory = this.#withCluster(this.#input.inventory);
     const all = faults.flatMap((plan) => this.#open(plan, {}, inventory).flatMap(({ requires }) => requires));
-    const owners = new Set(all.flatMap((one) => (one.code === "workload" ? [ownerKey(one)] : [])));
+    const owners = new Set(all.flatMap(podOwnerOf).map(ownerKey));
     const hosts = all.filter((one) => one.code === "host");
     for (const error of await this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal))
       if (!signal.aborted) this.#noteOnce({ code: "unreadable", what: "health checks", why: messageOf(error) });
@@ -90,9 +99,10 @@ export class TargetRecords {
   /**
    * Opens a record for each target of a fault that is about to be injected.
    *
-   * @param live the platform as it is now
+   * @param now the platform as it is now
    */
-  open(plan: PlannedFault, spec: FaultSpec, live: Inventory, source: RecordedFault): TargetRecord[] {
+  open(plan: PlannedFault, spec: FaultSpec, now: Inventory, source: RecordedFault): TargetRecord[] {
+    const live = this.#withCluster(now);
     this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
     const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#healthChecks.reachesHost(one.id);
     const records = this.#open(plan, spec, live).map((one) => ({ ...one, requires: one.requires.filter(canBeMet) }));
@@ -114,7 +124,7 @@ export class TargetRecords {
     this.#isMeasured = true;
     const plan = { kind: "", targets: [{ ...target, pool: undefined }], undo: null };
     const opened = this.#open(plan, {}, this.#input.inventory)[0]!;
-    const requires = opened.requires.filter((one) => !("containers" in one) || one.desired !== undefined);
+    const requires = opened.requires.filter((one) => one.code !== "workload" || one.desired !== undefined);
     const record: TargetRecord = { ...(requires.length === 0 && { notReplaced: "no-workload" }), ...opened, requires };
     const source = { hit: () => [target], isOver: () => true, missing: async () => [] };
     this.#faults.push({ source, byId: new Map([[target.id, { fault, record, pods: [] }]]) });
@@ -242,6 +252,10 @@ export class TargetRecords {
     });
   }
 
+  #withCluster(inventory: Inventory): Inventory {
+    return this.#cluster && !hasPods(inventory) ? { ...inventory, kubernetes: this.#cluster } : inventory;
+  }
+
   #hits(): Hit[] {
     return this.#faults.flatMap(({ source, byId }) =>
       source.hit().map((target) => ({ tracked: byId.get(target.id)!, target, source })),
@@ -261,6 +275,10 @@ export class TargetRecords {
     if (!this.#noted.has(key)) this.#input.note(fact);
     this.#noted.add(key);
   }
+}
+
+function hasPods({ kubernetes }: Inventory): boolean {
+  return (kubernetes?.pods.length ?? 0) > 0;
 }
 
 function isBack({ finding }: Tracked): boolean {

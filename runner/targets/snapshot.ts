@@ -11,7 +11,7 @@ import {
   type V1Job,
   type World,
 } from "../platform/index.ts";
-import { keyOf, type RequirementOf, type Snapshot } from "./check-record.ts";
+import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-record.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import { indexPods, isReady, ownerKey } from "./serving.ts";
 
@@ -39,9 +39,9 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
     takeInventory(world, needsOf(requirements), signal),
     Promise.all(requirements.map(async (one) => [keyOf(one) ?? "", await lookUp(one, input)] as const)),
   ]);
-  const pods = requirements.flatMap((one) =>
-    one.code === "workload" ? (indexPods(inventory.kubernetes).byOwner.get(ownerKey(one)) ?? []) : [],
-  );
+  const pods = requirements
+    .flatMap(podOwnerOf)
+    .flatMap((one) => indexPods(inventory.kubernetes).byOwner.get(ownerKey(one)) ?? []);
   const before = indexPods(baseline.kubernetes).byUid;
   const completed = pods.filter(
     ({ uid, apart, phase }) => apart && phase === "Succeeded" && before.get(uid)?.phase !== "Succeeded",
@@ -111,23 +111,22 @@ type LookUpInput<Client extends keyof World> = Pick<SnapshotInput, "signal" | "n
 /**
  * A Job that lost a pod must run again or finish. If it gave up, only its owners know whether a rerun is safe.
  *
- * @returns undefined if the credentials may not read it
+ * @returns undefined if its pods have to tell: it is running, or the credentials may not read it
  */
 export async function stalledJob(
-  { namespace, name }: Omit<RequirementOf<"job">, "code">,
+  { namespace, name }: Pick<RequirementOf<"job">, "namespace" | "name">,
   { world, signal, note }: LookUpInput<"kubernetes">,
 ): Promise<Absence[] | undefined> {
   const job = { namespace, name };
   try {
     const found = await (await world.kubernetes()).find<V1Job>({ resource: resources.jobs, ...job }, { signal });
-    const { conditions = [], active = 0, ready = active } = found?.status ?? {};
+    const { conditions = [] } = found?.status ?? {};
     const condition = (...types: string[]) =>
       conditions.find(({ type, status }) => types.includes(type) && status === "True");
     const failed = condition("Failed", "FailureTarget");
     if (failed) return [{ code: "job", ...job, why: failed.reason }];
     // Finished Jobs are often deleted at once.
-    if (!found || ready > 0 || condition("Complete", "SuccessCriteriaMet")) return [];
-    return [{ code: "workload", namespace, name: `job/${name}`, has: 0, of: 1 }];
+    return !found || condition("Complete", "SuccessCriteriaMet") ? [] : undefined;
   } catch (error) {
     if (!(error instanceof KubernetesFailure) || error.status !== 403) throw error;
     note({ code: "job-denied", ...job });

@@ -26,15 +26,14 @@ describe("a Job that has lost a pod", () => {
     ]);
   });
 
-  it("is named while its new pod doesn't start", async () => {
-    const { missing } = await look(() => ({ status: { active: 1, ready: 0 } }));
-    assert.deepEqual(missing, ["job/export in shop has no pod ready"]);
+  it("is judged by its pods while it runs", async () => {
+    const { missing } = await look(() => ({ status: { active: 2, ready: 1 } }));
+    assert.equal(missing, undefined);
   });
 
-  it("is not missing while it runs, or once it is complete or deleted", async () => {
+  it("is not missing once it is complete or deleted", async () => {
     const complete = { status: { conditions: [{ type: "Complete", status: "True" }] } };
-    for (const job of [{ status: { active: 1 } }, complete, undefined])
-      assert.deepEqual(await look(() => job), { missing: [], notes: [] });
+    for (const job of [complete, undefined]) assert.deepEqual(await look(() => job), { missing: [], notes: [] });
   });
 
   it("is named with a command to check it, if these credentials may not", async () => {
