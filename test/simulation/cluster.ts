@@ -4,6 +4,7 @@ import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import { chaosKinds, chaosResource } from "../../runner/platform/kubernetes/api.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import type { Raw } from "../raw.ts";
+import { addApplication, appContainer, applicationName, appPort, reconcileApplication } from "./application.ts";
 import { addNode, fill } from "./cluster-objects.ts";
 import { isOfEarlierRun } from "./earlier-run.ts";
 import { SimulatedEvents } from "./events/event-log.ts";
@@ -16,13 +17,13 @@ import type { Settings } from "./settings.ts";
 import { SimulatedTraffic } from "./traffic.ts";
 import { note, type Truth } from "./truth.ts";
 import type { Machine } from "./workers.ts";
-import { isReady, isRunning, reconcile } from "./workloads.ts";
+import { isReady, reconcile, type Reconciling } from "./workloads.ts";
 
 export interface ClusterInput {
   readonly fake: FakeKubernetes;
   readonly drawn: DrawnCluster;
   /** By the lab's names. */
-  readonly sabotage: Pick<Sabotage, "has">;
+  readonly sabotage: Sabotage;
   readonly clock: Clock;
   readonly rng: Rng;
   machines(): readonly Machine[];
@@ -70,6 +71,7 @@ export class SimulatedCluster {
     this.#happenings = new Happenings(clock, changed);
     Object.assign(fake, { controls: false, enforces: drawn.enforcesPolicies, resizes: drawn.resizes });
     fill(fake, drawn, sabotage);
+    if (drawn.application) addApplication(fake, drawn.application);
     this.#kubelets = new Kubelets({ fake, drawn, happenings: this.#happenings, sabotage, tell });
     this.#reconcile(true);
     const ofPods = {
@@ -188,23 +190,33 @@ export class SimulatedCluster {
         zone: metadata.labels["topology.kubernetes.io/zone"],
         takesPods: spec.unschedulable !== true,
       }));
-    reconcile({
+    const { drawn, sabotage } = this.#input;
+    const input: Reconciling = {
       fake: this.#fake,
       nodes,
-      schedules: runs || !this.#input.sabotage.has("no-reschedule"),
+      schedules: runs || !sabotage.has("no-reschedule"),
       make: (place) => this.#kubelets.make(place, runs),
-    });
+      creates: (app) => runs || app !== applicationName || !sabotage.has("no-new-pods"),
+    };
+    reconcile(input);
+    if (drawn.application && (runs || drawn.application.owners.length > 0))
+      reconcileApplication(drawn.application, input);
   }
 
-  /** Whether a pod really answers, whatever the API says. */
-  answers({ namespace, name }: { readonly namespace: string; readonly name: string }): boolean {
+  /** Whether a machine is a working node that takes pods. */
+  hasNodeOn(machine: string): boolean {
+    const node = this.#fake.all("nodes").find((one) => machineOf(one) === machine);
+    return this.#isUp(node) && isReady(node) && node.spec.unschedulable !== true;
+  }
+
+  /** Whether a pod really answers on a port, whatever the API says. */
+  answers({ namespace, name }: { readonly namespace: string; readonly name: string }, port = appPort): boolean {
     const pod = this.#fake.get("pods", name, namespace);
     const isCutOff = pod && this.#input.drawn.enforcesPolicies && "firedrill.dev/cut-off" in pod.metadata.labels;
     return (
       pod !== undefined &&
-      isRunning(pod) &&
       !isCutOff &&
-      !this.#kubelets.isFrozen(pod) &&
+      this.#kubelets.listens(pod, port) &&
       this.#isUp(this.#fake.get("nodes", pod.spec.nodeName))
     );
   }
@@ -307,7 +319,7 @@ function machineOf({ spec }: Raw): string {
 /** Where a pod differs from its template. */
 function oddities({ metadata, spec }: Raw, own: unknown[]): unknown[] {
   const takes = own.filter((entry) => (entry as [string])[0] !== delayKeys.takes);
-  const { limits, requests } = spec.containers[0].resources;
+  const { limits, requests } = spec.containers.find(({ name }: Raw) => name === appContainer).resources;
   return takes.length === 0 && limits.cpu === "500m" && requests.cpu === "200m"
     ? []
     : [[metadata.name, takes, limits, requests]];

@@ -1,16 +1,17 @@
 import { delayKeys } from "../../runner/faults/mesh-latency.ts";
 import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
 import type { Raw } from "../raw.ts";
+import { addSidecars, applicationName, appPort, portsOf } from "./application.ts";
 import type { Happenings } from "./happenings.ts";
 import type { DrawnCluster } from "./life.ts";
 import type { Sabotage } from "./sabotage.ts";
-import { isReady, type PodPlace } from "./workloads.ts";
+import { isReady, isRunning, type PodPlace } from "./workloads.ts";
 
 interface KubeletsInput {
   readonly fake: FakeKubernetes;
   readonly drawn: DrawnCluster;
   readonly happenings: Happenings;
-  readonly sabotage: Pick<Sabotage, "has">;
+  readonly sabotage: Sabotage;
   tell(what: string): void;
 }
 
@@ -34,14 +35,28 @@ export class Kubelets {
   make({ name, namespace, labels, owner, node }: PodPlace, runs: boolean): void {
     this.#podsMade += 1;
     const uid = `uid-pods-${name}-${this.#podsMade}`;
-    const annotations = owner.kind === "DaemonSet" ? { [delayKeys.takes]: "true" } : {};
+    const annotations = owner?.kind === "DaemonSet" ? { [delayKeys.takes]: "true" } : {};
     const made = this.#input.fake.pod(name, labels, 0, owner, {
       metadata: { namespace, uid, annotations },
       spec: { nodeName: node },
       status: { podIP: `10.1.${this.#podsMade >> 8}.${this.#podsMade & 255}`, conditions: [readiness(runs)] },
     });
     made.status.containerStatuses[0].state = runs ? { running: {} } : { waiting: {} };
+    const { fake, drawn, sabotage } = this.#input;
+    if (drawn.application && labels["app"] === applicationName) {
+      if (!runs) sabotage.victims.add(uid);
+      if (!sabotage.affects("no-sidecar", uid)) addSidecars(made, drawn.application);
+      fake.put("pods", made);
+    }
     if (!runs) this.careFor(made);
+  }
+
+  /** A sidecar answers on its own port, whatever has become of the application. */
+  listens(pod: Raw, port: number): boolean {
+    const { sabotage } = this.#input;
+    const { uid } = pod.metadata;
+    if (port !== appPort) return portsOf(pod).includes(port) && !sabotage.affects("sidecar-hangs", uid);
+    return isRunning(pod) && !this.isFrozen(pod) && !sabotage.affects("app-hangs", uid);
   }
 
   careFor(pod: Raw): void {
@@ -65,6 +80,7 @@ export class Kubelets {
       });
       return;
     }
+    if (sabotage.affects("never-ready", uid)) return isReady(pod) ? this.#setReady(pod, false) : undefined;
     if (isReady(pod) || pod.metadata.deletionTimestamp !== undefined || this.isFrozen(pod)) return;
     const { containerID, state } = pod.status.containerStatuses[0];
     const isLate = sabotage.has("slow-start");
@@ -100,7 +116,7 @@ export class Kubelets {
     const { drawn, happenings, tell } = this.#input;
     const { name, uid } = pod.metadata;
     const frozen = (): Raw => [this.#now(pod)].find((one) => one && this.isFrozen(one));
-    if (signal === "KILL" || signal === "TERM") this.#restart(pod);
+    if (["KILL", "TERM", "INT", "QUIT"].includes(signal)) this.#restart(pod);
     if (signal !== "STOP") return;
     happenings.later(`unready ${uid}`, unreadyAfterMs, () => void (frozen() && this.#setReady(frozen(), false)));
     if (!drawn.restartsFrozen) return;

@@ -1,3 +1,5 @@
+import type { Application } from "./application.ts";
+import type { Fleet } from "./fleet.ts";
 import type { DrawnPolicy } from "./policy.ts";
 
 export type DrawnDrill = Readonly<Record<string, unknown>> & { readonly faults: readonly DrawnFault[] };
@@ -30,7 +32,9 @@ export interface DrawnPlatform {
   readonly unhealed: readonly number[];
   /** Machines whose disk AWS deletes with them. */
   readonly deletesDisks: readonly number[];
-  /** By the lab's names. */
+  /** How the machines of one role are kept; by default all are in groups that notice a loss at once. */
+  readonly fleet?: Fleet;
+  /** By the lab's names, or those in `matrix/failures.ts`. */
   readonly sabotage?: readonly string[];
   /** By the names in `oddities`. */
   readonly oddities?: readonly string[];
@@ -53,6 +57,8 @@ export interface DrawnCluster {
   readonly resizes: "done" | "Infeasible" | "Deferred";
   /** Whether kubelets restart what is frozen. */
   readonly restartsFrozen: boolean;
+  /** One more workload in namespace shop. */
+  readonly application?: Application;
   /** A linkerd on each node, and services of a bank that call each other through it. */
   readonly hasMesh?: boolean;
   /** Machines that the nodes may not reach. */

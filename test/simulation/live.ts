@@ -149,8 +149,7 @@ export function stalledAtMs({ accidents }: DrawnLife): number {
 }
 
 /** Plays out a drawn life, in one thread and in simulated time. */
-export async function live(life: DrawnLife, kinds: Kinds): Promise<Lived> {
-  const scene = new Scene(life);
+export async function live(life: DrawnLife, kinds: Kinds, scene = new Scene(life)): Promise<Lived> {
   if (!life.hasRealClients) return liveIn(scene, life, kinds);
   await loadSdks();
   return withOwnTime(scene.clock, seeded(seedFor(life.seed, "chance of the SDKs")), () => liveIn(scene, life, kinds));
@@ -236,6 +235,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     await (outcome === "not-undone" && watchdog ? lock.leave() : lock.release());
     return { how: "ended", outcome };
   });
+  scene.onRunEnded();
   const heldBytes = mostHeld?.();
   scene.tell(
     ending.how === "ended"

@@ -9,6 +9,8 @@ import { FakeKubernetesApi, type RawObject } from "../runner/fake-kubernetes-api
 import { SimulatedCluster } from "./cluster.ts";
 import { SimulatedEtcd, type Standing } from "./etcd.ts";
 import { addEdge, leftByEdge } from "./edge.ts";
+import { arrange, isSpare } from "./fleet.ts";
+import { Services } from "./services.ts";
 import { Happenings } from "./happenings.ts";
 import type { DrawnPlatform } from "./life.ts";
 import type { Settings } from "./settings.ts";
@@ -21,6 +23,8 @@ import { addWorkers, lostBy, workerRole } from "./workers.ts";
 
 /** As in the AWS FIS template. */
 const experimentMs = 5 * 60_000;
+/** From a failed launch until an autoscaler lowers the size. */
+const givesUpAfterMs = 6_000;
 /** A group needs all of these to replace a stopped machine. */
 const replacing = ["HealthCheck", "ReplaceUnhealthy", "Terminate"];
 
@@ -34,6 +38,11 @@ export class SimulatedPlatform {
   readonly clusterApi: FakeKubernetesApi;
   /** When some etcd group had no running machine. */
   readonly groups: Truth = { fails: [], mayFail: [] };
+  readonly sabotage: Sabotage;
+  /** The processes on the machines; only simulated for a {@link DrawnPlatform.fleet}. */
+  readonly services: Services | undefined;
+  /** Like groups, but kept by a controller that Auto Scaling knows nothing about. */
+  readonly #pools: readonly FakeGroup[];
   readonly #clock: SimulatedClock;
   readonly #drawn: DrawnPlatform;
   readonly #tell: (what: string) => void;
@@ -42,7 +51,6 @@ export class SimulatedPlatform {
   /** When each firewall rule was added, by name. */
   readonly #ruledSinceMs = new Map<string, number>();
   readonly #happenings: Happenings;
-  readonly #sabotage: Sabotage;
   /** Machines whose disk came back empty, by their names. */
   readonly #emptied = new Set<string>();
   /** Machines that died by themselves. */
@@ -63,9 +71,10 @@ export class SimulatedPlatform {
       .map((zone, index) => machineIn(zone, index, drawn.deletesDisks.includes(index + 1)));
     this.aws = new FakeAws(machines);
     this.aws.counts = false;
-    this.#sabotage = new Sabotage(drawn.sabotage ?? [], this.aws);
-    this.aws.shifts.isIgnored = this.#sabotage.has("shift-ignored");
-    if (drawn.cluster) addWorkers(this.aws);
+    this.sabotage = new Sabotage(drawn.sabotage ?? [], this.aws);
+    this.aws.shifts.isIgnored = this.sabotage.has("shift-ignored");
+    if (drawn.cluster || drawn.fleet?.role === workerRole) addWorkers(this.aws);
+    this.#pools = drawn.fleet ? arrange(this.aws, drawn.fleet) : [];
     if (drawn.cluster?.hasVault) addVault(this.aws);
     for (const { tags } of [...this.aws.instances.values(), ...this.aws.groups.values()])
       Object.assign(tags, permitted);
@@ -76,7 +85,7 @@ export class SimulatedPlatform {
       standingOf: (host) => this.#standingOf(host),
       electionMs: drawn.electionMs,
       hasLearner: drawn.hasLearner,
-      lies: { staleReads: this.#sabotage.has("etcd-stale-reads"), watchGap: this.#sabotage.has("etcd-watch-gap") },
+      lies: { staleReads: this.sabotage.has("etcd-stale-reads"), watchGap: this.sabotage.has("etcd-watch-gap") },
       tell,
       elected: () => this.changed(),
     });
@@ -84,6 +93,7 @@ export class SimulatedPlatform {
       Object.assign(this.aws.groups.get(`peer-${n}`) ?? {}, { suspended: ["ReplaceUnhealthy"] });
     if (drawn.late) this.aws.tellsLate(drawn.late, clock);
     this.#happenings = new Happenings(clock, () => this.changed());
+    this.services = drawn.fleet && new Services(this.aws.machines, this.sabotage, this.#happenings);
     this.clusterApi = new FakeKubernetesApi(clock);
     const { kubernetes } = this.aws;
     const publish = (resource: string, object: RawObject, isGone: boolean): void =>
@@ -94,7 +104,7 @@ export class SimulatedPlatform {
     this.cluster = new SimulatedCluster({
       fake: kubernetes,
       drawn: drawn.cluster,
-      sabotage: this.#sabotage,
+      sabotage: this.sabotage,
       clock,
       rng: seeded(seedFor(seed, "traffic")),
       machines: () => this.#workers(),
@@ -112,7 +122,7 @@ export class SimulatedPlatform {
 
   /** A firewall rule takes effect after a delay. */
   #refuses(headers: Readonly<Record<string, string>>): boolean {
-    const holdsAfterMs = this.#sabotage.has("rule-lags") ? 15_000 : 1_000;
+    const holdsAfterMs = this.sabotage.has("rule-lags") ? 15_000 : 1_000;
     return [...this.aws.waf.rules.values()]
       .flat()
       .some(
@@ -126,7 +136,8 @@ export class SimulatedPlatform {
     for (const { name } of [...this.aws.waf.rules.values()].flat())
       if (!this.#ruledSinceMs.has(name)) this.#ruledSinceMs.set(name, this.#clock.now());
     for (const instance of this.aws.instances.values()) this.#care(instance);
-    for (const group of this.aws.groups.values()) if (group.members.length < group.desired) this.#replace(group);
+    for (const group of this.#allGroups()) if (this.#isShort(group)) this.#replace(group);
+    this.services?.react();
     if (this.aws.fis.experiments.size > 0)
       this.#happenings.later("experiments", experimentMs, () => this.aws.fis.elapse());
     noteGroups(this.groups, this.aws, this.#clock.now());
@@ -192,6 +203,15 @@ export class SimulatedPlatform {
     return [...this.aws.instances.values()].find(({ name, state }) => name === host && state === "running");
   }
 
+  /** Whether a machine really does its work, whatever the APIs say. */
+  serves({ id, name, state, tags }: FakeInstance): boolean {
+    const { lifecycle = "InService" } = this.#groupOf(id)?.members.find(({ instanceId }) => instanceId === id) ?? {};
+    if (state !== "running" || lifecycle !== "InService" || this.services?.isDown(id)) return false;
+    if (tags["role"] === workerRole) return this.cluster ? this.cluster.hasNodeOn(id) : this.aws.takesConnections(id);
+    const { runs, reached } = this.#standingOf(name);
+    return runs && reached;
+  }
+
   #workers(): FakeInstance[] {
     return [...this.aws.instances.values()].filter(
       ({ state, tags }) => state !== "terminated" && tags["role"] === workerRole,
@@ -207,13 +227,14 @@ export class SimulatedPlatform {
   /** `closed`: it refuses new connections. */
   #reachOf(id: string): "open" | "closed" | "cut off" {
     const isCutOff = this.aws.isCutOff(id);
-    if (this.#sabotage.keeps("acl-stays", id, isCutOff)) return "cut off";
+    if (this.sabotage.keeps("acl-stays", id, isCutOff)) return "cut off";
     const isClosed =
       this.aws.instances.get(id)!.state === "running" && !this.aws.rebooting.has(id) && !this.aws.takesConnections(id);
-    return this.#sabotage.keeps("groups-stay", id, isClosed) ? "closed" : "open";
+    return this.sabotage.keeps("groups-stay", id, isClosed) ? "closed" : "open";
   }
 
   #hasStarted({ id, state }: FakeInstance): boolean {
+    if (this.sabotage.affects("daemon-stays-down", id)) return false;
     return state === "running" && (this.#startedAtMs.get(id) ?? 0) <= this.#clock.now() && !this.aws.rebooting.has(id);
   }
 
@@ -224,13 +245,13 @@ export class SimulatedPlatform {
     const reach = this.#reachOf(machine.id);
     const hasData = !this.#emptied.has(host);
     // etcd doesn't survive a fault's changes to its machine.
-    const hasEnded = this.#sabotage.keeps(
+    const hasEnded = this.sabotage.keeps(
       "no-restart",
       machine.id,
       this.aws.machines.isChanged(machine.id) || this.aws.commands.off.has(machine.id),
     );
     return {
-      runs: this.#hasStarted(machine) && hasDisk && hasData && !hasEnded,
+      runs: this.#hasStarted(machine) && hasDisk && hasData && !hasEnded && !this.services?.isDown(machine.id),
       reached: reach === "open",
       network: { open: "all", closed: undefined, "cut off": machine.zone }[reach],
     };
@@ -243,11 +264,12 @@ export class SimulatedPlatform {
     if (this.aws.rebooting.has(id)) {
       this.#happenings.later(`reboot ${id}`, this.#drawn.bootMs, () => {
         this.aws.rebooting.delete(id);
+        this.services?.rebooted(id);
         this.#comesBack(name);
         this.#tell(`${short(name)} has rebooted`);
       });
     }
-    if (state === "stopped" && group) {
+    if (state === "stopped" && group && !isSpare(id)) {
       this.#happenings.later(`health of ${id}`, this.#drawn.healthCheckMs, () => {
         if (instance.state !== "stopped" || group.suspended.some((process) => replacing.includes(process))) return;
         instance.state = "terminated";
@@ -260,7 +282,15 @@ export class SimulatedPlatform {
       if (volume.attachment?.instanceId === id) Object.assign(volume, { state: "available", attachment: undefined });
     for (const { id: card, instance: of } of this.aws.interfaces.values())
       if (of === id) this.aws.interfaces.delete(card);
-    if (group) group.members = group.members.filter(({ instanceId }) => instanceId !== id);
+    if (!group || this.sabotage.has("dead-member-listed")) return;
+    const notice = (): void => void (group.members = group.members.filter(({ instanceId }) => instanceId !== id));
+    const noticesMs = this.#drawn.fleet?.noticesMs;
+    if (noticesMs === undefined) notice();
+    else this.#happenings.later(`loss of ${id}`, noticesMs, notice);
+  }
+
+  #isShort({ members, desired }: FakeGroup): boolean {
+    return members.filter(({ instanceId }) => !isSpare(instanceId)).length < desired;
   }
 
   /** A group launches what it lacks, as soon as it may. */
@@ -269,8 +299,14 @@ export class SimulatedPlatform {
       const isHopeless =
         this.aws.templates.get(group.launchTemplate?.id ?? "")?.name.startsWith("firedrill") !== false ||
         !this.aws.hasCapacity;
-      while (group.members.length < group.desired && !group.suspended.includes("Launch") && !isHopeless)
+      while (this.#isShort(group) && !group.suspended.includes("Launch") && !isHopeless)
         this.#launch(group, lostBy(group, this.aws)!);
+      if (this.sabotage.has("autoscaler-gives-up"))
+        this.#happenings.later(`size of ${group.name}`, givesUpAfterMs, () => {
+          this.aws.failedLaunches.add(group.name);
+          while (this.#isShort(group)) group.min = group.desired -= 1;
+          this.#tell(`the autoscaler lowers ${group.name} to ${group.desired}`);
+        });
     });
   }
 
@@ -296,15 +332,19 @@ export class SimulatedPlatform {
       id: `eni-${id}`,
       instance: id,
       vpc: "vpc-1",
-      groups: ["sg-etcd", ...(this.#sabotage.has("wall-opens-on-recovery") ? [openGroup] : [])],
+      groups: ["sg-etcd", ...(this.sabotage.has("wall-opens-on-recovery") ? [openGroup] : [])],
     });
-    group.members = [...group.members, { instanceId: id, zone: before.zone, lifecycle: "InService", healthy: true }];
+    const lifecycle = this.sabotage.has("replacement-stuck")
+      ? (this.#drawn.fleet?.spares ?? "Pending:Wait")
+      : "InService";
+    group.members = [...group.members, { instanceId: id, zone: before.zone, lifecycle, healthy: true }];
+    this.sabotage.victims.add(id);
     this.#startedAtMs.set(id, this.#clock.now() + this.#drawn.bootMs);
     this.#tell(`the group ${group.name} launches ${id}`);
     this.#happenings.later(`boot of ${id}`, this.#drawn.bootMs, () => {
       // It takes its predecessor's disk, as in the lab.
       const disk = this.aws.volumes.get(`vol-${number}`);
-      if (disk && !disk.attachment && !this.#sabotage.has("no-volume"))
+      if (disk && !disk.attachment && !this.sabotage.has("no-volume"))
         Object.assign(disk, {
           state: "in-use",
           attachment: { instanceId: id, state: "attached", device: "/dev/xvdf" },
@@ -316,15 +356,19 @@ export class SimulatedPlatform {
 
   /** A disk is back, with or without its data. */
   #comesBack(host: string): void {
-    if (this.#sabotage.has("data-lost")) this.#emptied.add(host);
+    if (this.sabotage.has("data-lost")) this.#emptied.add(host);
     // If all disks are empty, the cluster starts afresh.
     if (this.#emptied.size < this.#drawn.membersByZone.reduce((sum, members) => sum + members)) return;
     this.#emptied.clear();
     this.etcd.forget();
   }
 
+  #allGroups(): FakeGroup[] {
+    return [...this.aws.groups.values(), ...this.#pools];
+  }
+
   #groupOf(id: string): FakeGroup | undefined {
-    return [...this.aws.groups.values()].find(({ members }) => members.some(({ instanceId }) => instanceId === id));
+    return this.#allGroups().find(({ members }) => members.some(({ instanceId }) => instanceId === id));
   }
 }
 

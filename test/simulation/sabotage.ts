@@ -10,6 +10,8 @@ const ignored: Readonly<Record<string, string>> = {
 export class Sabotage {
   readonly #on: ReadonlySet<string>;
   readonly #broken = new Set<string>();
+  /** The ids of the machines and pods that were hit, and of their replacements. */
+  readonly victims = new Set<string>();
 
   constructor(names: readonly string[], aws: FakeAws) {
     this.#on = new Set(names);
@@ -20,6 +22,11 @@ export class Sabotage {
 
   has(name: string): boolean {
     return this.#on.has(name);
+  }
+
+  /** For a sabotage that spares everything but the {@link victims}. */
+  affects(name: string, id: string): boolean {
+    return this.has(name) && this.victims.has(id);
   }
 
   /** Whether a machine is broken in that way; under the sabotage it stays broken after the undo. */

@@ -156,6 +156,8 @@ export class Scene {
   readonly endedEarly: { readonly kind: string; readonly atMs: number }[] = [];
   /** The call that cost etcd its majority, if any did. */
   majorityLostBy: string | undefined;
+  /** Called when the run has ended, before anybody cleans up after it. */
+  onRunEnded: () => void = () => {};
 
   constructor({ platform, seed, hasRealClients, policy }: DrawnLife) {
     this.#seed = seed;

@@ -1,6 +1,7 @@
 import type { FakeGroup, FakeInstance } from "../runner/faults/fake-account.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
+import { isSpare } from "./fleet.ts";
 
 /** A machine that is a node, or will be. */
 export type Machine = Pick<FakeInstance, "id" | "zone" | "address">;
@@ -45,7 +46,9 @@ export function addWorkers(aws: FakeAws): void {
 
 /** The machine that a group has lost and not replaced yet. */
 export function lostBy(group: FakeGroup, aws: FakeAws): FakeInstance | undefined {
-  const own = [...aws.instances.values()].filter(({ tags }) => tags["role"] === group.tags["role"]);
+  const own = [...aws.instances.values()].filter(
+    ({ tags, zone }) => tags["role"] === group.tags["role"] && group.zones.includes(zone),
+  );
   const living = new Set(own.flatMap(({ name, state }) => (state === "terminated" ? [] : [name])));
-  return own.findLast(({ name }) => !living.has(name));
+  return own.findLast(({ id, name }) => !isSpare(id) && !living.has(name));
 }

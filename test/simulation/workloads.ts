@@ -6,21 +6,24 @@ export interface PodPlace {
   readonly name: string;
   readonly namespace: string;
   readonly labels: Record<string, string>;
-  readonly owner: { readonly kind: string; readonly name: string };
+  readonly owner: { readonly kind: string; readonly name: string } | undefined;
   /** Undefined while it is unscheduled. */
   readonly node: string | undefined;
 }
 
-interface Reconciling {
+export interface Reconciling {
   readonly fake: FakeKubernetes;
   /** Those that are ready. */
   readonly nodes: readonly { readonly name: string; readonly zone: string; readonly takesPods: boolean }[];
   /** Whether there is a scheduler that works. */
   readonly schedules: boolean;
+  /** Whether the controller of this workload creates pods. */
+  creates(app: string): boolean;
   make(place: PodPlace): void;
 }
 
 const hashLabel = "pod-template-hash";
+const revisionLabel = "controller-revision-hash";
 
 /**
  * What the workload and Service controllers do, instantly: scale, roll out, and update statuses and endpoint slices.
@@ -37,7 +40,7 @@ export function isReady({ status }: Raw): boolean {
   return status?.conditions?.some(({ type, status: is }: Raw) => type === "Ready" && is === "True") === true;
 }
 
-/** Of a pod's only container. */
+/** Of the application's container, whose status is the first. */
 export function isRunning({ status }: Raw): boolean {
   return status.containerStatuses[0].state.running !== undefined;
 }
@@ -95,7 +98,7 @@ function reconcileDeployment(deployment: Raw, input: Reconciling): void {
     const most = wanted + (old.length > 0 ? 1 : 0);
     if (pods.length - old.length >= wanted || pods.length >= most) break;
     const node = free(pods);
-    if (node === undefined) break;
+    if (node === undefined || !input.creates(name)) break;
     make({
       name: freeName(`${name}-${hash}`, namespace, fake),
       namespace,
@@ -132,7 +135,7 @@ function reconcileDaemonSet(set: Raw, input: Reconciling): void {
   const own = (): Raw[] => podsOf(set, "DaemonSet", fake);
   const isNew = ({ metadata }: Raw): boolean => (metadata.labels[hashLabel] ?? "abc") === hash;
   for (const { name: node } of nodes) {
-    if (own().some(({ spec }) => spec.nodeName === node)) continue;
+    if (!input.creates(name) || own().some(({ spec }) => spec.nodeName === node)) continue;
     make({
       name: freeName(`${name}-on-${node}`, namespace, fake),
       namespace,
@@ -142,7 +145,7 @@ function reconcileDaemonSet(set: Raw, input: Reconciling): void {
     });
   }
   const old = own().find((pod) => !isNew(pod));
-  if (old && own().every(isReady)) {
+  if (old && own().length >= nodes.length && own().every(isReady)) {
     fake.drop("pods", old);
     return reconcileDaemonSet(set, input);
   }
@@ -158,19 +161,32 @@ function reconcileDaemonSet(set: Raw, input: Reconciling): void {
 }
 
 /** A pod in each zone, and none elsewhere while a zone is down: its disk could not follow it there. */
-function reconcileStatefulSet(set: Raw, { fake, nodes, make }: Reconciling): void {
+function reconcileStatefulSet(set: Raw, input: Reconciling): void {
+  const { fake, nodes, make, creates } = input;
   const { name, namespace } = set.metadata;
+  const hash = hashOf(set);
   const pods: readonly string[] = Array.from({ length: set.spec.replicas }, (_, index) => `${name}-${index}`);
   pods.forEach((pod, index) => {
     const node = nodes.find(({ zone, takesPods }) => takesPods && zone === zones[index]);
-    if (node && !fake.get("pods", pod, namespace))
-      make({ name: pod, namespace, labels: { app: name }, owner: { kind: "StatefulSet", name }, node: node.name });
+    if (node && creates(name) && !fake.get("pods", pod, namespace))
+      make({
+        name: pod,
+        namespace,
+        labels: { app: name, [revisionLabel]: hash },
+        owner: { kind: "StatefulSet", name },
+        node: node.name,
+      });
   });
   const now = pods.flatMap((pod) => fake.get("pods", pod, namespace) ?? []);
   const ready = now.filter(isReady).length;
+  const old = now.filter(({ metadata }) => (metadata.labels[revisionLabel] ?? hash) !== hash);
+  if (old.length > 0 && ready === pods.length) {
+    fake.drop("pods", old.at(-1));
+    return reconcileStatefulSet(set, input);
+  }
   say(fake, "statefulsets", set, {
     replicas: now.length,
-    updatedReplicas: now.length,
+    updatedReplicas: now.length - old.length,
     readyReplicas: ready,
     availableReplicas: ready,
   });
@@ -200,7 +216,7 @@ function reconcileService({ metadata: { name, namespace }, spec: { selector } }:
 }
 
 /** Writes the status if it changed. The spec is observed at once. */
-function say(
+export function say(
   fake: FakeKubernetes,
   resource: string,
   { metadata: { name, namespace } }: Raw,

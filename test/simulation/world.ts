@@ -125,7 +125,9 @@ export function worldFor({
     async (id, ...how) => {
       if (id === noAlarmId) return member.setNoSpace(id, ...how);
       changes("setNoSpace", "before");
-      await process.hears(member.setNoSpace(id, ...how));
+      const instead = platform.aws.meddle?.("setNoSpace");
+      if (instead instanceof Error) throw instead;
+      if (instead !== "ignored") await process.hears(member.setNoSpace(id, ...how));
       changes("setNoSpace", "after");
     };
   const etcd = { ...clients, members: clients.members.map((member) => ({ ...member, setNoSpace: setsSpace(member) })) };
@@ -163,15 +165,16 @@ export function worldFor({
     answering.connection = connectionFor(platform.clusterApi, called, process) as KubernetesClient["connection"];
     return called;
   };
+  const roles = { etcd: { role: "*.etcd3" }, [workerRole]: { role: workerRole } };
   const kubeconfig = cluster
     ? {
         kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
-        roles: { etcd: { role: "*.etcd3" }, [workerRole]: { role: workerRole }, [vaultRole]: { role: vaultRole } },
+        roles: { ...roles, [vaultRole]: { role: vaultRole } },
       }
-    : {};
+    : platform.aws.instances.has("i-w1") && { roles };
   const traffic = { hosts: ["*"], maxRate: "500/s", maxRequests: 1_000_000 };
   const events = cluster?.events
-    ? { events: { nats: { servers: ["nats.events:4222"] }, topics: ["payments.made"] } }
+    ? { events: { nats: { servers: ["nats.events:4222"] }, topics: ["payments.made", "orders.placed"] } }
     : {};
   const environment = sampleEnvironment({
     traffic,
@@ -216,7 +219,10 @@ export function worldFor({
         ...client,
         async run(...args: Parameters<typeof client.run>) {
           const ran = await client.run(...args);
-          return { ...ran, output: knockedOn(platform.aws, args[1]) ?? ran.output };
+          return {
+            ...ran,
+            output: knockedOn(platform.aws, args[1]) ?? platform.services?.answer(args[0].id, args[1]) ?? ran.output,
+          };
         },
         act: (...args: Parameters<typeof client.act>) => onMachine("act", () => client.act(...args)),
         begin: (...args: Parameters<typeof client.begin>) => onMachine("begin", () => client.begin(...args)),
@@ -235,7 +241,7 @@ export function worldFor({
     },
     pods: async () =>
       ({
-        ask: async (pod) => (cluster!.answers(pod) ? "answers" : "silent"),
+        ask: async (pod) => (pod.healthChecks.every(({ port }) => cluster!.answers(pod, port)) ? "answers" : "silent"),
         hasProxy: async () => false,
       }) satisfies PodsClient,
     http: async () => cluster!.traffic.clientFor(process),

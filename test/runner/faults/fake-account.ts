@@ -50,7 +50,9 @@ export class FakeAccount {
   );
   /** A local program that turns its machines off and on. */
   readonly commands = new FakeCommands(
-    (id) => this.instances.get(id)?.state === "running",
+    (id) =>
+      this.instances.get(id)?.state === "running" ||
+      this.kubernetes.all("pods").some(({ metadata }) => metadata.uid === id),
     (what, effect) => this.change(what, effect),
   );
   readonly fis = new FakeFis(
@@ -77,6 +79,8 @@ export class FakeAccount {
   readonly unstoppable = new Set<string>();
   /** Whether groups can launch replacements. */
   hasCapacity = true;
+  /** The groups whose latest launch failed, even if they no longer want one. */
+  readonly failedLaunches = new Set<string>();
   /** Rebooting machines: still running, but not listening. */
   readonly rebooting = new Set<string>();
   /** Additional address ranges of subnets, by zone. */

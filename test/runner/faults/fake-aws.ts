@@ -251,7 +251,7 @@ function autoScalingOf(aws: FakeAccount): Partial<AutoScalingClient> {
     activities: async ({ group } = {}) => {
       if (group === undefined) throw new Error("there are too many groups to tell of all together in time");
       return [aws.groups.get(group)!].flatMap(({ name, launchTemplate, members, desired, zones: [zone] }) => {
-        const isRefused = !aws.hasCapacity && members.length < desired;
+        const isRefused = (!aws.hasCapacity && members.length < desired) || aws.failedLaunches.has(name);
         const isHopeless =
           isRefused || aws.templates.get(launchTemplate?.id ?? "")?.name.startsWith("firedrill") === true;
         const statusMessage = isRefused

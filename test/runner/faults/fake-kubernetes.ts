@@ -5,6 +5,7 @@ import {
   namespaceOf,
   nodeOf,
   podOf,
+  replicaSetOf,
   statefulSetOf,
 } from "../../../runner/platform/kubernetes/objects.ts";
 import type { Cluster } from "../../../runner/core/inventory.ts";
@@ -213,6 +214,7 @@ export class FakeKubernetes {
         ...all("deployments").map(deploymentOf),
         ...all("statefulsets").map(statefulSetOf),
         ...all("daemonsets").map(daemonSetOf),
+        ...all("replicasets").flatMap((set) => (set.metadata.ownerReferences ? [] : [replicaSetOf(set)])),
       ],
     };
   }
@@ -271,7 +273,8 @@ export class FakeKubernetes {
       return { exitCode: 0, output: this.busy === undefined ? "" : `throttled ${this.#throttled}` };
     }
     const signal =
-      /^kill -(STOP|CONT|TERM|KILL|HUP) (?:-1|1)/.exec(script) ?? /kill -(STOP|CONT|KILL) "\$p"/.exec(script);
+      /^kill -(STOP|CONT|TERM|KILL|HUP|INT|QUIT|USR1|USR2) (?:-1|1)/.exec(script) ??
+      /kill -(STOP|CONT|KILL) "\$p"/.exec(script);
     if (!signal) {
       this.reads.push("create pods/exec");
       const lines = [...states].map(([pid, state]) => `${pid} (${pid === 1 ? "tini" : "my app"}) ${state} 0 1 1`);

@@ -19,7 +19,7 @@ interface EventsInput extends ContainersInput {
 export const brokerSet = { namespace: "events", name: "nats", replicas: 3 } as const;
 const brokers = Array.from({ length: brokerSet.replicas }, (_, index) => `${brokerSet.name}-${index}`);
 /** A topic's prefix names its stream. Each stream starts with a different leader. */
-const streams = ["payments", "ledger", "notifications"];
+const streams = ["payments", "ledger", "notifications", "orders"];
 
 /** As in the lab; each is its own consumer group. */
 const services: readonly Service[] = [
@@ -47,7 +47,7 @@ export class SimulatedEvents {
     this.#streams = new Map(
       streams.map((name, index) => {
         const keepers = sabotage.has("broker-unreplicated")
-          ? [brokers[index]!]
+          ? [brokers[index % brokers.length]!]
           : [...brokers.slice(index), ...brokers.slice(0, index)];
         return [
           name,

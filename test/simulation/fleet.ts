@@ -1,0 +1,86 @@
+import type { FakeGroup } from "../runner/faults/fake-account.ts";
+import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import { sampleTemplate, arnOf } from "../runner/faults/fake-fis.ts";
+
+/** How the machines of one role are kept. */
+export interface Fleet {
+  readonly role: string;
+  /** What replaces them: an Auto Scaling Group, the controller of a node pool, or nothing. */
+  readonly keptBy: "group" | "pool" | "nothing";
+  /** How long a dead machine is still listed as InService. */
+  readonly noticesMs?: number;
+  /** A lifecycle state: beside each member in service, the group has one in this state. */
+  readonly spares?: string;
+}
+
+const groupTag = "aws:autoscaling:groupName";
+
+/** A member that doesn't serve, and doesn't count towards its group's size. */
+export function isSpare(id: string): boolean {
+  return id.endsWith("spare");
+}
+
+/**
+ * Rearranges the machines of a role, which start out in Auto Scaling Groups, and points the FIS template at one.
+ * @returns the pools that took the place of groups
+ */
+export function arrange(aws: FakeAws, { role, keptBy, spares }: Fleet): FakeGroup[] {
+  const groups = [...aws.groups.values()]
+    .filter(({ tags }) => tags["role"]!.includes(role))
+    .flatMap((group) => byZone(aws, group));
+  for (const group of groups) {
+    const marks = {
+      ...(keptBy === "group" && { [groupTag]: group.name }),
+      ...(keptBy === "pool" && { "karpenter.sh/nodepool": role }),
+    };
+    for (const { instanceId } of group.members) {
+      const machine = aws.instances.get(instanceId)!;
+      const { [groupTag]: _group, ...tags } = machine.tags;
+      machine.tags = { ...tags, ...marks };
+      if (machine.volumes.length === 0) addVolume(aws, instanceId);
+      if (spares !== undefined) addSpare(aws, group, instanceId, spares);
+    }
+    if (keptBy !== "group") aws.groups.delete(group.name);
+  }
+  const resourceArns = [arnOf(groups[0]!.members[0]!.instanceId)];
+  const some = { resourceType: "aws:ec2:instance", resourceArns, selectionMode: "ALL" };
+  aws.fis.templates.set(sampleTemplate.id, { ...sampleTemplate, targets: { some } });
+  return keptBy === "pool" ? groups : [];
+}
+
+/** Some faults refuse a group that spans zones. */
+function byZone(aws: FakeAws, group: FakeGroup): FakeGroup[] {
+  if (group.zones.length === 1) return [group];
+  aws.groups.delete(group.name);
+  return group.zones.map((zone) => {
+    const members = group.members.filter((member) => member.zone === zone);
+    const sizes = { min: members.length, max: members.length, desired: members.length };
+    const part = { ...structuredClone(group), ...sizes, name: `${group.name}-${zone}`, zones: [zone], members };
+    aws.groups.set(part.name, part);
+    return part;
+  });
+}
+
+function addVolume(aws: FakeAws, instanceId: string): void {
+  const machine = aws.instances.get(instanceId)!;
+  const id = instanceId.replace("i-", "vol-");
+  const attachment = { instanceId, state: "attached", device: "/dev/xvdf" };
+  machine.volumes = [{ id, device: attachment.device, deleteOnTermination: false }];
+  aws.volumes.set(id, { id, name: undefined, tags: {}, zone: machine.zone, state: "in-use", attachment });
+}
+
+function addSpare(aws: FakeAws, group: FakeGroup, beside: string, lifecycle: string): void {
+  const twin = structuredClone(aws.instances.get(beside)!);
+  const id = `${beside}spare`;
+  const state = /Stopped|Hibernated/.test(lifecycle) ? "stopped" : "running";
+  aws.instances.set(id, {
+    ...twin,
+    id,
+    state,
+    name: `spare-${twin.name}`,
+    address: twin.address?.replace("10.200.", "10.201."),
+  });
+  aws.interfaces.set(`eni-${id}`, { id: `eni-${id}`, instance: id, vpc: "vpc-1", groups: ["sg-etcd"] });
+  addVolume(aws, id);
+  group.members = [...group.members, { instanceId: id, zone: twin.zone, lifecycle, healthy: true }];
+}
