@@ -112,14 +112,20 @@ export function withDowntime(lives: readonly InstanceLife[], targets: readonly J
     ...life,
     segments: life.segments.flatMap((segment) => {
       const own = (life.kind === "node" ? byNode.get(life.name) : byId.get(segment.instanceId)) ?? [];
-      return own.reduce((parts, one) => parts.flatMap((part) => splitByDowntime(part, one)), [segment]);
+      // The first report of a pod may only arrive after the fault.
+      const isFirstReport = life.kind === "pod" && segment === life.segments.find(({ state }) => state === "ready");
+      return own.reduce((parts, one) => parts.flatMap((part) => splitByDowntime(part, one, isFirstReport)), [segment]);
     }),
   }));
 }
 
 /** Only the state that it had when it went down is stale: a later one is news. */
-function splitByDowntime(segment: LifeSegment, { target, record }: JudgedTarget): LifeSegment[] {
-  const fromMs = record.down!.max;
+function splitByDowntime(
+  segment: LifeSegment,
+  { target, record }: JudgedTarget,
+  isFirstReport: boolean,
+): LifeSegment[] {
+  const fromMs = Math.max(record.down!.max, isFirstReport ? segment.fromMs : -Infinity);
   const isUp = segment.state === "running" || segment.state === "ready";
   if (!isUp || fromMs < segment.fromMs || fromMs >= segment.toMs) return [segment];
   const toMs = Math.max(fromMs, Math.min(segment.toMs, (target.survives && record.back?.max) ?? Infinity));
