@@ -126,15 +126,16 @@ function recoveries(run: JudgedRun, style: Style): string[] {
   const { shown, more } = cut(run.waterfall, most.recoveries);
   const rows = shown.map((recovery) => {
     const slowest = criticalPath(recovery);
-    const missing = recovery.steps.filter((step) => step.at === null).map((step) => step.step);
+    const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
+    const missing = recovery.steps.filter((step) => step.at === null && step !== check).map((step) => step.step);
     return [
       visible(recoveryName(recovery)),
       visible(recovery.zone),
       visible(recoveryTime(recovery) ?? unseenWay(recovery)),
       missing.length > 0
         ? `not seen: ${visible(listed(missing, 3))}`
-        : slowest === null
-          ? ""
+        : check || slowest === null
+          ? visible(check?.note ?? "")
           : `slowest: ${visible(slowest)}`,
     ];
   });

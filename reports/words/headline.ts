@@ -9,7 +9,7 @@ import { longestImpactMs, whatUsersNoticed } from "./impact.ts";
 import { amongInWords, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
-import { lastingChanges } from "./targets.ts";
+import { abandonedSizes, lastingChanges } from "./targets.ts";
 import { clock } from "./times.ts";
 import { untilUndoInWords } from "./until-undo.ts";
 
@@ -181,6 +181,7 @@ function decidedBy(slo: SloFacts, others: number, doubt: string, run: RunFacts):
           amongInWords(slo),
           ...untilUndoInWords([slo], run),
           ...cause,
+          ...abandonedSizes(run),
           ...more,
           doubt && `note that ${doubt}`,
         ]

@@ -1,5 +1,6 @@
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import type { RunFacts, TargetFacts } from "../../runner/judging/index.ts";
+import { absenceInWords } from "./endings.ts";
 import { was } from "./sentences.ts";
 
 type NotReplaced = NonNullable<TargetFacts["notReplaced"]>;
@@ -36,6 +37,12 @@ export function lastingChanges({ targets, measured }: RunFacts): string[] {
         `the size of ${name} was lowered from ${from} to ${to} meanwhile, and the new size counted`,
     );
   return [...losses, ...new Set(sizes)];
+}
+
+/** The groups whose autoscaler gave up: their new size would otherwise make them look complete. */
+export function abandonedSizes({ targets }: RunFacts): string[] {
+  const all = targets.flatMap(({ absent = [] }) => absent);
+  return [...new Set(all.filter((one) => one.code === "group" && one.loweredTo !== undefined).map(absenceInWords))];
 }
 
 function whoIn(targets: readonly TargetFacts[]): string {

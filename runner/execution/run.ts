@@ -23,7 +23,7 @@ import type { World } from "../platform/index.ts";
 import { TargetRecords } from "../targets/index.ts";
 import { Injector } from "./inject.ts";
 import { noteFact, noteSleep, Stop, type Recording } from "./record.ts";
-import { observeOthers, takenByOthers } from "./taken-by-others.ts";
+import { observeOthers, takenByOthers, withOperatorPods } from "./taken-by-others.ts";
 import { recordReturn, ReturnWatch } from "./return-watch.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
@@ -108,7 +108,8 @@ export async function run(input: RunInput): Promise<Outcome> {
     input.world.onNote((text) => journal.append("note", { text }));
   const changes = recordChanges(input.world, journal);
   const names = { id: input.id, drill: scenario.name };
-  const records = new TargetRecords({ ...input, note: (fact) => noteFact(input, fact) });
+  const inventory = await withOperatorPods(input, stopping.signal);
+  const records = new TargetRecords({ ...input, inventory, note: (fact) => noteFact(input, fact) });
   let watching: Watching | undefined;
   const whole = (signal: AbortSignal): Promise<void> =>
     waitUntilHealthy(input, watching?.streams ?? [], { injector, records }, signal);
@@ -124,7 +125,7 @@ export async function run(input: RunInput): Promise<Outcome> {
     whole,
     notUndone,
   });
-  const others = takenByOthers({ ...input, records, environment: input.world.environment });
+  const others = takenByOthers({ ...input, inventory, records, environment: input.world.environment });
   const endNotes = noteSleep(input);
   let end: End;
   try {

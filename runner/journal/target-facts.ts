@@ -63,6 +63,7 @@ export const targetCheckSchema = z.object({
   absent: list(absenceSchema),
   evidence: evidenceSchema.optional(),
   resized: list(resizeSchema).optional(),
+  wasRestarted: flag,
   notYet: number.optional(),
   seen: number.optional(),
 });

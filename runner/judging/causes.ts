@@ -331,13 +331,14 @@ const stuck: FindCause = (trouble) => {
 };
 
 /** Steps that are not about the target itself. */
-const elsewhere = new Set(["leader lost", "leader elected", "first write", "SLO met"]);
+const elsewhere = new Set(["leader lost", "leader elected", "first write", "proven back", "SLO met"]);
 
 /** The steps that matter to a probe that only asks AWS. */
 const ofMachines = new Set([
   "group noticed",
   "old instance gone",
   "new instance running",
+  "in service",
   "volume attached",
   "machine running again",
 ]);

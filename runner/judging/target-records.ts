@@ -81,13 +81,23 @@ function recordOf(one: Followed, peers: Peers, history: History): TargetFacts {
       ? { ...about, state: "back", back, evidence: "reported" }
       : { ...about, state: "not-proven" };
   }
-  const { notYet = -Infinity, seen, evidence = "reported", resized } = check;
+  const notYet = ownNotYet(one, history);
+  const { seen, evidence = "reported", resized } = check;
   if (resized && !end && !target.survives)
     return { ...about, state: "gone-for-good", notReplaced: "scaled-down", resized };
   const isSlower = end !== null && notYet > end.max && peers.last === one;
   const earliestMs = Math.max(notYet, hitBar(fault, target).min, (down && heldDownUntilMs(one, history)) ?? -Infinity);
   const back = end && !isSlower ? end : down && { min: Math.min(earliestMs, seen), max: seen };
   return { ...about, state: "back", back, evidence, ...(resized && { resized }) };
+}
+
+/** When a check last found it missing, unless a later fault had hit it again by then. */
+function ownNotYet({ target, fault }: Followed, { faults }: History): number {
+  const { notYet = -Infinity } = fault.checks.get(target.id) ?? {};
+  const isHitAgain = faults.some(
+    ({ intentMs, records }) => intentMs > fault.intentMs && intentMs < notYet && records?.has(target.id),
+  );
+  return isHitAgain ? -Infinity : notYet;
 }
 
 /** Whether an owner's shortfall is made up of other targets, and this one has its replacement. */
@@ -113,7 +123,10 @@ function downOf({ target, fault, way }: Followed, { silent }: History): Bar | nu
 
 /** A fault that silences its target does so until its undo, unless something else ended it. */
 function heldDownUntilMs({ target, fault }: Followed, history: History): number | undefined {
-  return target.silenced && fault.over.length === 0 && !fault.undone?.hadEnded
+  return target.silenced &&
+    fault.over.length === 0 &&
+    !fault.checks.get(target.id)?.wasRestarted &&
+    !fault.undone?.hadEnded
     ? undoneAt(fault, history)?.min
     : undefined;
 }

@@ -44,8 +44,8 @@ export function waterfall(targets: readonly JudgedTarget[], input: WaterfallInpu
 
 function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[], whole: Bar | null): RecoveryFacts {
   const timed = withDurations(inOrder(steps));
-  // The SLOs wait for all targets, so that step isn't this target's own.
-  const own = timed.filter(({ step }) => step !== sloStep);
+  // The SLOs wait for all targets, so that step isn't this target's own, and a check is no cause of delay.
+  const own = timed.filter(({ step }) => step !== sloStep && step !== checkStep);
   const slowest = own.reduce<StepFacts | undefined>((a, b) => ((b.tookMs ?? 0) > (a?.tookMs ?? 0) ? b : a), undefined);
   const node = isNode(target) ? { node: target.node! } : {};
   return {
@@ -132,6 +132,7 @@ const waitsFor: Readonly<Record<string, readonly string[]>> = {
   "first write": ["leader elected"],
   "new instance running": ["group noticed"],
   "volume attached": ["old instance gone", "new instance running"],
+  "in service": ["new instance running"],
   "DNS changed": ["new instance running"],
   "member started": ["volume attached", "new instance running", "machine running again"],
   "member reachable": ["member unreachable"],

@@ -26,11 +26,13 @@ export interface Sighting {
   readonly exitCode?: number;
 }
 
-/** A target that has not come back. */
+/** A target that has not come back, or not as the same process. */
 export interface MissingTarget {
   readonly id: string;
-  /** A clause: `nothing listens on port 80 of peer-3`. */
-  readonly says: string;
+  /** A clause: `nothing listens on port 80 of peer-3`. Absent if it is back. */
+  readonly says?: string;
+  /** Identifies what runs in its place. If that changes between two checks, it hasn't stayed. */
+  readonly restartedAs?: string;
 }
 
 /** Nothing here changes the platform, except through `world`. */

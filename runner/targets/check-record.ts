@@ -21,7 +21,7 @@ export interface Snapshot {
   readonly isMeasured: boolean;
 }
 
-export type Finding = Pick<TargetCheck, "absent" | "evidence" | "resized">;
+export type Finding = Pick<TargetCheck, "absent" | "evidence" | "resized" | "wasRestarted">;
 export type RequirementOf<Code> = Extract<Requirement, { code: Code }>;
 
 interface Checked {

@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from "node:util";
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { messageOf, type Clock, type Cluster, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
 import type { Absence, Journal, Requirement, RunNote, TargetCheck, TargetRecord } from "../journal/index.ts";
-import { isNodeOf, type Kinds } from "../kinds/index.ts";
+import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { clusterOfMachines } from "./hit-nodes.ts";
 import { openRecords, type OpenInput } from "./open-record.ts";
-import { ownerKey } from "./serving.ts";
+import { indexPods, ownerKey } from "./serving.ts";
 import { takeSnapshot } from "./snapshot.ts";
 
 export interface RecordsInput {
@@ -28,7 +28,7 @@ export interface RecordedFault {
   /** It was injected and, if it has an undo, that was verified. */
   isOver(): boolean;
   /** Its kind's own check. */
-  missing(signal: AbortSignal): Promise<readonly { readonly id: string; readonly says: string }[]>;
+  missing(signal: AbortSignal): Promise<readonly MissingTarget[]>;
 }
 
 /** What the guard counts as down, whatever the platform reports. */
@@ -51,6 +51,7 @@ interface Tracked {
   /** When the first check after that ended. */
   backMs?: number | undefined;
   hasRelapsed?: true;
+  restartedAs?: string | undefined;
   /** It came back and stayed. It is still checked, but its times are final. */
   isSettled?: true;
 }
@@ -117,14 +118,15 @@ export class TargetRecords {
   }
 
   /**
-   * Opens a record for what other people have removed during a measurement. They may mean to, so only an owner that
-   * states its size is waited for.
+   * Opens a record for what other people have removed during a measurement. They may mean to, so machines of
+   * a pool and pods that run to completion are not waited for.
    */
   openRemoved(fault: string, target: Target): TargetRecord {
     this.#isMeasured = true;
     const plan = { kind: "", targets: [{ ...target, pool: undefined }], undo: null };
     const opened = this.#open(plan, {}, this.#input.inventory)[0]!;
-    const requires = opened.requires.filter((one) => one.code !== "workload" || one.desired !== undefined);
+    const isApart = indexPods(this.#input.inventory.kubernetes).byUid.get(target.id)?.apart;
+    const requires = opened.requires.filter(({ code }) => code !== "workload" || !isApart);
     const record: TargetRecord = { ...(requires.length === 0 && { notReplaced: "no-workload" }), ...opened, requires };
     const source = { hit: () => [target], isOver: () => true, missing: async () => [] };
     this.#faults.push({ source, byId: new Map([[target.id, { fault, record, pods: [] }]]) });
@@ -191,8 +193,15 @@ export class TargetRecords {
     const isOwn = (one: Requirement): boolean => keyOf(one) === undefined || !taken.has(keyOf(one));
     this.#update(due, ({ tracked, target, source }) => {
       const { record, isSettled } = tracked;
-      const says = missing[sources.indexOf(source)]!.flatMap((one) => (one.id === target.id ? [one.says] : []));
-      const finding = checkRecord(target, record, says);
+      const own = missing[sources.indexOf(source)]!.filter(({ id }) => id === target.id);
+      const says = own.flatMap((one) => one.says ?? []);
+      const restartedAs = own.find((one) => one.restartedAs)?.restartedAs;
+      // A supervisor may restart it so quickly that no check falls into the gap.
+      const hasRestarted = !isSettled && isBack(tracked) && says.length === 0 && restartedAs !== tracked.restartedAs;
+      tracked.restartedAs = restartedAs;
+      const finding: Finding = hasRestarted
+        ? { absent: [{ code: "unsteady", name: target.name }] }
+        : { ...checkRecord(target, record, says), ...(restartedAs !== undefined && { wasRestarted: true }) };
       if (isSettled && finding.absent.length > 0) {
         const requires = record.requires.filter(isOwn);
         const isFine = requires.length === 0 || checkRecord(target, { ...record, requires }, says).absent.length === 0;

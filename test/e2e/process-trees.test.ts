@@ -12,12 +12,11 @@ import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts"
 /** Listens on the ports, hands the first socket to each helper, and starts a `cat` for each connection. */
 const server = `
 const { spawn } = require("child_process");
-const { ports, helpers, title } = JSON.parse(process.argv[1]);
+const { ports, helpers, title, host } = JSON.parse(process.argv[1]);
 process.title = title;
 const [first] = ports.map((port) =>
-  require("net").createServer({ pauseOnConnect: true }, (socket) => spawn("cat", { stdio: [socket, socket] })).listen(port));
-for (const helper of helpers) spawn("sh", ["-c", helper], { stdio: ["ignore", "ignore", "ignore", first._handle.fd] });
-console.log("up");`;
+  require("net").createServer({ pauseOnConnect: true }, (socket) => spawn("cat", { stdio: [socket, socket] })).listen(port, host, () => port === ports.at(-1) && console.log("up")));
+for (const helper of helpers) spawn("sh", ["-c", helper], { stdio: ["ignore", "ignore", "ignore", first._handle.fd] });`;
 
 describe("a tree of processes, selected by its port", function () {
   this.timeout("2m");
@@ -35,8 +34,8 @@ describe("a tree of processes, selected by its port", function () {
     execFileSync("ps", ["-o", `${column}=`, "-s", String(started.at(-1)!.pid)], { encoding: "utf8" })
       .trim()
       .split("\n");
-  async function start(more: number[] = [], helpers: string[] = [], title = "tree"): Promise<void> {
-    const args = ["-e", server, JSON.stringify({ ports: [port, ...more], helpers, title })];
+  async function start(more: number[] = [], helpers: string[] = [], title = "tree", host?: string): Promise<void> {
+    const args = ["-e", server, JSON.stringify({ ports: [port, ...more], helpers, title, host })];
     const child = spawn(process.execPath, args, { detached: true, stdio: ["ignore", "pipe", "inherit"] });
     started.push(child);
     await once(child.stdout, "data");
@@ -84,6 +83,13 @@ describe("a tree of processes, selected by its port", function () {
     const missing = await killed();
     await start();
     assert.match((await missing()).join(), /^nothing listens on port \d+ of peer-1$/);
+  });
+
+  it("is not back if it now listens on loopback only", async () => {
+    await start();
+    const missing = await killed();
+    await start([], [], "tree", "127.0.0.1");
+    assert.deepEqual(await missing(), [`port ${port} of peer-1 is now open on loopback only`]);
   });
 
   it("is not back without its child, even if only the parent was selected, by its name", async () => {

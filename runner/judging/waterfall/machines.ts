@@ -40,11 +40,17 @@ export function replacementSteps(target: Target, own: readonly Milestone[], begu
     stepOf("old instance gone", gone, begun, "ec2"),
   ];
   if ((target.group ?? target.pool) === undefined) return steps;
+  // An etcd member is back when it has caught up, for which it needs its disk and its name.
+  const isPlain = input.rules >= 3 && target.etcdMember === undefined;
+  const inService = find("group", ({ state, detail }) => state === "InService" && detail?.["id"] === newcomer);
+  const wasHeldUp = isPlain && running && inService && inService.seen > running.seen;
+  const has = (facet: Milestone["facet"]): boolean => !isPlain || own.some((one) => one.facet === facet);
   return [
     ...steps,
     stepOf("new instance running", running, begun, "ec2", { code: "instance", id: String(newcomer) }),
-    stepOf("volume attached", attached, begun, "ec2"),
-    stepOf("DNS changed", renamed, begun, "dns", detailOf(renamed?.state)),
+    ...(wasHeldUp ? [stepOf("in service", inService, begun, "autoscaling")] : []),
+    ...(has("volume") ? [stepOf("volume attached", attached, begun, "ec2")] : []),
+    ...(has("dns") ? [stepOf("DNS changed", renamed, begun, "dns", detailOf(renamed?.state))] : []),
   ];
 }
 

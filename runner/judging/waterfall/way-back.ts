@@ -111,7 +111,7 @@ function endOf(
     return { end: timeOf("member caught up", steps), isUnharmed };
   }
   const isBack = target.survives || steps.some(({ step }) => step === "machine running again");
-  if (!isBack) return { end: timeOf("new instance running", steps), isUnharmed: false };
+  if (!isBack) return { end: timeOf("in service", steps) ?? timeOf("new instance running", steps), isUnharmed: false };
   const ends = steps.flatMap(({ step, at }) => (survivorEnds.includes(step) ? [at] : []));
   const end = ends.length === 0 || ends.includes(null) ? null : ends.reduce((a, b) => (b!.max > a!.max ? b : a));
   return { end, isUnharmed: false };

@@ -105,7 +105,8 @@ export function underTest(
     observe,
     seen: async (plan) => (await observe(plan)).map(({ took, says }) => [took, says]),
     took: async (plan) => (await observe(plan)).map(({ took }) => took),
-    missing: async (plan) => (await clock.until(fault.missing!(plan, context("run-1", plan)))).map(({ says }) => says),
+    missing: async (plan) =>
+      (await clock.until(fault.missing!(plan, context("run-1", plan)))).flatMap(({ says }) => says ?? []),
     sweep: () =>
       clock.until(
         sweep({ world, kinds: { faults: { [kind]: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} }),

@@ -94,6 +94,18 @@ describe("the record of a target", () => {
     assert.deepEqual(late.waterfall[0]!.whole, { min: 9_000, max: 10_000 });
   });
 
+  it("dates a replacement from when it was in service, though no check fell into the wait", () => {
+    const inService: Seen = { ...ofMachine("i-2", "InService", 7_000), facet: "group" };
+    const { waterfall } = judged([machine], { seen: [...replaced, inService], check: { seen: 8_000 } });
+    assert.deepEqual(waterfall[0]!.whole, { min: 6_900, max: 7_000 });
+  });
+
+  it("doesn't have a paused process down until the undo if it was replaced meanwhile", () => {
+    const paused = sampleTarget("process", "web on m1", { survives: true, silenced: true });
+    const { waterfall } = judged([paused], { undoneAfterMs: 15_000, check: { seen: 15_400, wasRestarted: true } });
+    assert.deepEqual(waterfall[0]!.whole, { min: 0, max: 15_400 });
+  });
+
   it("takes a machine that is started from a warm pool for the replacement", () => {
     const { waterfall } = judged([machine], {
       seen: [ofMachine("i-2", "stopped", -1_000), ...replaced],

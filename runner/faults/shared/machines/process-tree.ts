@@ -18,7 +18,7 @@ within() { for folder in $folders; do echo "$folder/$1"; done; }
   ls -l /dev/null $(within fd)
   cat $(within stat) | sed 's/^\\([0-9]*\\) .*) /stat \\1 /'
 } 2>/dev/null | awk '
-  $1 == "tcp" { socket = "socket:[" $11 "]"; port = substr($3, length($3) - 3); if ($5 == "0A") { role[socket] = ":" port; open[port] } else own[socket] = port; next }
+  $1 == "tcp" { socket = "socket:[" $11 "]"; port = substr($3, length($3) - 3); if ($5 == "0A") { role[socket] = ":" port ($3 ~ /^(0100007F|0+FFFF00000100007F|00000000000000000000000001000000):/ ? "/lo" : ""); open[port] } else own[socket] = port; next }
   $1 == "unix" { if (NF > 8) role["socket:[" $8 "]"] = $5 == "00010000" ? "unix" : $7 == "03" ? "accepted" : ""; next }
   $1 == "stat" { print "state:", $2, $4, $3 has[$2]; next }
   /^\\/proc/ { split($0, path, "/"); pid = path[3]; next }
@@ -32,6 +32,8 @@ interface Process {
   readonly isStopped: boolean;
   /** The TCP ports of the listening sockets that it has open. */
   readonly ports: readonly number[];
+  /** Those that are not bound to 127.0.0.1 or ::1. */
+  readonly publicPorts: readonly number[];
   /** On a TCP port or a Unix socket. */
   readonly listens: boolean;
   readonly hasClient: boolean;
@@ -60,7 +62,7 @@ export function readTree(output: string): ProcessTree {
     .sort((a, b) => Number(a[1]) - Number(b[1]) || Number(a[0]) - Number(b[0]))
     .map(([pid = "", started, ...name]): Process => {
       const [parent = "", state, ...sockets] = states.get(pid) ?? [];
-      const ports = sockets.flatMap((one) => (one.startsWith(":") ? [Number.parseInt(one.slice(1), 16)] : []));
+      const ports = portsIn(sockets);
       return {
         pid,
         parent,
@@ -68,6 +70,7 @@ export function readTree(output: string): ProcessTree {
         ageSeconds: uptime - Number(started) / ticksPerSecond,
         isStopped: state === "T",
         ports,
+        publicPorts: portsIn(sockets.filter((one) => !one.endsWith("/lo"))),
         listens: ports.length > 0 || sockets.includes("unix"),
         hasClient: sockets.includes("accepted"),
       };
@@ -78,9 +81,21 @@ export function readTree(output: string): ProcessTree {
   };
 }
 
+function portsIn(sockets: readonly string[]): number[] {
+  return sockets.flatMap((one) => (one.startsWith(":") ? [Number.parseInt(one.slice(1), 16)] : []));
+}
+
+/** The oldest process, and the oldest on each of these ports. Unlike workers, these only change with a restart. */
+export function mainPids({ processes }: ProcessTree, ports: readonly number[]): string {
+  const all = [...processes.values()];
+  return [all[0], ...ports.map((port) => all.find((one) => one.ports.includes(port)))].map((one) => one?.pid).join();
+}
+
 /** What has to be there again for processes to count as back. */
 export const footprintSchema = z.object({
   ports: z.array(z.number()),
+  publicPorts: z.array(z.number()),
+  mainPids: z.string(),
   /** The name of each long-lived process; a pool of workers counts once. */
   programs: z.array(z.string()),
   /** The PIDs of those that were stopped anyway. */
@@ -91,7 +106,8 @@ export type Footprint = z.output<typeof footprintSchema>;
 /** A younger process is still long-lived if it is half as old as the oldest one. */
 const longLivedSeconds = 600;
 
-export function footprintOf({ processes }: ProcessTree): Footprint {
+export function footprintOf(tree: ProcessTree): Footprint {
+  const { processes } = tree;
   const all = [...processes.values()];
   const minAgeSeconds = Math.min(longLivedSeconds, (all[0]?.ageSeconds ?? 0) / 2);
   const hasOwnPort = (one: Process, parent: Process): boolean => one.ports.some((port) => !parent.ports.includes(port));
@@ -114,6 +130,8 @@ export function footprintOf({ processes }: ProcessTree): Footprint {
   }
   return {
     ports: portsOf(lasting),
+    publicPorts: [...new Set(lasting.flatMap(({ publicPorts }) => publicPorts))],
+    mainPids: mainPids(tree, portsOf(lasting)),
     programs: [...programs, ...pools],
     stopped: all.flatMap(({ pid, isStopped }) => (isStopped ? [pid] : [])),
   };
@@ -140,11 +158,15 @@ export function whyNotBack(before: Footprint, now: ProcessTree, machine: string)
   const closed = before.ports.filter((port) => !open.includes(port) && !(areReplaced && now.isEphemeral(port)));
   if (closed.length > 0)
     return `nothing listens on ${closed.length === 1 ? "port" : "ports"} ${listed(closed.map(String))} of ${machine}`;
+  const hidden = before.publicPorts.find(
+    (port) => open.includes(port) && !all.some(({ publicPorts }) => publicPorts.includes(port)),
+  );
+  if (hidden !== undefined) return `port ${hidden} of ${machine} is now open on loopback only`;
 
   for (const [name, { length: wanted }] of Map.groupBy(before.programs, (one) => one)) {
     const running = all.filter((one) => one.name === name && !one.isStopped).length;
     if (running === 0) return `${name} has no process on ${machine}`;
-    if (running < wanted) return `${name} has only ${count(running, "process", "processes")} on ${machine}`;
+    if (running < wanted) return `${name} has ${running} of ${count(wanted, "process", "processes")} on ${machine}`;
   }
   return undefined;
 }

@@ -4,7 +4,7 @@ import { quoted } from "../../../../scenarios/shell.ts";
 import { shortName } from "../../../core/index.ts";
 import type { MissingTarget, ObserveContext } from "../../../kinds/index.ts";
 import { asRoot, MachineUnreachable, onMachineByHand, type MachineRef } from "../../../platform/index.ts";
-import { describesTree, readTree, whyNotBack, type Footprint } from "./process-tree.ts";
+import { describesTree, readTree, mainPids, whyNotBack, type Footprint } from "./process-tree.ts";
 
 const processShape = {
   port: z.int().min(1).max(65_535).optional().describe("The process that listens on this TCP port, and its children"),
@@ -189,7 +189,7 @@ export interface HitProcesses {
 export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<MissingTarget[]> {
   const { world, signal } = context;
   const machines = await world.machines();
-  const looks = all.map(async ({ machine, process, services, footprint }) => {
+  const looks = all.map(async ({ target: id, machine, process, services, footprint }): Promise<MissingTarget[]> => {
     const failed =
       services === undefined
         ? ""
@@ -210,19 +210,22 @@ ${failed}`;
     const units = [...output.matchAll(/^failed: (.*)$/gm)].map(([, unit]) => quoted(unit!)).join(" ");
     if (units !== "")
       return [
-        `systemd has given up on ${units} on ${name} (start it with: ${onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`)})`,
+        {
+          id,
+          says: `systemd has given up on ${units} on ${name} (start it with: ${onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`)})`,
+        },
       ];
     const tree = readTree(output);
-    if (tree.processes.size > 0) return [whyNotBack(footprint, tree, name) ?? []].flat();
-    return [
+    const gone =
       process.port === undefined
         ? `${processWords(process)} has no process on ${name}`
-        : `nothing listens on port ${process.port} of ${name}`,
-    ];
+        : `nothing listens on port ${process.port} of ${name}`;
+    const says = tree.processes.size > 0 ? whyNotBack(footprint, tree, name) : gone;
+    if (says !== undefined) return [{ id, says }];
+    const pids = mainPids(tree, footprint.ports);
+    return pids === footprint.mainPids ? [] : [{ id, restartedAs: pids }];
   });
-  return (await Promise.all(looks)).flatMap((clauses, index) =>
-    clauses.map((says) => ({ id: all[index]!.target, says })),
-  );
+  return (await Promise.all(looks)).flat();
 }
 
 /** Whether a machine did not answer because EC2 terminated it, along with everything on it. */
