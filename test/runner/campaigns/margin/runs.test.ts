@@ -46,7 +46,9 @@ async function ran(server: Server, { rate = 10, forMs = 3_000, slo, interruptAtM
     probes: { requests: { ...request, kind: "http", rate, every: 1_000, timeout: 2_000 } },
     baseline: { for: 2_000, within: 10_000 },
     faults: [{ id: "f", kind: "stop", at: 0, for: forMs }],
-    slos: [{ name: "it works", probe: "requests", ...(slo ?? { recoversWithin: 10_000 }) }],
+    slos: [
+      { name: "it works", probe: "requests", ...(slo ?? { recoversWithin: 10_000, outageUntilUndo: "expected" }) },
+    ],
     recovery: { timeout: 20_000, stableFor: 2_000 },
   };
   const { entries } = await runDrill(service, drill, {
