@@ -9,6 +9,7 @@ import {
   type Fault,
 } from "../../runner/kinds/index.ts";
 import { all, sample } from "../e2e/sample.ts";
+import { runCell } from "./matrix/cell.ts";
 import { failures } from "./matrix/failures.ts";
 import { runRow, type Result } from "./matrix/matrix.ts";
 import { rowsOf } from "./matrix/rows.ts";
@@ -61,14 +62,25 @@ describe("a drill whose only probe is unrelated to its fault", function () {
   for (const kind of names)
     it(`holds after ${kind} only if everything that was hit is back`, async () => assertRight(await resultsOf(kind)));
 
+  it("is refused for pods that only look like a Deployment's", async () => {
+    const rows = rowsOf(
+      "pod-kill",
+      kinds.faults["pod-kill"]!,
+      shapes.filter(({ isRefused }) => isRefused),
+    );
+    assert.equal(rows.length, 1);
+    const cell = await runCell(rows[0]!, undefined, kinds, seed);
+    assert.match("refused" in cell ? cell.refused : "it ran", /about which Kubernetes reports too little/);
+  });
+
   if (all)
-    it("has met every shape and every failure", async () => {
+    it("has met every failure, and every shape that the guard allows", async () => {
       const results: Result[] = [];
       for (const kind of names) results.push(...(await resultsOf(kind)));
       const met = new Set(results.flatMap(({ row, failure }) => (failure ? [row.shape, failure] : [])));
       assert.deepEqual(
         [...shapes, ...failures].filter((one) => !met.has(one)).map(({ name }) => name),
-        [],
+        shapes.filter(({ isRefused }) => isRefused).map(({ name }) => name),
       );
     });
 

@@ -17,6 +17,8 @@ export interface Shape {
   readonly process?: object;
   /** A plainer shape: a fault that can hit that one has no reason to refuse this one. */
   readonly like?: Shape;
+  /** The guard refuses to hit it: its pods seem to belong to a Deployment, which the cluster doesn't list. */
+  readonly isRefused?: boolean;
 }
 
 /** Everything takes longer to come back than a drill's `stableFor`, so a run that doesn't wait is found out. */
@@ -73,6 +75,7 @@ function podShapes(seed: number): Shape[] {
   const shape = (name: string, application: Application): Shape => ({
     name,
     of: "pods",
+    isRefused: application.hashLabel === "pod-template-hash",
     platform: { ...platform, cluster: clusterWith(application) },
   });
   return Object.entries(owners).flatMap(([name, owner]) => {
