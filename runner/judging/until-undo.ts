@@ -83,8 +83,8 @@ export function allowingForUndo(
   const { rules, plan, started, ended } = history;
   const { slo, verdict } = facts;
   if (rules < 3 || ended?.outcome !== "finished" || probe.wall !== undefined || !limitsOutages(slo)) return facts;
-  // That the targets themselves are down until the undo is the fault, not a finding.
-  if (plan?.targetProbes?.includes(probe.name)) return facts;
+  // That the targets themselves are down until the undo is the fault, not a finding. That requests fail is one.
+  if (plan?.targetProbes?.includes(probe.name) && facts.counts !== "requests") return facts;
 
   const wouldBreak = ({ downShare, inForce }: FailureAtUndo): boolean => {
     if (slo.availability !== undefined)

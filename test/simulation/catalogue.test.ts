@@ -14,6 +14,7 @@ describe("the catalogue in simulated time", () => {
         const { verdict, slos } = await judged(catalogue.get(name)!, { cluster: its });
         assert.equal(verdict.value, "held", verdict.headline);
         assert.ok(slos.every((slo) => slo.verdict === "held"));
+        if (name === "linkerd-frozen") assert.match(verdict.headline, /lasted until firedrill undid/);
       });
     }
     for (const one of sabotaged(of)) {
