@@ -19,7 +19,7 @@ RUN apt-get update && apt-get install --yes --no-install-recommends git openssh-
 RUN mkdir /libraries && cp --dereference $(ldd /usr/bin/git /usr/bin/ssh-keygen | sed -n -E 's,.* => (/.*/lib(crypto|pcre2|selinux|z)[^ ]*) .*,\1,p' | sort -u) /libraries/
 WORKDIR /build
 COPY package.json package-lock.json .npmrc ./
-COPY scripts/package.json scripts/
+COPY bundled/package.json bundled/
 RUN npm ci --ignore-scripts
 COPY . .
 RUN npm run -s build \

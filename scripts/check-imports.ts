@@ -13,8 +13,8 @@ const folders = readdirSync(root, { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !entry.name.startsWith(".") && !madeByTools.includes(entry.name))
   .map((entry) => entry.name);
 
-const { devDependencies = {} } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
-  devDependencies?: Record<string, string>;
+const { dependencies } = JSON.parse(readFileSync(join(root, "bundled/package.json"), "utf8")) as {
+  dependencies: Record<string, string>;
 };
 const files = globSync(
   folders.map((folder) => `${folder}/**/*.{ts,js}`),
@@ -26,7 +26,7 @@ const files = globSync(
     return { path, source, imports: readImports(source), sentences: readSentences(source) };
   });
 
-const violations = [...checkImports(files, Object.keys(devDependencies)), ...checkKindNames(files)];
+const violations = [...checkImports(files, Object.keys(dependencies)), ...checkKindNames(files)];
 for (const { file, line, message } of violations) console.error(`${file}:${line} ${message}`);
 if (files.length === 0) console.error(`no source files in ${root}`);
 

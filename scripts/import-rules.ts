@@ -141,7 +141,7 @@ const KEPT: { packages: RegExp; place: string; why: string }[] = [
   },
 ];
 
-/** @param dependencies the `devDependencies` of package.json, which the build bundles into the package */
+/** @param dependencies those of bundled/package.json, which the build bundles into the package */
 export function checkImports(files: SourceFile[], dependencies: string[]): Violation[] {
   const violations: Violation[] = [];
   for (const file of files) {
@@ -256,7 +256,7 @@ function judgePackage(path: string, specifier: string, dependencies: string[]): 
     .slice(0, specifier.startsWith("@") ? 2 : 1)
     .join("/");
   if (!dependencies.includes(name)) {
-    return `"${name}" is not among the devDependencies in package.json, which the published package is made of (Node's own modules begin with "node:")`;
+    return `"${name}" is not among the dependencies in bundled/package.json, which the published package is made of (Node's own modules begin with "node:")`;
   }
   const kept = KEPT.find(({ packages }) => packages.test(specifier) || packages.test(name));
   return kept && !path.startsWith(kept.place) ? `only ${kept.place} may import "${name}": ${kept.why}` : undefined;

@@ -5,6 +5,8 @@ set -eu
 cd "$(dirname "$0")/.."
 if [ "${npm_config_global:-}" != true ]; then
   case ${INIT_CWD:-} in "$(pwd -P)" | "$(pwd -P)"/*)
+    # npm's install inside its temporary clone of a git URL, which it goes on to pack.
+    [ -z "${_PACOTE_NO_PREPARE_:-}" ] || exit 0
     # Only editors need schema/, so a Node that is too old for this must not fail the install.
     node --input-type=module -e '(await import("./scripts/build/schemas.ts")).writeSchemas(".")' 2>/dev/null ||
       echo 'schema/ was not written; for completion in editors, run: npm run generate' >&2
@@ -18,6 +20,6 @@ else
   case $(pwd -P) in */git-clone*)
     if [ -L "$destination" ] && [ "$destination" -ef . ]; then rm "$destination" && mkdir "$destination"; fi ;;
   esac
-  [ -d node_modules ] || npm ci --global=false --prefix . --include=dev --ignore-scripts
+  [ -d node_modules ] || npm ci --global=false --prefix . --include=dev --prefer-offline --no-audit --ignore-scripts
 fi
 npm run -s --global=false --prefix . build

@@ -39,11 +39,10 @@ npm_packages_are_current() {
 
 if ! npm_packages_are_current; then
   echo 'setup: installing npm packages (half a minute)' >&2
-  # What scripts/package.json names is for development: compilers, linters and a browser's driver.
-  workspaces=--workspaces=false
-  if [ "$purpose" != start ] && [ "$purpose" != node ]; then workspaces=; fi
+  tools=--include=dev
+  if [ "$purpose" = start ] || [ "$purpose" = node ]; then tools=--omit=dev; fi
   # The engine warnings are about the Node that runs npm, which may be older than the one that runs firedrill.
-  attempt 'npm ci' npm ci $workspaces --loglevel=error --no-progress
+  attempt 'npm ci' npm ci $tools --prefer-offline --no-audit --loglevel=error --no-progress
 fi
 
 # npm runs scripts with the programs of node_modules/.bin before those of the system. The program itself knows how old Node may be.

@@ -53,7 +53,8 @@ interface Installed extends Omit<Manifest, "name"> {
  */
 export function softwareBill(root: string, folders: readonly string[]): string {
   const read = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), "utf8")) as T;
-  const own = read<Manifest & { devDependencies: object }>("package.json");
+  const own = read<Manifest>("package.json");
+  const { dependencies } = read<{ dependencies: object }>("bundled/package.json");
   // npm's record of what it has installed.
   const { packages } = read<{ packages: Readonly<Record<string, Installed>> }>("node_modules/.package-lock.json");
   const refOf = (folder: string): string => `${nameOf(folder)}@${packages[folder]!.version}`;
@@ -82,7 +83,7 @@ export function softwareBill(root: string, folders: readonly string[]): string {
   const bom = {
     metadata: { lifecycles: [{ phase: "build" }], component: component("application", own) },
     components: [...components.values()],
-    dependencies: [[`${own.name}@${own.version}`, askedBy("", own.devDependencies)] as const, ...links].map(
+    dependencies: [[`${own.name}@${own.version}`, askedBy("", dependencies)] as const, ...links].map(
       ([ref, dependsOn]) => ({ ref, dependsOn }),
     ),
   };

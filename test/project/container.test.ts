@@ -88,7 +88,7 @@ describe("the container image", () => {
       "lab",
       "scripts/build.ts",
       "scripts/build",
-      "scripts/package.json",
+      "bundled/package.json",
       "tsconfig.build.json",
     ];
     const { files } = JSON.parse(read("package.json")) as { files: string[] };

@@ -289,7 +289,7 @@ describe("the documents", () => {
       .split("\n")
       .filter((line) => line.startsWith("| `"))
       .flatMap((line) => [...line.split("|")[1]!.matchAll(/`([^`]+)`/g)].map((match) => match[1]!));
-    const { dependencies } = JSON.parse(read("scripts/package.json")) as { dependencies: Record<string, string> };
+    const { dependencies } = JSON.parse(read("bundled/package.json")) as { dependencies: Record<string, string> };
     const declared = Object.keys({ ...manifest.devDependencies, ...dependencies });
     assert.deepEqual(explained.sort(), declared.sort());
   });

@@ -164,7 +164,7 @@ describe("the import-direction check", () => {
       "a package nobody declared",
       "runner/core/a.ts",
       `import pad from 'left-pad';`,
-      /"left-pad" is not among the devDependencies/,
+      /"left-pad" is not among the dependencies/,
     ],
     [
       "a Node module without its prefix",

@@ -183,7 +183,7 @@ describe("the set-up script", () => {
     machine.hasAll(...labCommands, ...testCommands);
     machine.has(
       "npm",
-      'case "$*" in *--workspaces=false*) ;; *) touch node_modules/.bin/mocha ;; esac; touch node_modules/.package-lock.json',
+      'case "$*" in *--omit=dev*) ;; *) touch node_modules/.bin/mocha ;; esac; touch node_modules/.package-lock.json',
     );
     rmSync(join(machine.checkout, "node_modules/.bin/mocha"));
     machine.makePackagesOlder();
@@ -191,7 +191,7 @@ describe("the set-up script", () => {
     assert.deepEqual(machine.setUp(), { status: 0, said: "" });
     assert.equal(machine.setUp("test").status, 0);
     assert.deepEqual(
-      machine.calls().map((call) => call.includes("--workspaces=false")),
+      machine.calls().map((call) => call.includes("--omit=dev")),
       [true, false],
     );
     assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
