@@ -108,15 +108,21 @@ describe("an etcd that firedrill makes refuse writes", function () {
     cwd = tempFolder();
     await expect(0, "init", "--etcd", etcd.endpoints[0]!);
   });
+  beforeEach(() => allowDown(3));
   after(() => etcd.close());
 
+  function allowDown(members: number): void {
+    const file = join(cwd, "environments/default.yaml");
+    writeFileSync(file, readFileSync(file, "utf8").replace(/etcdMembersDown: \d/, `etcdMembersDown: ${members}`));
+  }
+
   it("must be one that may lose all its members", async () => {
+    allowDown(1);
     assert.match(
       (await expect(3, "plan", "etcd-out-of-space")).stderr,
       /^refused: 3 etcd members would be down .*, limits\.etcdMembersDown is 1/,
     );
-    const file = join(cwd, "environments/default.yaml");
-    writeFileSync(file, readFileSync(file, "utf8").replace("etcdMembersDown: 1", "etcdMembersDown: 3"));
+    allowDown(3);
     assert.match((await expect(0, "plan", "etcd-out-of-space")).stdout, /: etcd refuses all writes, for 20s$/m);
   });
 
