@@ -103,18 +103,10 @@ const withoutSpace = { minifyWhitespace: true, lineLimit: 200 };
 const compact = { ...joining, ...withoutSpace } satisfies BuildOptions;
 
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
-const transports = "runner/platform/kubernetes/transports.ts";
-const ofTransports = [...readFileSync(join(root, transports), "utf8").matchAll(/\brequire\("(.+?)"\)/g)].map(
-  ([, id]) => [id!, id!] as const,
-);
 const kinds = all(["runner/{faults,probes}/*.ts"]).map(
   (file) => [`#own/${file.replace(/ts$/, "js")}`, `./${file}`] as const,
 );
-const plugins = [
-  required(transports, Object.fromEntries(ofTransports), join(root, "node_modules/@kubernetes/client-node")),
-  onlyWhatIsUsed,
-  packages(root),
-];
+const plugins = [onlyWhatIsUsed, packages(root)];
 const inOneFile = [required("runner/kinds/kinds.ts", Object.fromEntries(kinds), root), withoutClients, ...plugins];
 const [check, validate, together, pages, observer] = await Promise.all([
   build({ ...compact, plugins, entryPoints: [`cli/${quick[0]}.ts`] }),

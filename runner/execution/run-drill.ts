@@ -38,6 +38,7 @@ import {
   type GivenApproval,
   type InstancesFor,
   type Prepared,
+  mayExec,
 } from "../planning/index.ts";
 import {
   askWhoWeAre,
@@ -47,6 +48,7 @@ import {
   type OwnPlace,
   type UnverifiedLink,
   type World,
+  preloadExec,
 } from "../platform/index.ts";
 import {
   copyTo,
@@ -217,6 +219,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const open = breaksNothing(scenario) ? undefined : openLimits(environment);
   if (open !== undefined) say(`warning: ${open}`);
   await input.confirm(prepared, AbortSignal.any([input.interrupt, lock.ended]));
+  if (mayExec([scenario], input.kinds, environment)) await preloadExec();
   const [knownAs, platform, revisions] = await Promise.all([
     askWhoWeAre(world, prepared.inventory, realClock),
     whichPlatform(world, prepared, host.version, realClock),

@@ -14,7 +14,7 @@ export { inPolicies, policyFor, statementsFor, unusedNarrowing, type Policy } fr
 export { storeStatements } from "./iam/store.ts";
 export { limitsInForce, openLimits } from "./limits.ts";
 export { withOtherRuns } from "./other-runs.ts";
-export { absentFrom, lookActions, powersOf, rightsOf, undoRightsOf } from "./permissions.ts";
+export { absentFrom, lookActions, mayExec, powersOf, rightsOf, undoRightsOf } from "./permissions.ts";
 export { describeSum, isHealthy, planFault, quorumSum, takenAtOnce, without, withZones } from "./plan.ts";
 export { discover, patiently, prepare, requireVerifiedTls, responseRefusals, type Prepared } from "./prepare.ts";
 export { proposeLimits } from "./propose-limits.ts";

@@ -256,6 +256,13 @@ export function undoRightsOf(
   return { ...rights, rbac: rules.all() };
 }
 
+/** Whether these drills may run a command in a container. Any drill may inspect a node that `reach` covers. */
+export function mayExec(scenarios: readonly Scenario[], kinds: Kinds, environment: Environment): boolean {
+  if (!environment.kubernetes) return false;
+  if (environment.reach?.kubernetes) return true;
+  return rightsOf(scenarios, kinds, { looks: true, environment }).rbac.some(({ resource }) => resource === "pods/exec");
+}
+
 export function haveUndo(scenarios: readonly Scenario[], kinds: Kinds): boolean {
   return scenarios.some((scenario) => actsOf(scenario).some(({ kind }) => kinds.faults[kind]?.undo !== undefined));
 }

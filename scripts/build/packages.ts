@@ -3,9 +3,7 @@ import { builtinModules, createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
 import protobuf from "protobufjs";
-import { led } from "../../runner/platform/kubernetes/library.ts";
 
-const clients = "runner/platform";
 const isBuiltIn = new Set(builtinModules);
 const builtIn = (path: string): string | undefined =>
   [path.replace(/^node:/, ""), path].find((name) => isBuiltIn.has(name));
@@ -53,13 +51,6 @@ export const packages = (root: string): Plugin => ({
       contents: `export { ${Object.keys(require(path) as object).join(", ")} } from ${JSON.stringify(path)};`,
       resolveDir: root,
     }));
-
-    // As kubernetes/library.ts redirects the library's imports in a checkout.
-    onResolve({ filter: new RegExp(`^(${Object.keys(led).join("|")})$`) }, ({ path, importer }) => {
-      const [, file] = /\/@kubernetes\/client-node\/dist\/(.+)$/.exec(importer) ?? [];
-      const less = led[path]!;
-      return file?.endsWith(less.from) ? { path: join(root, clients, "kubernetes", less.to) } : null;
-    });
 
     // It would read its protobuf messages from files next to it, which takes longer than the rest of its start-up.
     onLoad({ filter: /\/etcd3\/lib\/connection-pool\.js$/ }, ({ path }) => {

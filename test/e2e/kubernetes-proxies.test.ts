@@ -103,7 +103,7 @@ describe("an API server behind a proxy", () => {
     ["an HTTP proxy", () => startHttpProxy()],
     ["a SOCKS proxy", startSocksProxy],
   ] as const) {
-    it(`is asked through ${name}, and so are commands in containers`, async () => {
+    it(`is asked through ${name}, also for commands in containers and for its certificate`, async () => {
       const proxy = await start();
       const { connection } = await connectTo(server.kubeconfigWith({ cluster: { "proxy-url": proxy.url } }));
       const { host } = new URL(server.url);
@@ -120,7 +120,9 @@ describe("an API server behind a proxy", () => {
           connection.exec({ namespace: "default", pod: "nobody", container: "app", command: ["true"] }),
           (error) => error instanceof KubernetesFailure && error.status === 404,
         );
-        assert.ok(proxy.destinations.length > asked);
+        assert.equal(proxy.destinations.length, asked + 1);
+        assert.ok((await connection.certificates()).length > 0);
+        assert.equal(proxy.destinations.length, asked + 2);
         assert.deepEqual([...new Set(proxy.destinations)], [host]);
       } finally {
         await connection.close();

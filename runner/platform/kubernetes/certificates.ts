@@ -10,10 +10,10 @@ import {
   type SeenCertificate,
   type WrittenCredential,
 } from "../tls.ts";
-import { writtenLogin } from "./config.ts";
+import { writtenLogin, type LoadedKubeconfig } from "./config.ts";
 import { endOfToken } from "../token.ts";
-import type { KubeConfig } from "@kubernetes/client-node";
-import { request, type Agent, type RequestOptions } from "node:https";
+import { singleUseAgent } from "./transport.ts";
+import { request } from "node:https";
 import type { TLSSocket } from "node:tls";
 
 const ends = {
@@ -26,12 +26,12 @@ const ends = {
  * The certificates of an API server and of the kubeconfig's user, as a connection to that server shows them. None
  * without TLS.
  */
-export async function certificatesOf(config: KubeConfig, signal: AbortSignal): Promise<SeenCertificate[]> {
-  const { protocol, host } = new URL(config.getCurrentCluster()!.server);
+export async function certificatesOf(config: LoadedKubeconfig, signal: AbortSignal): Promise<SeenCertificate[]> {
+  const { protocol, host } = new URL(config.cluster.server);
   if (protocol !== "https:") return [];
-  const user = config.getCurrentUser();
+  const { user } = config;
   // A plugin's certificate renews itself, often every hour.
-  const isWritten = Boolean(user?.certData ?? user?.certFile);
+  const isWritten = Boolean(user.certData ?? user.certFile);
   return onConnection(config, signal, (socket) =>
     seenOn(socket, host, ["api-server", isWritten ? "kubeconfig" : undefined]),
   );
@@ -39,7 +39,7 @@ export async function certificatesOf(config: KubeConfig, signal: AbortSignal): P
 
 /** Why the API server's certificate isn't trusted; undefined when it is, or can't be seen. */
 export async function whyServerUntrusted(
-  config: KubeConfig,
+  config: LoadedKubeconfig,
   nowMs: number,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -54,12 +54,10 @@ export async function whyServerUntrusted(
  * An API server accepts any certificate in the handshake, then answers 401 without a reason. Undefined if a token is
  * sent as well.
  */
-export async function whyUserRefused(config: KubeConfig, nowMs: number): Promise<string | undefined> {
-  const options: RequestOptions = {};
-  await config.applyToHTTPSOptions(options);
-  return options.headers && "Authorization" in options.headers
-    ? undefined
-    : whyOursRefused(options.cert as Buffer, ends, nowMs);
+export async function whyUserRefused(config: LoadedKubeconfig, nowMs: number): Promise<string | undefined> {
+  const { headers, tls } = await config.authenticate();
+  const hasToken = headers["Authorization"]?.startsWith("Bearer ");
+  return hasToken ? undefined : whyOursRefused(Buffer.from(tls.cert!), ends, nowMs);
 }
 
 /**
@@ -67,12 +65,14 @@ export async function whyUserRefused(config: KubeConfig, nowMs: number): Promise
  * expired certificate must be seen too. That is safe as long as nothing of value is sent: no token, and no request
  * except for the version.
  */
-async function onConnection<T>(config: KubeConfig, signal: AbortSignal, look: (socket: TLSSocket) => T): Promise<T> {
-  const url = new URL(config.getCurrentCluster()!.server);
-  const options: RequestOptions = {};
-  await config.applyToHTTPSOptions(options);
-  const agent = options.agent as Agent;
-  agent.options.rejectUnauthorized = false;
+async function onConnection<T>(
+  config: LoadedKubeconfig,
+  signal: AbortSignal,
+  look: (socket: TLSSocket) => T,
+): Promise<T> {
+  const url = new URL(config.cluster.server);
+  const { tls } = await config.authenticate();
+  const agent = await singleUseAgent(config.cluster, { ...tls, rejectUnauthorized: false });
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   const asked = request({ host: hostOf(url), port: portOf(url), path: "/version", agent, signal });
   asked.on("socket", (socket) => void socket.once("secureConnect", () => resolve(look(socket as TLSSocket))));

@@ -1,4 +1,4 @@
-import type { KubeConfig, User } from "@kubernetes/client-node";
+import type { Cluster, User } from "@kubernetes/client-node";
 import { isIPv6 } from "node:net";
 import { readWhole } from "../../../scenarios/read-file.ts";
 import { quoted } from "../../../scenarios/shell.ts";
@@ -8,10 +8,10 @@ import { isLoopback } from "../network.ts";
 import { readKubeconfig, type Entry } from "./kubeconfig.ts";
 import { endOfToken } from "../token.ts";
 import { renewed, tokenIn, type CredentialSource } from "./credentials.ts";
-import type { KubernetesLibrary } from "./library.ts";
-import { askPlugin, pluginOf, type CredentialPlugin } from "./plugin.ts";
+import { authenticator, type Authentication, type Login } from "./authentication.ts";
+import { askPlugin, pluginOf } from "./plugin.ts";
 import { isProxy, proxyByVariables } from "./proxy.ts";
-import { hideCredentials } from "./secrets.ts";
+import { openTransport, type Transport } from "./transport.ts";
 import type { Variables } from "../proxy.ts";
 import { pemLimitBytes } from "../tls.ts";
 
@@ -25,22 +25,13 @@ interface KubeconfigOptions {
 }
 
 export interface LoadedKubeconfig {
-  /** Its current context is the environment's. */
-  readonly config: KubeConfig;
+  readonly cluster: Cluster;
+  readonly user: User;
+  readonly transport: Transport;
+  /** @throws ExpectedError if there are no credentials */
+  authenticate(): Promise<Authentication>;
   /** Undefined if the credentials are static. */
   readonly credentials: CredentialSource | undefined;
-}
-
-type Cluster = NonNullable<ReturnType<KubeConfig["getCurrentCluster"]>>;
-
-/** A user, with the settings that the library doesn't support. */
-interface Login {
-  readonly user: User;
-  readonly plugin?: CredentialPlugin | undefined;
-  readonly tokenFile?: string | undefined;
-  /** The inline token given alongside that file, used while the file can't be read. */
-  readonly spareToken?: string | undefined;
-  readonly impersonation: Readonly<Record<string, string>>;
 }
 
 /**
@@ -50,19 +41,12 @@ interface Login {
  */
 export async function loadKubeconfig(
   { kubeconfig, context }: KubernetesEnvironment,
-  { KubeConfig: Config }: Pick<KubernetesLibrary, "KubeConfig">,
   { mask, clock, variables }: KubeconfigOptions,
 ): Promise<LoadedKubeconfig> {
-  const { cluster, login } =
+  const { cluster: given, login } =
     kubeconfig === inCluster ? ofThisPod(variables) : await chosen(kubeconfig, context, clock.wall());
-  const proxyUrl = cluster.proxyUrl ?? proxyByVariables(new URL(cluster.server), variables);
-  const config = new Config();
-  config.loadFromOptions({
-    clusters: [{ ...cluster, ...(proxyUrl === undefined ? {} : { proxyUrl }) }],
-    users: [login.user],
-    contexts: [{ name: context, cluster: cluster.name, user: login.user.name }],
-    currentContext: context,
-  });
+  const proxyUrl = given.proxyUrl ?? proxyByVariables(new URL(given.server), variables);
+  const cluster = { ...given, ...(proxyUrl === undefined ? {} : { proxyUrl }) };
   const { plugin, tokenFile, spareToken } = login;
   const fetch = plugin
     ? () => askPlugin(plugin, variables)
@@ -70,21 +54,8 @@ export async function loadKubeconfig(
       ? undefined
       : () => tokenIn(tokenFile, spareToken, clock);
   const credentials = fetch && renewed(fetch, clock);
-  config.addAuthenticator({
-    isAuthProvider: () => true,
-    async applyAuthentication({ certData, certFile }, options) {
-      const { token, cert, key } = (await credentials?.get()) ?? {};
-      options.headers = {
-        ...options.headers,
-        ...login.impersonation,
-        ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
-      };
-      // The kubeconfig's own certificate takes precedence.
-      if (cert !== undefined && !certData && !certFile) Object.assign(options, { cert, key });
-    },
-  });
-  await hideCredentials(config, { context, mask, plugin, spareToken });
-  return { config, credentials };
+  const authenticate = await authenticator(cluster, login, { context, mask, credentials });
+  return { cluster, user: login.user, transport: openTransport(cluster), authenticate, credentials };
 }
 
 /**
@@ -145,7 +116,6 @@ async function clusterOf(name: string, named: Entry): Promise<Cluster> {
   const server = URL.parse(`${scheme}${given}`);
   if (!server || !/^https?:$/.test(server.protocol))
     throw entry.wrong("server", "is not an address; give one such as https://api.example.com:6443");
-  // The library would refuse each request.
   if (server.protocol === "http:" && !skipTLSVerify) {
     throw entry.wrong(
       "server",

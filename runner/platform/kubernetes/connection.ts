@@ -1,11 +1,11 @@
 import { randomUUID } from "node:crypto";
-import type { ResponseContext } from "@kubernetes/client-node";
+import type { Response } from "undici";
 import { exitCodes, ExpectedError, jsonOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import { done, presentAct, type Change } from "../changes.ts";
 import type { Variables } from "../proxy.ts";
 import type { SeenCertificate } from "../tls.ts";
 import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
-import type { ExecResult, ExecTarget } from "./exec.ts";
+import { runInContainer, type ExecResult, type ExecTarget } from "./exec.ts";
 import {
   clockAhead,
   inFewWords,
@@ -18,7 +18,7 @@ import {
   type KubernetesCall,
 } from "./failure.ts";
 import { readItems, type ItemsOptions } from "./items.ts";
-import { keepConnections, loadKubernetesLibrary } from "./library.ts";
+import { pacedFetch } from "./transport.ts";
 
 export interface KubernetesRequest extends KubernetesCall {
   readonly method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -103,19 +103,15 @@ const usualDeadlineMs = 10_000;
 const lookDeadlineMs = 2_000;
 
 /**
- * The one way to the API server. Requests go through the library's own authentication and transport, as raw
- * JSON: its typed calls drop query parameters if there is a body, ignore signals, and turn ten thousand pods into
- * classes.
+ * The one way to the API server. Requests are raw JSON: the typed calls of `@kubernetes/client-node` drop query
+ * parameters if there is a body, ignore signals, and turn ten thousand pods into classes.
  */
 export async function openKubernetes(
   environment: KubernetesEnvironment,
   { userAgent, clock, mask, changed, variables = {}, load }: KubernetesOptions,
 ): Promise<KubernetesConnection> {
-  const library = await loadKubernetesLibrary();
-  const { config, credentials } = await (load?.() ?? loadKubeconfig(environment, library, { mask, clock, variables }));
-  const connections = keepConnections(config);
-  const transport = new library.IsomorphicFetchHttpLibrary();
-  const cluster = config.getCurrentCluster()!;
+  const config = await (load?.() ?? loadKubeconfig(environment, { mask, clock, variables }));
+  const { cluster, user, credentials, transport } = config;
   const { server } = cluster;
   const unverified = whyUnverified(cluster);
   const closed = new AbortController();
@@ -132,24 +128,27 @@ export async function openKubernetes(
     }: KubernetesRequest,
     signal: AbortSignal,
     audit?: AuditId,
-  ): Promise<ResponseContext> => {
+  ): Promise<Response> => {
     const url = new URL(`${server}${path}`);
     for (const [key, value] of Object.entries(query)) url.searchParams.set(key, String(value));
-    const context = new library.RequestContext(url.href, library.HttpMethod[method]);
-    context.setHeaderParam("Accept", form);
-    context.setHeaderParam("User-Agent", userAgent);
-    if (audit) context.setHeaderParam(auditHeader, audit.id);
-    if (body !== undefined) {
-      context.setHeaderParam("Content-Type", contentType);
-      context.setBody(JSON.stringify(body));
-    }
-    await config.applySecurityAuthentication(context);
+    const { headers, tls } = await config.authenticate();
     closed.signal.throwIfAborted();
-    context.setSignal(signal);
     const askedMs = clock.wall();
-    const response = await transport.send(context).toPromise();
-    aheadMs = clockAhead(response.headers["date"], askedMs, clock.wall());
-    if (audit) audit.id = response.headers[auditHeader.toLowerCase()] ?? audit.id;
+    const response = await pacedFetch(url, {
+      method,
+      headers: {
+        Accept: form,
+        "User-Agent": userAgent,
+        ...(audit && { [auditHeader]: audit.id }),
+        ...(body && { "Content-Type": contentType }),
+        ...headers,
+      },
+      body: body ? JSON.stringify(body) : null,
+      dispatcher: transport.dispatcher(tls),
+      signal,
+    });
+    aheadMs = clockAhead(response.headers.get("date") ?? undefined, askedMs, clock.wall());
+    if (audit) audit.id = response.headers.get(auditHeader) ?? audit.id;
     return response;
   };
 
@@ -190,9 +189,8 @@ export async function openKubernetes(
     }
   };
   const explained = async (failure: KubernetesFailure): Promise<KubernetesFailure> => {
-    const user = config.getCurrentUser();
     const why =
-      (user?.certData ?? user?.certFile) &&
+      (user.certData ?? user.certFile) &&
       (await (await import("./certificates.ts")).whyUserRefused(config, clock.wall()));
     return why ? new KubernetesFailure(notAccepted(environment.context, why), failure) : failure;
   };
@@ -201,16 +199,16 @@ export async function openKubernetes(
       (await import("./certificates.ts")).whyServerUntrusted(config, clock.wall(), ended),
     ).catch(() => undefined);
 
-  const accept = async (response: ResponseContext, call: KubernetesCall): Promise<ResponseContext> => {
-    if (response.httpStatusCode < 300) return response;
+  const accept = async (response: Response, call: KubernetesCall): Promise<Response> => {
+    if (response.status < 300) return response;
     // Masked before it is truncated: half a token is still a secret.
     throw refusal(
-      response.httpStatusCode,
-      mask.text(await response.body.text()),
+      response.status,
+      mask.text(await response.text()),
       call,
       environment.context,
       aheadMs,
-      response.headers["retry-after"],
+      response.headers.get("retry-after") ?? undefined,
     );
   };
 
@@ -222,8 +220,8 @@ export async function openKubernetes(
       const make = (audit?: AuditId): Promise<T> =>
         calling(request, options, async (signal) => {
           const response = await accept(await send(request, signal, audit), request);
-          const body = eachItem && response.body.stream();
-          const answer = body ? await readItems(body, eachItem, { head, unread }) : jsonOf(await response.body.text());
+          const body = eachItem && response.body;
+          const answer = body ? await readItems(body, eachItem, { head, unread }) : jsonOf(await response.text());
           if (answer === undefined) throw wrongAnswer("it is not JSON", request, server);
           // Every API response has a kind, except the version.
           if (
@@ -247,14 +245,18 @@ export async function openKubernetes(
         throw error;
       }
     },
-    exec: (target, options = {}) => {
+    async exec(target, options = {}) {
+      // Loading doesn't count towards the deadline.
+      const { execClient } = await import("./library.ts");
       const call = { verb: "create", resource: "pods/exec", namespace: target.namespace, name: target.pod };
       return toldOf(call, { clock, changed: target.isLook ? () => {} : changed }, (audit) =>
         calling(call, options, async (signal) => {
-          const { runInContainer } = await import("./exec.ts");
+          const { headers: login, tls } = await config.authenticate();
+          signal.throwIfAborted();
           // The answer comes from the kubelet, which knows nothing of the id.
-          const headers = { "User-Agent": userAgent, [auditHeader]: audit.id };
-          return runInContainer(config, { ...target, call, context: environment.context, headers, mask }, signal);
+          const headers = { ...login, "User-Agent": userAgent, [auditHeader]: audit.id };
+          const client = execClient(cluster, { headers, tls });
+          return runInContainer(client, { ...target, call, context: environment.context, mask }, signal);
         }),
       );
     },
@@ -268,18 +270,18 @@ export async function openKubernetes(
       closed.abort(
         new ExpectedError("Kubernetes: a request was made after the connection was closed", exitCodes.inconclusive),
       );
-      await connections.close();
+      await transport.close();
     },
   };
 }
 
 async function* bytesOf(
-  response: ResponseContext,
+  response: Response,
   call: KubernetesCall,
   server: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const body = response.body.stream();
+  const { body } = response;
   if (!body) return;
   try {
     yield* body;

@@ -1,8 +1,7 @@
-import type { KubeConfig, V1Status } from "@kubernetes/client-node";
+import type { Exec, V1Status } from "@kubernetes/client-node";
 import { PassThrough, Writable } from "node:stream";
 import { messageOf, type Mask } from "../../core/index.ts";
 import { refusal, type KubernetesCall } from "./failure.ts";
-import { loadExec } from "./library.ts";
 
 /** A command prints little, and a script somewhat more; the rest is discarded. */
 const mostOutput = { command: 4_000, script: 1_000_000 };
@@ -13,12 +12,11 @@ const protocolSince130 = "v5.channel.k8s.io";
 /**
  * Runs a command through the library's WebSocket.
  *
- * @param headers sent with the request for it
  * @throws KubernetesFailure when the server refuses it, or the command could not be started for a reason other than its
  *   image
  */
 export async function runInContainer(
-  config: KubeConfig,
+  client: Exec,
   {
     namespace,
     pod,
@@ -28,9 +26,8 @@ export async function runInContainer(
     isLong = input !== undefined,
     call,
     context,
-    headers,
     mask,
-  }: ExecTarget & { call: KubernetesCall; context: string; headers: Readonly<Record<string, string>>; mask: Mask },
+  }: ExecTarget & { call: KubernetesCall; context: string; mask: Mask },
   signal: AbortSignal,
 ): Promise<ExecResult> {
   let output = "";
@@ -46,9 +43,8 @@ export async function runInContainer(
     // Reaches the caller below, once the socket is open.
   });
   try {
-    const Exec = await loadExec();
     const stdin = input === undefined ? null : new PassThrough();
-    const socket = await new Exec(withHeaders(config, headers)).exec(
+    const socket = await client.exec(
       namespace,
       pod,
       container,
@@ -92,17 +88,6 @@ export async function runInContainer(
     if (refused !== undefined) throw refusal(Number(refused), "", call, context);
     throw error instanceof Error ? error : new Error(text, { cause: (error as { error?: unknown })?.error });
   }
-}
-
-/** The library takes no headers for its WebSockets, but it gets their options from the configuration. */
-function withHeaders(config: KubeConfig, headers: Readonly<Record<string, string>>): KubeConfig {
-  const adds: Pick<KubeConfig, "applyToHTTPSOptions"> = {
-    async applyToHTTPSOptions(options) {
-      await config.applyToHTTPSOptions(options);
-      options.headers = { ...options.headers, ...headers };
-    },
-  };
-  return Object.assign(Object.create(config) as KubeConfig, adds);
 }
 
 function resultOf(status: V1Status, output: string): ExecResult {

@@ -85,6 +85,11 @@ export const sentTokenFile: typeof plugin.sentTokenFile = async (...args) =>
 export const clientOn = async (connection: KubernetesConnection) => (await import("./client.ts")).clientOn(connection);
 export const listAll: typeof list.listAll = async (...args) => (await import("./list.ts")).listAll(...args);
 
+/** Loads the library for commands in containers now, so that the first command doesn't stall running probes. */
+export async function preloadExec(): Promise<void> {
+  await import("./library.ts");
+}
+
 export function watchCluster(input: WatchesInput): ClusterWatch {
   let loaded: Promise<ClusterWatch> | undefined;
   const watches = () => (loaded ??= import("./watches.ts").then((found) => found.watchCluster(input)));

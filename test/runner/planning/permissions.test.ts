@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { mayWe } from "../../../runner/platform/kubernetes/api.ts";
-import { bindingsFor, examine, notGranted, policyFor, rightsOf, rolesFor } from "../../../runner/planning/index.ts";
+import {
+  bindingsFor,
+  examine,
+  mayExec,
+  notGranted,
+  policyFor,
+  rightsOf,
+  rolesFor,
+} from "../../../runner/planning/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
@@ -11,6 +19,12 @@ const kinds = await loadKinds();
 const rightsFor = (...faults: object[]) => rightsOf([drillOf(...faults)], kinds);
 
 describe("the permissions that drills need", () => {
+  it("tell whether a run has to load the library for commands in containers", () => {
+    const environment = { ...sampleEnvironment(), kubernetes: { kubeconfig: "config", context: "staging" } };
+    const loads = (kind: string) => mayExec([drillOf({ kind })], kinds, environment);
+    assert.deepEqual(["pod-kill", "network-deny", "cpu-throttle"].map(loads), [false, true, true]);
+  });
+
   it("are in the selection's namespace where possible, and otherwise cluster-wide", () => {
     const rights = rightsFor({ kind: "pod-evict", select: { namespace: "shop" } });
     const roles = rolesFor(rights);

@@ -1,5 +1,5 @@
+import type { Dispatcher } from "undici";
 import type { LoadedKubeconfig } from "../../../runner/platform/kubernetes/config.ts";
-import { loadKubernetesLibrary } from "../../../runner/platform/kubernetes/library.ts";
 import { carry, kubernetesManner, type CallsInput, type Manner } from "../calls.ts";
 import { unauthorized } from "./kubernetes-api.ts";
 import type { KubernetesAnswer, KubernetesServer } from "./kubernetes-server.ts";
@@ -37,25 +37,19 @@ const requestsInCall = 6;
 /** The client has its own timeout. */
 const manner: Manner = { ...kubernetesManner, deadlineMs: Infinity, expired: unauthorized };
 
-/** A kubeconfig that leads to the in-memory cluster: the library sends its usual requests, without a socket. */
+/** A kubeconfig that leads to the in-memory cluster: the client sends its usual requests, without a socket. */
 export async function kubeconfigInMemory(
   server: KubernetesServer,
   input: Omit<CallsInput, "manner">,
 ): Promise<LoadedKubeconfig> {
-  const { KubeConfig } = await loadKubernetesLibrary();
-  const config = new KubeConfig();
-  config.loadFromOptions({
-    clusters: [{ name: "staging", server: "https://api.example.com", skipTLSVerify: false }],
-    users: [{ name: "tester", token: "a token of the simulation" }],
-    contexts: [{ name: "staging", cluster: "staging", user: "tester" }],
-    currentContext: "staging",
-  });
-  const dispatcher = {
-    dispatch: (sending: Sending, receiver: Receiver) => dispatch(server, input, sending, receiver),
-    close: async () => {},
-    destroy: async () => {},
+  const dispatcher = { dispatch: (sending: Sending, receiver: Receiver) => dispatch(server, input, sending, receiver) };
+  return {
+    cluster: { name: "staging", server: "https://api.example.com", skipTLSVerify: false },
+    user: { name: "tester" },
+    transport: { dispatcher: () => dispatcher as unknown as Dispatcher, close: async () => {} },
+    authenticate: async () => ({ headers: { Authorization: "Bearer a token of the simulation" }, tls: {} }),
+    credentials: undefined,
   };
-  return { config: Object.assign(config, { createDispatcher: () => dispatcher }), credentials: undefined };
 }
 
 function dispatch(

@@ -5,7 +5,6 @@ import { seeded, seedFor } from "../../../runner/core/rng.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
 import { linkToAws, type AwsLink } from "../../../runner/platform/aws/link.ts";
 import { connect } from "../../../runner/platform/clients.ts";
-import { loadKubernetesLibrary } from "../../../runner/platform/kubernetes/library.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { carry, type CallsInput } from "../calls.ts";
 import type { SimulatedPlatform } from "../platform.ts";
@@ -129,5 +128,5 @@ export async function loadSdks(): Promise<void> {
     ),
     ...["ec2", "auto-scaling", "sts"].map((name) => import(`@aws-sdk/client-${name}`) as Promise<unknown>),
   ]);
-  await Promise.all([loadSharedConfigFiles(), loadKubernetesLibrary()]);
+  await loadSharedConfigFiles();
 }

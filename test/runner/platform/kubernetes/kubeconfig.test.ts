@@ -202,6 +202,16 @@ describe("a kubeconfig", () => {
     assert.deepEqual(await tokensShown(await write({ "auth-provider": provider })), ["token-of-gcp"]);
   });
 
+  it("refreshes a legacy provider's token with its command", async () => {
+    const config = {
+      "cmd-path": "echo",
+      "cmd-args": `'{ "token": "refreshed-token", "expiry": "2999-01-01T00:00:00Z" }'`,
+      "token-key": "{.token}",
+      "expiry-key": "{.expiry}",
+    };
+    assert.deepEqual(await tokensShown(await write({ "auth-provider": { name: "gcp", config } })), ["refreshed-token"]);
+  });
+
   it("names the replacement plugin when a legacy provider's token has expired", async () => {
     const cases: [name: string, config: object | undefined, plugin: RegExp][] = [
       ["gcp", { "access-token": "token-of-gcp", expiry: "2020-01-01T00:00:00Z" }, /gke-gcloud-auth-plugin/],

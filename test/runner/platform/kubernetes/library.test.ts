@@ -1,42 +1,42 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import type { Dispatcher } from "undici";
+import { pacedFetch } from "../../../../runner/platform/kubernetes/transport.ts";
+import { listPods, startKubernetesServer } from "./server.ts";
 
-const library = join(import.meta.dirname, "../../../../runner/platform/kubernetes/library.ts");
+const source = (path: string): string => JSON.stringify(import.meta.resolve(`../../../../runner/${path}`));
 
-/** Loads it in a new process, and returns which of the library's files were loaded. */
-function loadedFiles(): string[] {
-  const script = `
-    import { registerHooks } from 'node:module';
-    const files = [];
-    registerHooks({ load: (url, context, next) => (files.push(url), next(url, context)) });
-    const { loadKubernetesLibrary } = await import(${JSON.stringify(library)});
-    const loaded = await loadKubernetesLibrary();
-    if (Object.values(loaded).some((part) => part === undefined)) throw new Error('a part is missing');
-    new loaded.KubeConfig().loadFromString('{ "apiVersion": "v1", "kind": "Config" }');
-    console.log(JSON.stringify(files));`;
-  return JSON.parse(
-    execFileSync(process.execPath, ["--input-type=module", "-e", script], { encoding: "utf8" }),
-  ) as string[];
-}
-
-describe("the Kubernetes library", () => {
-  it("is loaded without its model classes, its proxy and exec code, and most of undici", () => {
-    const files = loadedFiles();
-    assert.ok(files.some((url) => url.endsWith("/@kubernetes/client-node/dist/config.js")));
-    assert.deepEqual(
-      files.filter((url) => /\/client-node\/dist\/gen\/(models|apis|types|index)/.test(url)),
-      [],
+describe("the Kubernetes client", () => {
+  it("loads @kubernetes/client-node only for commands in containers, and can do so beforehand", async () => {
+    const server = await startKubernetesServer(({ path }) => ({
+      status: path.includes("/exec") ? 404 : 200,
+      body: {},
+    }));
+    const script = `
+      import { registerHooks } from 'node:module';
+      const files = [];
+      registerHooks({ load: (url, context, next) => (files.push(url), next(url, context)) });
+      const { createMask, realClock: clock } = await import(${source("core/index.ts")});
+      const { preloadExec } = await import(${source("platform/kubernetes/index.ts")});
+      const { openKubernetes } = await import(${source("platform/kubernetes/connection.ts")});
+      const environment = { kubeconfig: ${JSON.stringify(server.kubeconfig)}, context: 'lab' };
+      const connection = await openKubernetes(environment, { userAgent: 'test', clock, mask: createMask(), changed() {} });
+      await connection.request(${JSON.stringify(listPods)});
+      const byRequest = files.filter((url) => url.includes('/client-node/') || url.includes('/socks/'));
+      await preloadExec();
+      files.length = 0;
+      const target = { namespace: 'shop', pod: 'web', container: 'app', command: ['true'] };
+      const { status } = await connection.exec(target).catch((error) => error);
+      await connection.close();
+      console.log(JSON.stringify({ byRequest, byExec: files, status }));`;
+    const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", script]).finally(() =>
+      server.close(),
     );
-    assert.ok(files.some((url) => url.includes("/undici/lib/web/fetch/")));
-    assert.deepEqual(
-      files.filter((url) => /\/node_modules\/(socks|ws|undici\/index\.js)/.test(url)),
-      [],
-    );
-  });
+    assert.deepEqual(JSON.parse(stdout), { byRequest: [], byExec: [], status: 404 });
+  }).timeout(120_000);
 
   it("lets probes run between the requests of a burst", async () => {
-    const { fetch } = await import("../../../../runner/platform/kubernetes/transports.ts");
     const order: string[] = [];
     const dispatcher = {
       dispatch(): never {
@@ -44,17 +44,9 @@ describe("the Kubernetes library", () => {
         setImmediate(() => order.push("turn"));
         throw new Error("not sent");
       },
-    };
-    await Promise.allSettled(Array.from({ length: 6 }, () => fetch("http://127.0.0.1/", { dispatcher })));
+    } as unknown as Dispatcher;
+    await Promise.allSettled(Array.from({ length: 6 }, () => pacedFetch(new URL("http://127.0.0.1/"), { dispatcher })));
     assert.equal(order.filter((one) => one === "request").length, 6);
     assert.ok(order.indexOf("turn") <= 2, order.join());
-  });
-
-  it("is complete for anyone who imports all of it later", async () => {
-    const { loadKubernetesLibrary } = await import("../../../../runner/platform/kubernetes/library.ts");
-    const part = await loadKubernetesLibrary();
-    const whole = await import("@kubernetes/client-node");
-    assert.equal(typeof whole.V1Status, "function");
-    assert.equal(whole.KubeConfig, part.KubeConfig);
   });
 });
