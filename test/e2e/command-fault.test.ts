@@ -7,6 +7,7 @@ import { exitCodes } from "../../runner/core/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
 import { tempFolder, put, textAt, listen } from "../scratch.ts";
 import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from "./firedrill.ts";
+import { eventually } from "../eventually.ts";
 
 /** A service that is down while a file exists, and an environment whose command creates that file. */
 describe("a drill that runs a command from the environment file", function () {
@@ -152,7 +153,10 @@ recovery: { timeout: 1m, stableFor: 1s }
     while (isDown()) await wait(50);
     await running.ended;
     // The watchdog is still writing the journal, and holds the lock until it is done.
-    while ((await firedrill("recover", runs.newest(), "--out", runs.path)).code !== exitCodes.held) await wait(200);
+    await eventually(
+      "recover to succeed",
+      async () => (await firedrill("recover", runs.newest(), "--out", runs.path)).code === exitCodes.held,
+    );
   });
 
   it("makes a sweep from another machine, which has no check to see it by, call for a human and block the next drill", async () => {

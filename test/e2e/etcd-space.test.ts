@@ -14,6 +14,7 @@ import { worldFor } from "../world.ts";
 import { someEtcds } from "./etcds.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { retryAfterStall } from "./retry.ts";
 
 /** Whether a member accepts a write, or why not. */
 async function write(endpoint: string, bytes = 1): Promise<string> {
@@ -127,9 +128,11 @@ describe("an etcd that firedrill makes refuse writes", function () {
   });
 
   it("accepts them again when the drill ends", async () => {
-    const ended = await start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=2s").ended;
-    // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
-    assert.ok([0, 4].includes(ended.code), ended.stdout + ended.stderr);
+    const ended = await retryAfterStall(
+      join(cwd, "runs"),
+      () => start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=2s").ended,
+    );
+    assert.equal(ended.code, 0, ended.stdout + ended.stderr);
     assert.match(ended.stdout, /fault space: undone: .*disarmed the NOSPACE alarm/);
     assert.equal(await write(etcd.endpoints[0]!), "taken");
   });

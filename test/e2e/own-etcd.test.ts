@@ -9,6 +9,7 @@ import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { onTerminal, type OnTerminal } from "./terminal.ts";
+import { retryAfterStall } from "./retry.ts";
 
 describe("an etcd of three plain processes", function () {
   this.timeout("4m");
@@ -47,9 +48,11 @@ describe("an etcd of three plain processes", function () {
     put(cwd, "environments/elsewhere.yaml", `${file}\nlock: { file: ../nowhere/it.lock }\n`);
     const { stderr } = await expect(2, "plan", "etcd-leader-paused", "--env", "environments/elsewhere.yaml");
     assert.match(stderr, /^the lock \S+nowhere\/it\.lock can't be taken: ENOENT/);
-    const ended = await start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=3s").ended;
-    // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
-    assert.ok([0, 4].includes(ended.code), ended.stdout);
+    const ended = await retryAfterStall(
+      join(cwd, "runs"),
+      () => start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=3s").ended,
+    );
+    assert.equal(ended.code, 0, ended.stdout + ended.stderr);
     assert.match(ended.stdout, /fault pause: undone: .*etcd resumed/);
   });
 

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { exitCodes } from "../../runner/core/index.ts";
 import { tempFolder, textAt } from "../scratch.ts";
 import { main, root, type Ended } from "./firedrill.ts";
 import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { commandOnTerminal } from "./terminal.ts";
 import { twoMachines, type TwoMachines } from "./two-machines.ts";
+import { retryAfterStall } from "./retry.ts";
+import { noteUntested } from "../notes.ts";
 
 /** Verbatim. */
 const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
@@ -95,9 +96,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
 
     for (const line of commands) {
       it(line, async () => {
-        let ended = await type(line);
-        // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
-        while (line.startsWith("firedrill run") && ended.code === exitCodes.inconclusive) ended = await type(line);
+        const ended = await retryAfterStall(join(folder, "runs"), () => type(line));
         assert.equal(ended.code, 0, ended.stdout);
         if (line.startsWith("firedrill init"))
           assert.ok(
@@ -108,4 +107,4 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
       });
     }
   });
-}
+} else noteUntested("the README's steps for your own platform", "needs root and sshd");

@@ -3,6 +3,7 @@ import { labCatchUp } from "../../lab/index.ts";
 import { exitCodes } from "../../runner/core/index.ts";
 import { insideLab } from "./inside-lab.ts";
 import { main, type Ended, type RunsFolder } from "./firedrill.ts";
+import { retryAfterStall } from "./retry.ts";
 
 /**
  * Treats a lab as a user's platform: runs `init`, then every command it suggests, up to a verdict.
@@ -31,9 +32,7 @@ export async function typeWhatInitTells(lab: string, runs: RunsFolder, ...option
   const run = `${steps.pop()} --yes --out '${runs.path}'`;
   assert.match(run, /^firedrill run /, told);
   for (const step of steps) await expect(step);
-  let ended = await type(run);
-  // A stalled machine makes a drill inconclusive, which is not a wrong verdict.
-  for (let again = 0; again < 2 && ended.code === exitCodes.inconclusive; again += 1) ended = await type(run);
+  const ended = await retryAfterStall(runs.path, () => type(run));
   assert.equal(ended.code, exitCodes.held, `${run}\n${ended.stdout}\n${ended.stderr}`);
   return run;
 }

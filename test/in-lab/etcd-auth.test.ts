@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { expectExit, firedrill, RunsFolder } from "../e2e/firedrill.ts";
+import { expectEnded, expectExit, firedrill, RunsFolder } from "../e2e/firedrill.ts";
 import { etcds } from "../e2e/etcds.ts";
+import { retryAfterStall } from "../e2e/retry.ts";
 
 const lab = `auth-${process.pid}`;
 
@@ -25,10 +26,11 @@ describe("a lab whose etcd requires a login", () => {
   });
 
   it("stays consistent when it loses its leader", async () => {
-    const { code, stdout } = await firedrill("run", "etcd-leader-loss", "--lab", lab, "--yes", "--out", runs.path);
-    // An inconclusive run on a busy machine says nothing against etcd.
-    assert.ok([0, 4].includes(code), stdout);
-    assert.match(stdout, /every member is back and caught up/);
+    const args = ["run", "etcd-leader-loss", "--lab", lab, "--yes", "--out", runs.path];
+    expectEnded(0, args, await retryAfterStall(runs.path, () => firedrill(...args)));
+    const { probes, slos } = runs.report();
+    const consistency = probes.find(({ kind }) => kind === "etcd-consistency")!;
+    assert.equal(slos.find(({ probe }) => probe === consistency.name)?.verdict, "held");
     const { stdout: status } = await expectExit(0, "lab", "reset", "--lab", lab);
     assert.match(status, /is healthy again/);
   });

@@ -6,6 +6,7 @@ import { insideLab } from "../e2e/inside-lab.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
 import { put } from "../scratch.ts";
+import { retryAfterStall } from "../e2e/retry.ts";
 
 const demand = /the next major version of firedrill will refuse drills there/g;
 
@@ -26,7 +27,7 @@ describe("an environment file of the released version, without limits", () => {
       "staging.yaml",
       readFileSync(await labEnvironmentFile(lab), "utf8").replace(/^enter:\n(?: .*\n)+/m, ""),
     );
-    drill = writeQuickDrill(runs, "id: f, kind: asg-suspend, for: 1s, select: { role: etcd, pick: 1 }");
+    drill = writeQuickDrill(runs, "id: f, kind: asg-suspend, for: 5s, select: { role: etcd, pick: 1 }");
   });
   afterEach(() => runs.remove());
 
@@ -35,21 +36,9 @@ describe("an environment file of the released version, without limits", () => {
   const warnings = (text: string): number => [...text.matchAll(demand)].length;
 
   it("still runs, and warns once of what will be required: on stderr, in the journal and in the report", async () => {
-    const { code, stdout, stderr } = await insideLab(
-      lab,
-      process.execPath,
-      main,
-      "run",
-      drill,
-      "--env",
-      environment,
-      "--out",
-      runs.path,
-      "--yes",
-      "--json",
-    );
-    // On a busy machine the one-second fault may go unobserved; the verdict doesn't matter here.
-    assert.ok(code === 0 || code === 4, `exit code ${code}\n${stderr}`);
+    const args = ["run", drill, "--env", environment, "--out", runs.path, "--yes", "--json"];
+    const ended = await retryAfterStall(runs.path, () => insideLab(lab, process.execPath, main, ...args));
+    const { stdout, stderr } = expectEnded(0, args, ended);
     // With --json the report goes to stderr too, and has the warning among its notes.
     assert.equal(
       stderr.split("\n").filter((line) => line.startsWith("warning: ") && warnings(line) > 0).length,
