@@ -3,11 +3,8 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
-import { runToVerdict } from "../e2e/run-to-verdict.ts";
+import { expectBroken, runToVerdict } from "../e2e/run-to-verdict.ts";
 import { put, textAt } from "../scratch.ts";
-
-/** Drills in which every lost member is replaced. */
-const drills = ["etcd-member-loss", "etcd-leader-loss", "etcd-zone-plus-one"];
 
 describe("drills of etcd, in the lab", function () {
   this.timeout("10m");
@@ -15,44 +12,41 @@ describe("drills of etcd, in the lab", function () {
   let runs: RunsFolder;
   eachInLab((test) => ({ lab, runs } = test));
 
-  for (const drill of drills) {
-    it(`${drill} is held, and every lost member's recovery is in the report`, async () => {
-      const { stdout } = await runToVerdict(0, { lab, runs, drill, options: ["--json"] });
-      const report = runs.report();
-      assert.equal(report.verdict.value, "held");
-      assert.ok(report.slos.every((slo) => slo.verdict === "held"));
-      const hit = report.faults.flatMap((fault) => fault.targets.map((target) => target.name)).sort();
-      assert.deepEqual(report.waterfall.map((recovery) => recovery.target).sort(), hit);
-      for (const { target, whole, steps } of report.waterfall) {
-        assert.ok(whole, `${target} came back`);
-        const seen = steps.filter((step) => step.at).map((step) => step.step);
-        for (const step of [
-          "fault",
-          "group noticed",
-          "old instance gone",
-          "new instance running",
-          "volume attached",
-          "DNS changed",
-          "member started",
-          "member caught up",
-          "SLO met",
-        ]) {
-          assert.ok(seen.includes(step), `${target}: ${step} was seen`);
-        }
-        for (const { step, at } of steps)
-          assert.ok(!at || at.min <= at.max, `${target}: ${step} has its bounds in order`);
+  it("etcd-zone-plus-one is held, and every lost member's recovery is in the report", async () => {
+    const { stdout } = await runToVerdict(0, { lab, runs, drill: "etcd-zone-plus-one", options: ["--json"] });
+    const report = runs.report();
+    assert.equal(report.verdict.value, "held");
+    assert.ok(report.slos.every((slo) => slo.verdict === "held"));
+    const hit = report.faults.flatMap((fault) => fault.targets.map((target) => target.name)).sort();
+    assert.deepEqual(report.waterfall.map((recovery) => recovery.target).sort(), hit);
+    for (const { target, whole, steps } of report.waterfall) {
+      assert.ok(whole, `${target} came back`);
+      const seen = steps.filter((step) => step.at).map((step) => step.step);
+      for (const step of [
+        "fault",
+        "group noticed",
+        "old instance gone",
+        "new instance running",
+        "volume attached",
+        "DNS changed",
+        "member started",
+        "member caught up",
+        "SLO met",
+      ]) {
+        assert.ok(seen.includes(step), `${target}: ${step} was seen`);
       }
-      for (const file of ["report.json", "report.html", "report.md", "journal.ndjson"])
-        assert.ok(existsSync(join(runs.newest(), file)), file);
-      assert.equal(
-        stdout,
-        textAt(runs.newest(), "journal.ndjson"),
-        "with --json standard output is the journal's lines",
-      );
-      await expectSameReportsAgain(runs.newest());
-      await expectHalfAJournalToTell(runs.newest());
-    });
-  }
+      for (const { step, at } of steps)
+        assert.ok(!at || at.min <= at.max, `${target}: ${step} has its bounds in order`);
+    }
+    for (const file of ["report.json", "report.html", "report.md", "journal.ndjson"])
+      assert.ok(existsSync(join(runs.newest(), file)), file);
+    assert.equal(stdout, textAt(runs.newest(), "journal.ndjson"), "with --json standard output is the journal's lines");
+    await expectSameReportsAgain(runs.newest());
+    await expectHalfAJournalToTell(runs.newest());
+  });
+
+  it("etcd-zone-plus-one is broken under no-volume, for that reason", () =>
+    expectBroken("etcd-zone-plus-one", "no-volume", { lab, runs }));
 });
 
 /** Reports rebuilt from a run's journal are identical. */

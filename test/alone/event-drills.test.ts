@@ -1,20 +1,19 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { drillsFor, sabotaged } from "../e2e/catalogue-drills.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { newerNats } from "../e2e/newer-nats.ts";
-import { expectToFail, runToVerdict } from "../e2e/run-to-verdict.ts";
+import { expectBroken, runToVerdict } from "../e2e/run-to-verdict.ts";
 import { sharedEventsLab } from "../e2e/shared-lab.ts";
-
-const drills = await drillsFor("events");
+import { noteUntested } from "../notes.ts";
 
 describe("drills of events, in the lab", function () {
   this.timeout("15m");
   const cluster = clusterUnderTest(sharedEventsLab);
 
   const [, program] = newerNats;
-  if (program !== undefined) {
+  if (program === undefined) noteUntested("lab up --nats", "test/programs has no newer nats-server");
+  else {
     it("use brokers that run the nats-server given to the lab", async () => {
       const { stdout } = await expectExit(
         0,
@@ -32,17 +31,13 @@ describe("drills of events, in the lab", function () {
     });
   }
 
-  for (const { name: drill } of drills) {
-    it(`${drill} is held`, async () => {
-      await runToVerdict(0, { lab: cluster.lab, runs: cluster.runs, drill });
-      const { slos, faults } = cluster.runs.report();
-      assert.ok(slos.every((slo) => slo.verdict === "held"));
-      assert.ok(faults.every(({ open, error }) => !open && error === null));
-    });
-  }
+  it("consumer-loss is held", async () => {
+    await runToVerdict(0, { lab: cluster.lab, runs: cluster.runs, drill: "consumer-loss" });
+    const { slos, faults } = cluster.runs.report();
+    assert.ok(slos.every((slo) => slo.verdict === "held"));
+    assert.ok(faults.every(({ open, error }) => !open && error === null));
+  });
 
-  for (const one of sabotaged(drills)) {
-    it(`${one.drill.name} does not pass under ${one.sabotage.join(" and ")}, for that reason`, () =>
-      expectToFail(one, cluster));
-  }
+  it("poison-event is broken under consumer-retries-forever, for that reason", () =>
+    expectBroken("poison-event", "consumer-retries-forever", cluster));
 });

@@ -1,41 +1,43 @@
 import assert from "node:assert/strict";
-import { drillsFor, sabotaged, setAll } from "../e2e/catalogue-drills.ts";
+import type { Recovery } from "../../runner/judging/index.ts";
+import { catalogueDrill, setAll } from "../e2e/catalogue-drills.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
-import { expectToFail, runToVerdict } from "../e2e/run-to-verdict.ts";
+import { expectBroken, runToVerdict } from "../e2e/run-to-verdict.ts";
 
-/** The recovery steps that each pod must show, in a drill that kills only pods. */
-const ofPods = ["fault", "gone", "replacement created", "scheduled", "started", "ready"];
-
-const drills = await drillsFor("kubernetes");
+/** The simulation can't run the observers of zones-split. `test/in-cluster/observers.test.ts` shows that it can break. */
+const drills = ["pod-kill", "zones-split"];
+// Evictions, and an API server without etcd, may differ in the release that `npm run test:kubernetes` is given.
+if (process.env["KUBEBUILDER_ASSETS"]) drills.push("node-drain", "control-plane-quorum-loss");
 
 describe("drills of Kubernetes, in the lab", function () {
   this.timeout("10m");
   const cluster = clusterUnderTest();
 
   for (const drill of drills) {
-    it(`${drill.name} is held, and what was killed was replaced`, async () => {
+    it(`${drill} is held`, async () => {
       await runToVerdict(0, {
         lab: cluster.lab,
         runs: cluster.runs,
-        drill: drill.name,
-        // Its pods have to move while the power is off, which takes the lab half a minute.
-        set: setAll(drill, "-after", drill.name === "aws-zone-loss" ? "60s" : "5s"),
+        drill,
+        set: setAll(await catalogueDrill(drill), "-after", "5s"),
       });
       const { slos, faults, waterfall } = cluster.runs.report();
       assert.ok(slos.every((slo) => slo.verdict === "held"));
       assert.ok(faults.every(({ open, error }) => !open && error === null));
-      const steps = faults.every(({ targets }) => targets.every(({ kind }) => kind === "pod")) ? ofPods : [];
-      const killed = waterfall.filter((recovery) => recovery.steps.some(({ step }) => step === "replacement created"));
-      for (const { target, whole, steps: taken } of steps.length > 0 ? killed : []) {
-        assert.ok(whole, `${target} was replaced`);
-        for (const step of steps) assert.ok(taken.find((one) => one.step === step)?.at, `${target}: ${step} was seen`);
-      }
-      if (steps.length > 0) assert.ok(killed.length > 0);
+      if (drill === "pod-kill") expectPodsReplaced(waterfall);
     });
   }
 
-  for (const one of sabotaged(drills)) {
-    it(`${one.drill.name} does not pass under ${one.sabotage.join(" and ")}, for that reason`, () =>
-      expectToFail(one, cluster));
-  }
+  it("pod-kill is broken under no-reschedule, for that reason", () =>
+    expectBroken("pod-kill", "no-reschedule", cluster));
 });
+
+function expectPodsReplaced(waterfall: readonly Recovery[]): void {
+  const killed = waterfall.filter(({ steps }) => steps.some(({ step }) => step === "replacement created"));
+  assert.ok(killed.length > 0);
+  for (const { target, whole, steps } of killed) {
+    assert.ok(whole, `${target} was replaced`);
+    for (const step of ["fault", "gone", "replacement created", "scheduled", "started", "ready"])
+      assert.ok(steps.find((one) => one.step === step)?.at, `${target}: ${step} was seen`);
+  }
+}

@@ -12,11 +12,13 @@ const vocabulary = await loadKinds();
 /** Used both in the lab and in simulated time, which must reach the same verdict. */
 export const catalogueSeed = 1;
 
+export async function catalogueDrill(name: string): Promise<Scenario> {
+  return loadScenario((await findDrill(name)).text, { file: name, vocabulary });
+}
+
 /** `none` gives the drills that no lab can run. */
 export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
-  const all = await Promise.all(
-    (await catalogue()).map(async (name) => loadScenario((await findDrill(name)).text, { file: name, vocabulary })),
-  );
+  const all = await Promise.all((await catalogue()).map(catalogueDrill));
   return all.filter((drill) => {
     if (drill.lab === "none") return lab === "none";
     const { kubernetes, specimen, events } = labFor(drill, vocabulary);
@@ -59,19 +61,6 @@ export function patienceFor(failures: readonly Failure[]): {
     timeoutMs: own ?? (needsHuman ? 3_000 : 12_000),
     undoTimeoutMs: needsHuman ? 10_000 : undefined,
   };
-}
-
-/**
- * An SLO that must break and is inconclusive, unless another that must break has held. The exit code doesn't show that
- * if a third one broke.
- */
-export function undecidedOf({ slos }: Pick<JudgedRun, "slos">, failures: readonly Failure[]): string | undefined {
-  const open = failures
-    .filter(({ undo }) => undo === undefined)
-    .map(({ slo }) => slos.filter(({ name }) => [slo].flat().includes(name)))
-    .filter((named) => !named.some(({ verdict }) => verdict === "broken"))
-    .map((named) => named.find(({ verdict }) => verdict === "inconclusive"));
-  return open[0] && !open.includes(undefined) ? `${open[0].name}: ${open[0].reason}` : undefined;
 }
 
 export function expectReasons(

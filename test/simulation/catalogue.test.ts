@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { exitCodes } from "../../runner/core/index.ts";
 import { expectReasons, sabotaged } from "../e2e/catalogue-drills.ts";
 import { drills, impatient, judged } from "./catalogue-runs.ts";
 import { catalogue } from "./catalogue.ts";
 
-// The same verdicts as in test/alone/: each drill holds, and fails under its sabotage for the reason that it names.
+// test/alone/ expects the same of a few drills in a real lab, with the same seed.
 describe("the catalogue in simulated time", () => {
-  it("gives every drill the verdict that it gets in the lab with the same seed", () =>
+  it("leaves out no drill that can be simulated", () =>
     assert.deepEqual(drills.flatMap(({ of }) => of.map(({ name }) => name)).sort(), [...catalogue.keys()].sort()));
 
   for (const { of, cluster: its } of drills) {
@@ -18,9 +19,10 @@ describe("the catalogue in simulated time", () => {
       });
     }
     for (const one of sabotaged(of)) {
-      it(`${one.drill.name} is not held under ${one.sabotage.join(" and ")}, for that reason`, async () => {
+      it(`${one.drill.name} fails under ${one.sabotage.join(" and ")}, for that reason`, async () => {
         const run = await judged(impatient(one), { cluster: its, sabotage: one.sabotage });
-        assert.notEqual(run.verdict.value, "held");
+        const needsHuman = one.failures.some(({ undo }) => undo !== undefined);
+        assert.equal(run.verdict.exitCode, needsHuman ? exitCodes.notUndone : exitCodes.broken, run.verdict.headline);
         expectReasons(run, one.failures);
       });
     }

@@ -8,7 +8,7 @@ import { writeQuickDrill } from "./small-drill.ts";
 
 const preload = join(import.meta.dirname, "dies-at-step.ts");
 
-interface EveryStep {
+interface KilledDrill {
   readonly lab: string;
   /** A line of `faults:`, without its id and duration. */
   readonly fault: string;
@@ -21,14 +21,15 @@ interface EveryStep {
 const mostSteps = 4;
 
 /**
- * Runs a drill once to learn its steps, then again for some of them, with a SIGKILL at that step and `firedrill
- * recover` afterwards. `npm run simulate` covers all steps.
+ * Runs a drill once to learn its steps, then again for up to four of them, with a SIGKILL at that step and `firedrill
+ * recover` afterwards. `test/contracts/undo.test.ts` cuts each kind's injection short at every call, and the simulation
+ * kills whole runs at random steps.
  */
-export async function killAtEveryStep({ lab, fault, probe, expectAsBefore }: EveryStep): Promise<void> {
+export async function killAtSampledSteps({ lab, fault, probe, expectAsBefore }: KilledDrill): Promise<void> {
   const steps = await withRuns(async (runs) => {
     const log = join(runs.drills(), "steps");
     const { code, stdout, stderr } = await start(runs, { FIREDRILL_TEST_STEPS: log });
-    // Most faults that are undone after 100 ms are never seen, which is inconclusive.
+    // Most faults that are undone after 100 ms are never seen, so any verdict will do: only the steps matter.
     assert.ok([0, 1, 4].includes(code), `the drill ends by itself\n${stdout}\n${stderr}`);
     await expectAsBefore();
     return readFileSync(log, "utf8").trimEnd().split("\n");
