@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import clockSkew from "../../runner/faults/clock-skew.ts";
 import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 // The clock is shared by the whole machine, so it is only set under a separate kernel.
-if (hasOwnKernel) {
+if (ownKernelFor("clock-skew")) {
   describe("clock-skew", () => {
     let machine: OwnMachine;
     before(async () => {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import diskFill from "../../runner/faults/disk-fill.ts";
 import { faultHere } from "./fault-here.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /** The machine restores itself after this time, which is longer than any test takes. */
 const longMs = 15 * 60_000;
 
 // Only under a separate kernel, which can't write to this computer's disk: a mistake would fill it.
-if (hasOwnKernel) {
+if (ownKernelFor("disk-fill")) {
   describe("disk-fill", () => {
     let machine: OwnMachine;
     before(async () => {

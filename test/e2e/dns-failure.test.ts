@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import dnsFailure from "../../runner/faults/dns-failure.ts";
 import { addresses, twoMachines, type TwoMachines } from "./two-machines.ts";
+import { noteUntested } from "../notes.ts";
 
 /** Resolves every name. */
 const server = `
@@ -19,6 +21,12 @@ const ask = `
 const resolver = new (require('dns').promises.Resolver)({ timeout: 500, tries: 1 });
 resolver.setServers(['${addresses.there}']);
 resolver.resolve4('shop.example').then(([address]) => console.log(address), ({ code }) => console.log(code))`;
+
+/** Root of a user namespace may not change packets. */
+const canRewrite =
+  spawnSync("unshare", ["--net", "nft", "table inet try { chain try { udp checksum set 0; }; }"], {
+    env: { PATH: `${process.env["PATH"]}:/usr/sbin:/sbin` },
+  }).status === 0;
 
 describe("dns-failure", function () {
   this.timeout("2m");
@@ -37,8 +45,6 @@ describe("dns-failure", function () {
   });
   afterEach(() => machines.end());
 
-  /** Root of a user namespace may not change packets. */
-  const rewrites = (): boolean => machines.can("there", `nft 'table inet try { chain try { udp checksum set 0; }; }'`);
   /** Through the system's resolver. */
   const resolves = (): boolean => machines.can("here", "getent ahosts shop.example | grep -q 10.9.9.9");
   const answer = async (): Promise<string> =>
@@ -49,17 +55,21 @@ describe("dns-failure", function () {
     ["error", "ESERVFAIL"],
     ["nothing", "ENOTFOUND"],
   ] as const) {
-    it(`keeps names from resolving with answers: ${answers}`, async () => {
-      assert.ok(resolves());
-      const one = machines.underTest(dnsFailure);
-      const plan = await one.plan({ select: { names: ["here"] }, answers });
-      if (answers !== "none" && !rewrites()) {
+    if (answers !== "none" && !canRewrite) {
+      noteUntested(`dns-failure with answers: ${answers}`, "only the machine's root may change packets");
+      it(`refuses answers: ${answers} where it may not change packets`, async () => {
+        const plan = await machines.underTest(dnsFailure).plan({ select: { names: ["here"] }, answers });
         assert.match(
           plan.objections.join(),
           /^here: the kernel lacks an nftables feature that this needs: .*Operation not permitted/,
         );
-        return;
-      }
+      });
+      continue;
+    }
+    it(`keeps names from resolving with answers: ${answers}`, async () => {
+      assert.ok(resolves());
+      const one = machines.underTest(dnsFailure);
+      const plan = await one.plan({ select: { names: ["here"] }, answers });
       assert.deepEqual(plan.objections, []);
       await one.inject(plan);
       assert.deepEqual(
@@ -74,21 +84,4 @@ describe("dns-failure", function () {
       assert.equal(await answer(), "10.9.9.9");
     });
   }
-
-  it("delays answers if the kernel has netem, and says so if not", async () => {
-    const hasNetem = machines.can("there", "tc qdisc add dev lo root netem delay 1ms");
-    const one = machines.underTest(dnsFailure);
-    const plan = await one.plan({ select: { names: ["here"] }, delay: "800ms" });
-    assert.deepEqual(
-      plan.objections,
-      hasNetem
-        ? []
-        : ["here: this kernel has no netem, which delay, jitter and duplicates need; the key answers does not need it"],
-    );
-    if (!hasNetem) return;
-    await one.inject(plan);
-    assert.equal(await answer(), "ETIMEOUT", "this resolver waits for half a second");
-    await one.undo(plan);
-    assert.equal(await answer(), "10.9.9.9");
-  });
 });

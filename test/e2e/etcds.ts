@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { all } from "./sample.ts";
+import { noteUntested } from "../notes.ts";
 
 interface Etcd {
   /** `etcd 3.5.30` */
@@ -19,6 +20,8 @@ export const etcds: readonly Etcd[] = [{ program: "etcd", etcdctl: "etcdctl" }, 
     name: `etcd ${/^etcd Version: (\S+)/.exec(execFileSync(one.program, ["--version"], { encoding: "utf8" }))![1]!}`,
   }))
   .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+
+if (etcds.length === 1) noteUntested("newer versions of etcd", "scripts/newer-programs.sh has fetched none");
 
 /** For slow tests: only the newest, since labs use this machine's; `npm run test:all` adds the oldest. */
 export const someEtcds: readonly Etcd[] = etcds.length > 1 && all ? [etcds[0]!, etcds.at(-1)!] : [etcds.at(-1)!];

@@ -11,6 +11,7 @@ import { onOwnKernel, rows } from "./fault-table.ts";
 import { openShops, smallDisk, type ShopAnswer, type Shops } from "./shops.ts";
 import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { twoMachines, type TwoMachines } from "./two-machines.ts";
+import { noteUntested } from "../notes.ts";
 
 /** Long enough for all of them to be seen in force at once on a busy computer. */
 const lastsMs = 35_000;
@@ -109,4 +110,4 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
       });
     }
   });
-}
+} else noteUntested("faults on machines, by every access method", "needs root and sshd");

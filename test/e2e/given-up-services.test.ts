@@ -3,7 +3,7 @@ import diskFail from "../../runner/faults/disk-fail.ts";
 import diskFill from "../../runner/faults/disk-fill.ts";
 import processKill from "../../runner/faults/process-kill.ts";
 import { faultHere } from "./fault-here.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 const unit = (service: string, more = ""): string => `[Unit]\nDefaultDependencies=no\n${more}\n[Service]\n${service}\n`;
 /** Keeps writing to /run/data, and exits when it can't. */
@@ -23,7 +23,7 @@ const units = {
   ),
 };
 
-if (hasOwnKernel) {
+if (ownKernelFor("services that systemd gives up on")) {
   describe("services that systemd gives up on during a fault", function () {
     this.timeout("5m");
     let machine: OwnMachine;

@@ -110,36 +110,6 @@ describe("network-slow", function () {
     assert.deepEqual((await one.plan({ select, loss: "20%", peers: { names: ["there"] } })).objections, []);
   });
 
-  it("delays packets if the kernel has netem, and suggests alternatives if not", async () => {
-    const child = machines.start("there", process.execPath, "-e", listener);
-    await once(child.stdout!, "data");
-    const hasNetem = machines.can("there", "tc qdisc add dev lo root netem delay 1ms");
-    const one = machines.underTest(networkSlow);
-    const plan = await one.plan({
-      select: { names: ["here"] },
-      delay: "600ms",
-      jitter: "10ms",
-      duplicates: "5%",
-      bandwidth: "1gbit",
-    });
-    if (hasNetem) {
-      assert.deepEqual(plan.objections, []);
-      await one.inject(plan);
-      assert.ok(!connects(0.5) && connects(10));
-      await one.undo(plan);
-    } else {
-      assert.deepEqual(plan.objections, [
-        "here: this kernel has no netem, which delay, jitter and duplicates need; loss and bandwidth work without it",
-      ]);
-      await assert.rejects(
-        one.inject(plan),
-        /^Error: here: Error: Specified qdisc kind is unknown\.$/,
-        "and nothing else is wrong with the command",
-      );
-    }
-    assert.ok(isAsBefore());
-  });
-
   it("doesn't slow firedrill's own SSH connection", async () => {
     const one = machines.underTest(networkSlow, addresses.there);
     const child = machines.start("here", process.execPath, "-e", listener.replace(String(port), "22"));

@@ -4,13 +4,13 @@ import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
 import { clockBefore, onOwnKernel, ownUnits } from "./fault-table.ts";
 import { openWay, ways } from "./own-kernel-ways.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 const lastsSeconds = 10;
 /** The grace that a machine gives the harness before it restores everything itself. */
 const lateSeconds = 5;
 
-if (hasOwnKernel) {
+if (ownKernelFor("faults on clocks and units, by every access method")) {
   describe("faults that need a clock or systemd, by every access method", function () {
     this.timeout("5m");
     let machine: OwnMachine;

@@ -9,12 +9,17 @@ import type { Duplex } from "node:stream";
 import { quoted } from "../../scenarios/shell.ts";
 import type { Ran } from "../../runner/platform/machines/way.ts";
 import { clientOf, type MachinesClient } from "../../runner/platform/machines/client.ts";
+import { noteUntested } from "../notes.ts";
 
 const usr = resolve(import.meta.dirname, "../programs/bookworm/usr");
 const program = join(usr, "bin/linux.uml");
 
-/** Whether User-mode Linux and systemd are installed; `scripts/newer-programs.sh` fetches the former on Debian. */
-export const hasOwnKernel = existsSync(program) && existsSync("/lib/systemd/systemd");
+/** Whether User-mode Linux and systemd are installed. If not, the feature is recorded as untested. */
+export function ownKernelFor(feature: string): boolean {
+  const isInstalled = existsSync(program) && existsSync("/lib/systemd/systemd");
+  if (!isInstalled) noteUntested(feature, "needs systemd, and User-mode Linux from scripts/newer-programs.sh");
+  return isInstalled;
+}
 
 export interface OwnMachine {
   /** Answers for any machine name. */

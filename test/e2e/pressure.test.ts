@@ -4,7 +4,7 @@ import memoryPressure from "../../runner/faults/memory-pressure.ts";
 import type { FaultPlan } from "../../runner/core/index.ts";
 import type { UnderTest } from "../runner/faults/fault-under-test.ts";
 import { faultHere } from "./fault-here.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /**
  * Waits until its effect is observed.
@@ -18,7 +18,7 @@ async function seen(fault: UnderTest, plan: FaultPlan): Promise<string> {
 }
 
 // Only under a separate kernel: this machine is shared.
-if (hasOwnKernel) {
+if (ownKernelFor("cpu-pressure and memory-pressure")) {
   describe("pressure on a machine", () => {
     const service = (command: string): string =>
       `[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sh -c '${command}'\n`;

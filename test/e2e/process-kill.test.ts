@@ -6,7 +6,7 @@ import { join } from "node:path";
 import processKill from "../../runner/faults/process-kill.ts";
 import { tempFolder } from "../scratch.ts";
 import { faultHere } from "./fault-here.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /** Listens on a free port, and prints it. */
 const listens =
@@ -72,7 +72,7 @@ describe("process-kill", () => {
   });
 });
 
-if (hasOwnKernel) {
+if (ownKernelFor("process-kill with systemd")) {
   describe("process-kill on a machine with systemd", () => {
     const unit = (restart: string): string =>
       `[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep 1000\nRestart=${restart}\nRestartSec=100ms\n`;

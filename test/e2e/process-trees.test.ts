@@ -7,7 +7,7 @@ import processPause from "../../runner/faults/process-pause.ts";
 import { eventually } from "../eventually.ts";
 import { faultHere } from "./fault-here.ts";
 import { freePorts } from "./local-etcd.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 /** Listens on the ports, hands the first socket to each helper, and starts a `cat` for each connection. */
 const server = `
@@ -117,7 +117,7 @@ describe("a tree of processes, selected by its port", function () {
   });
 });
 
-if (hasOwnKernel) {
+if (ownKernelFor("process trees of systemd units")) {
   describe("a unit whose supervisor comes back without its child", function () {
     this.timeout("5m");
     const unit = (child: string): string =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import serviceStop from "../../runner/faults/service-stop.ts";
 import { faultHere } from "./fault-here.ts";
-import { hasOwnKernel, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 
 describe("service-stop", () => {
   it("refuses where no systemd runs", async () => {
@@ -13,7 +13,7 @@ describe("service-stop", () => {
   });
 });
 
-if (hasOwnKernel) {
+if (ownKernelFor("service-stop")) {
   describe("service-stop on a machine with systemd", () => {
     const service = (more = ""): string =>
       `[Unit]\nDefaultDependencies=no\n${more}[Service]\nExecStart=/bin/sleep 1000\nRestart=always\n`;

@@ -7,6 +7,7 @@ import { tempFolder } from "../scratch.ts";
 import type { Order } from "./lock-contender.ts";
 import { all } from "./sample.ts";
 import { startSeaweed, startSshd, writer } from "./store-servers.ts";
+import { noteUntested } from "../notes.ts";
 
 const [processes, manyRounds, fewRounds] = all ? [20, 100, 20] : [4, 5, 3];
 
@@ -41,10 +42,12 @@ describe(`of ${processes} processes that start at once, exactly one gets the loc
     await race(fewRounds, { ...(await startSshd()), lock: { ssh: { host: "bastion", folder: tempFolder() } } });
   });
 
+  const isRoot = process.getuid?.() === 0;
+  if (!isRoot) noteUntested("a store that several users share", "needs root");
   // It comes last, as they can't become root again.
-  it(`in a group's folder, ${manyRounds} times over, each as another user if root runs this`, async () => {
+  it(`in a group's folder, ${manyRounds} times over, ${isRoot ? "each as another user" : "as one user"}`, async () => {
     const store = tempFolder();
     chmodSync(store, 0o1770);
-    await race(manyRounds, { store }, process.getuid?.() === 0 ? 61_000 : undefined);
+    await race(manyRounds, { store }, isRoot ? 61_000 : undefined);
   });
 });

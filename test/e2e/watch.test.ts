@@ -106,7 +106,7 @@ describe("firedrill watch --serve in a real browser", function () {
     await page.getByText(/run \S+ is not under way here/).waitFor({ timeout: 60_000 });
 
     appending.stdin!.write("\n");
-    await word.filter({ hasText: /^(held|broken|inconclusive)$/ }).waitFor({ timeout: 60_000 });
+    await word.filter({ hasText: /^held$/ }).waitFor({ timeout: 60_000 });
     assert.equal(await page.locator("#figure").isVisible(), true);
     await page.setViewportSize({ width: 1920, height: 1080 });
     if (shots !== undefined) await page.screenshot({ path: join(shots, "watch-ended.png") });

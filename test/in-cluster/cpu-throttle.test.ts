@@ -7,6 +7,8 @@ import { labList } from "../../lab/index.ts";
 import { busyDeployment } from "../e2e/busy-deployment.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { textAt } from "../scratch.ts";
+import { noteUntested } from "../notes.ts";
+import { writableTrees } from "./writable-cgroups.ts";
 
 const patienceMs = 60_000;
 
@@ -25,8 +27,6 @@ describe("cpu-throttle, in the lab", function () {
         items: Shown[];
       }
     ).items[0]!;
-  const unenforced = (): Promise<string> =>
-    cluster.kubectl("get", "events", "-A", "--field-selector=reason=ResourceLimitsNotEnforced", "-o", "name");
   const throttle = () =>
     cluster.start(
       cluster.write({
@@ -40,20 +40,27 @@ describe("cpu-throttle, in the lab", function () {
       }),
     );
 
-  it("lowers the container's CPU quota during the fault and restores it, without a restart", async () => {
+  beforeEach(async () => {
     await cluster.apply(busyDeployment(1));
     await cluster.kubectl("-n", "shop", "rollout", "status", "deployment/busy", "--timeout=60s");
-    const before = await pod();
-    const running = throttle();
-    if ((await unenforced()) !== "") {
-      const { code, stdout, stderr } = await running.ended;
+  });
+
+  if (!writableTrees()) {
+    noteUntested("cpu-throttle in the lab", "this user can't create control groups for memory and CPU");
+    it("fails on a node that enforces no limits, and says so", async () => {
+      const { code, stdout, stderr } = await throttle().ended;
       assert.equal(code, 5, `${stdout}\n${stderr}`);
       assert.match(
         `${stdout}\n${stderr}`,
         /its kubelet reports Infeasible: limits of containers are not enforced on this node/,
       );
-      return;
-    }
+    });
+    return;
+  }
+
+  it("lowers the container's CPU quota during the fault and restores it, without a restart", async () => {
+    const before = await pod();
+    const running = throttle();
     const group = groupOf(cluster.lab, before.metadata.uid);
     assert.equal(quotaUs(group), 50_000);
     await running.says(/fault slow: injected/);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { cgroupName, cgroupTrees } from "../../lab/cgroups.ts";
+import { cgroupName } from "../../lab/cgroups.ts";
 import { labList } from "../../lab/index.ts";
 import { isAlive } from "../../lab/procfs.ts";
 import { expectExit, firedrill } from "../e2e/firedrill.ts";
@@ -9,6 +9,8 @@ import { noSharedLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
 import { waiter } from "../e2e/until.ts";
 import { tempFolder, textAt } from "../scratch.ts";
+import { noteUntested } from "../notes.ts";
+import { writableTrees } from "./writable-cgroups.ts";
 
 const lab = `limits-${process.pid}`;
 
@@ -20,31 +22,6 @@ interface Shown {
   status: {
     containerStatuses?: { restartCount: number; state: { terminated?: Ended }; lastState: { terminated?: Ended } }[];
   };
-}
-
-/** The control group trees for memory and CPU, if this user may create groups with limits there. */
-function writableTrees(): { memory: string; cpu: string } | undefined {
-  const { memory, cpu, unified } = cgroupTrees();
-  const trees = { memory: memory ?? unified, cpu: cpu ?? unified };
-  if (trees.memory === undefined || trees.cpu === undefined) return undefined;
-  try {
-    const has = [
-      [trees.memory, "memory."],
-      [trees.cpu, "cpu.m"],
-      [trees.cpu, "cpu.cfs_"],
-    ].map(([tree, prefix]) => {
-      const trial = join(tree!, `firedrill-trial-${process.pid}`);
-      mkdirSync(trial);
-      const found = readdirSync(trial).some((name) => name.startsWith(prefix!));
-      rmdirSync(trial);
-      return found;
-    });
-    return has[0] && (has[1] || has[2]) ? { memory: trees.memory, cpu: trees.cpu } : undefined;
-  } catch (error) {
-    if (error instanceof Error && "code" in error && ["EACCES", "EPERM", "EROFS"].includes(String(error.code)))
-      return undefined;
-    throw error;
-  }
 }
 
 describe("limits of containers, in the lab", function () {
@@ -80,9 +57,12 @@ describe("limits of containers, in the lab", function () {
     return foldersBelow(join(tree, cgroupName(lab, own.process)));
   };
 
-  it("a container over its memory limit is OOMKilled and restarted, or its node says that limits are not enforced", async () => {
-    await apply("hungry", { memory: "48Mi" }, ["perl", "-e", '$all = "x" x 200_000_000; print "fed\\n"; sleep 1000']);
-    if (!writableTrees()) {
+  const hungry = ["perl", "-e", '$all = "x" x 200_000_000; print "fed\\n"; sleep 1000'];
+  const trees = writableTrees();
+  if (!trees) {
+    noteUntested("limits of containers in the lab", "this user can't create control groups for memory and CPU");
+    it("a node without control groups says that limits are not enforced", async () => {
+      await apply("hungry", { memory: "48Mi" }, hungry);
       await until("the container to have all that it wants", async () =>
         (await kubectl("logs", "hungry", "--ignore-errors")).includes("fed"),
       );
@@ -90,8 +70,12 @@ describe("limits of containers, in the lab", function () {
         await kubectl("get", "events", "--field-selector=reason=ResourceLimitsNotEnforced"),
         /not enforced on this node/,
       );
-      return;
-    }
+    });
+    return;
+  }
+
+  it("a container over its memory limit is OOMKilled and restarted", async () => {
+    await apply("hungry", { memory: "48Mi" }, hungry);
     const ended = await until("the container to be killed", async () => {
       const shown = await status("hungry");
       return shown !== undefined && shown.restartCount >= 1 && (shown.lastState.terminated ?? shown.state.terminated);
@@ -105,8 +89,6 @@ describe("limits of containers, in the lab", function () {
     await kubectl("wait", "--for=condition=Ready", "pod/roomy", "--timeout=60s");
     const greedy = ["exec", "roomy", "--", "perl", "-e", '$all = "x" x 200_000_000; print "fed"'];
     const { code, stdout } = await insideLab(lab, "kubectl", ...greedy);
-    const trees = writableTrees();
-    if (!trees) return assert.equal(stdout, "fed");
     assert.equal(code, 137, stdout);
     const [group] = groupsIn(trees.cpu).filter((path) => path.endsWith(".main.0"));
     const throttled = () => Number(/^nr_throttled (\d+)$/m.exec(textAt(group!, "cpu.stat"))?.[1]);
@@ -116,14 +98,14 @@ describe("limits of containers, in the lab", function () {
   it("a killed lab's control groups are removed by the next command", async () => {
     const own = labList().find(({ name }) => name === lab);
     assert.ok(own);
-    const trees = Object.values(writableTrees() ?? {});
-    for (const tree of trees) assert.ok(groupsIn(tree).length > 0, "a lab that runs has some, or nothing is proved");
+    const roots = Object.values(trees);
+    for (const tree of roots) assert.ok(groupsIn(tree).length > 0, "a lab that runs has some, or nothing is proved");
     process.kill(own.process.pid, "SIGKILL");
     await until("its end", async () => !isAlive(own.process));
     await until("nothing to be left", async () => {
       await expectExit(0, "lab", "list");
       await expectExit(2, "lab", "status", "--lab", lab);
-      return trees.every((tree) => foldersBelow(join(tree, cgroupName(lab, own.process))).length === 0) || undefined;
+      return roots.every((tree) => foldersBelow(join(tree, cgroupName(lab, own.process))).length === 0) || undefined;
     });
   });
 });

@@ -63,7 +63,7 @@ describe("a schedule in the lab", function () {
     );
   });
 
-  it("stops and undoes its drill when it is stopped", async () => {
+  it("records a stop that comes as its drill begins, and leaves nothing broken", async () => {
     const one = startFiredrill(schedule());
     await one.says(/drill etcd-leader-loss of slot \S+ begins/);
     one.child.kill("SIGTERM");

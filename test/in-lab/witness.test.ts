@@ -32,7 +32,7 @@ describe("beside a witness, in the lab", function () {
   eachInLab((test) => ({ lab, runs } = test));
 
   for (const isContinued of [false, true]) {
-    it(`a paused leader ${isContinued ? "that someone else resumes isn't reported as down for longer" : "is down for as long as reported"}`, async () => {
+    it(`a paused leader ${isContinued ? "that someone else resumes gives no verdict of held" : "is down for no longer than reported"}`, async () => {
       const drill = join(runs.drills(), "paused.yaml");
       // Leave time for it to be resumed.
       writeFileSync(drill, isContinued ? paused : paused.replace("for: 10s", "for: 4s"));

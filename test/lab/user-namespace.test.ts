@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { setTimeout as wait } from "node:timers/promises";
 import { mapEveryone, onceMapped } from "../../lab/host/up.ts";
 import { childrenOf, isAlive, processRef } from "../../lab/procfs.ts";
+import { noteUntested } from "../notes.ts";
 
 // Only root may give a namespace more than one user.
 if (process.getuid?.() === 0) {
@@ -26,4 +27,4 @@ if (process.getuid?.() === 0) {
       while (isAlive(program)) await wait(5);
     });
   });
-}
+} else noteUntested("user namespaces with several users", "needs root");
