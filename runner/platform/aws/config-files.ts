@@ -1,3 +1,4 @@
+import { homedir } from "node:os";
 import { textOrEmpty } from "../../../scenarios/read-file.ts";
 import { ExpectedError } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
@@ -17,19 +18,11 @@ const limitBytes = 4 * 1024 * 1024;
  * upper-case keys and keys with a colon. Call this before creating an SDK client.
  */
 export async function readAwsFiles(): Promise<AwsFiles> {
-  const { externalDataInterceptor, getHomeDir, loadConfig } = await import("@smithy/core/config");
-  /** Where the SDK looks, too. */
-  const placeOf = (variable: string, usual: string) =>
-    loadConfig({
-      environmentVariableSelector: (variables) => variables[variable] || usual,
-      configFileSelector: () => undefined,
-      default: usual,
-    })();
-  const [configPath, credentialsPath] = await Promise.all([
-    placeOf("AWS_CONFIG_FILE", "~/.aws/config"),
-    placeOf("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
-  ]);
-  const inFull = (path: string): string => path.replace(/^~(?=\/)/, getHomeDir());
+  // oxlint-disable-next-line no-restricted-properties -- these have to be the files that the SDK reads
+  const { AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE } = process.env;
+  const configPath = AWS_CONFIG_FILE || "~/.aws/config";
+  const credentialsPath = AWS_SHARED_CREDENTIALS_FILE || "~/.aws/credentials";
+  const inFull = (path: string): string => path.replace(/^~(?=\/)/, homedir());
   const [config, credentials] = await Promise.all(
     // An unreadable file counts as empty, as it does for the AWS CLI.
     [configPath, credentialsPath].map((path) => textOrEmpty(inFull(path), limitBytes)),
@@ -48,6 +41,9 @@ export async function readAwsFiles(): Promise<AwsFiles> {
       add(kind as keyof AwsFiles, name, settings);
   }
   for (const { header, settings } of sectionsIn(credentials!)) add("profile", header, settings);
+  // Exported, but marked internal. The public `configFilepath` would need a copy of the keys on disk, and `fromIni`
+  // doesn't pass it on to SSO profiles.
+  const { externalDataInterceptor } = await import("@smithy/core/config");
   for (const path of [credentialsPath, configPath]) {
     for (const one of [path, inFull(path)])
       externalDataInterceptor.interceptFile(one, path === configPath ? forSdk(files) : "");
@@ -182,7 +178,6 @@ export async function configuredEndpoints(aws: Chosen, variables: Variables): Pr
 
 /** A profile's region, resolved the way the AWS CLI does it. */
 export async function configuredRegion(profile: string, variables: Variables): Promise<string | undefined> {
-  const { loadSharedConfigFiles } = await import("@smithy/core/config");
-  const { configFile } = await loadSharedConfigFiles();
-  return variables["AWS_REGION"] || variables["AWS_DEFAULT_REGION"] || configFile[profile]?.["region"];
+  const files = await readAwsFiles();
+  return variables["AWS_REGION"] || variables["AWS_DEFAULT_REGION"] || files.profile.get(profile)?.["region"];
 }

@@ -34,7 +34,6 @@ const signalOfInput = new WeakMap<object, AbortSignal | undefined>();
 
 export interface AwsCommand<Output = object> {
   readonly input: object;
-  readonly schema?: unknown;
   resolveMiddleware(...args: never[]): (args: never) => Promise<{ readonly output: Output }>;
 }
 
@@ -65,12 +64,14 @@ export async function openService(
   hooks: AwsHooks,
   own?: object,
 ): Promise<Service> {
+  const { requestHandler, credentials } = await hooks.link();
   const client = new Client({
     region: aws.region,
     maxAttempts,
     retryMode: "standard",
     ...(aws.profile === undefined ? {} : { profile: aws.profile }),
-    ...(await hooks.link()),
+    requestHandler,
+    credentials: masking(credentials, hooks.mask),
     ...(await endpointOf(aws, hooks.variables, serviceIds[service])),
     customUserAgent: hooks.userAgent,
     ...own,
@@ -91,9 +92,9 @@ export function serviceOn(client: Pick<SdkClient, "send" | "destroy">, aws: AwsE
   };
 }
 
-/** From its schema: the bundler renames classes. */
-export function actionIn({ schema }: Pick<AwsCommand, "schema">): string {
-  return (schema as readonly string[])[2]!;
+/** From the name of its class, which the bundler numbers if two services have the same action. */
+export function actionIn(command: AwsCommand): string {
+  return command.constructor.name.replace(/Command\d*$/, "");
 }
 
 /** Follows the tokens to the last page. An empty page may have one, too. */
@@ -136,17 +137,17 @@ export function wasAnswered(error: unknown): boolean {
 
 interface CallContext {
   readonly commandName?: string;
-  readonly __smithy_context?: { readonly selectedHttpAuthScheme?: { readonly identity?: object } };
 }
 
 /** Profiles, containers, roles and the rest of the chain only supply their credentials when a call is made. */
-function hideCredentials(context: CallContext, mask: Mask): void {
-  const { secretAccessKey, sessionToken } = (context.__smithy_context?.selectedHttpAuthScheme?.identity ?? {}) as {
-    secretAccessKey?: string;
-    sessionToken?: string;
+function masking(source: AwsLink["credentials"], mask: Mask): AwsLink["credentials"] {
+  return async (options) => {
+    const credentials = typeof source === "function" ? await source(options) : source;
+    const { secretAccessKey, sessionToken } = credentials;
+    mask.add(secretAccessKey, { of: "AWS credentials: the secret access key" });
+    if (sessionToken !== undefined) mask.add(sessionToken, { of: "AWS credentials: the session token" });
+    return credentials;
   };
-  if (secretAccessKey !== undefined) mask.add(secretAccessKey, { of: "AWS credentials: the secret access key" });
-  if (sessionToken !== undefined) mask.add(sessionToken, { of: "AWS credentials: the session token" });
 }
 
 /**
@@ -157,7 +158,6 @@ function hookInto(client: SdkClient, hooks: AwsHooks, service: AwsService): void
   client.middlewareStack.add(
     (next, context) => async (args) => {
       const action = actionOf(context);
-      hideCredentials(context, hooks.mask);
       const { input } = args as { input: object };
       const isDryRun = "DryRun" in input && input.DryRun === true;
       await hooks.turn({ service, action, isDryRun, signal: signalOfInput.get(input) });

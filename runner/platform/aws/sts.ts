@@ -1,3 +1,7 @@
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { join } from "node:path";
 import type { Variables } from "../proxy.ts";
 import { profileName, readAwsFiles, sourcesOf } from "./config-files.ts";
 import type { AwsEnvironment, AwsLink } from "./link.ts";
@@ -56,14 +60,24 @@ export async function endOfCredentials(
  * refreshes its token also ends, after a time that its administrator sets and that no file records.
  */
 async function endOfLogin(name: string, untilMs: number): Promise<SessionEnd | undefined> {
-  const { getSSOTokenFromFile } = await import("@smithy/core/config");
   for (const { settings = {} } of sourcesOf(await readAwsFiles(), name)) {
     if (settings["aws_session_token"] || settings["login_session"]) return "unknown";
     const login = settings["sso_session"] || settings["sso_start_url"];
     if (!login) continue;
-    const token = await getSSOTokenFromFile(login);
+    const token = await cachedSsoToken(login);
     const endsMs = Date.parse(token.expiresAt);
     return token.refreshToken && endsMs < untilMs ? "unknown" : endsMs;
   }
   return undefined;
+}
+
+interface SsoToken {
+  readonly expiresAt: string;
+  readonly refreshToken?: string;
+}
+
+/** What `aws sso login` stored for a session's name or a start URL. */
+async function cachedSsoToken(login: string): Promise<SsoToken> {
+  const file = join(homedir(), ".aws/sso/cache", `${createHash("sha1").update(login).digest("hex")}.json`);
+  return JSON.parse(await readFile(file, "utf8")) as SsoToken;
 }
