@@ -37,9 +37,7 @@ async function atOnce() {
  * @returns the exit code; undefined where the whole program is needed
  */
 async function answer(command, words) {
-  const judged = command === "check" ? await (await import("./check/check-at-once.ts")).checkAtOnce(words) : undefined;
-  if (judged !== undefined) return judged;
-  if (!import.meta.filename.endsWith("/dist/cli/main.js")) loadEnglishOnly();
+  if (command === "check") return (await import("./check/check-at-once.ts")).checkAtOnce(words);
   return command === "validate" ? (await import("./drills/validate-at-once.ts")).validateAtOnce(words) : undefined;
 }
 
@@ -52,14 +50,4 @@ async function enableCache() {
   const { NODE_COMPILE_CACHE: named } = process.env;
   const folder = named || ownFolder("cache", process.env);
   if (folder) module.enableCompileCache(folder);
-}
-
-/** zod's fifty locales take as long to load as everything else together. The build leaves them out of the package. */
-function loadEnglishOnly() {
-  module.registerHooks({
-    resolve(specifier, context, nextResolve) {
-      const isLocales = specifier === "../locales/index.js" && context.parentURL?.includes("/node_modules/zod/");
-      return nextResolve(isLocales ? "../locales/en.js" : specifier, context);
-    },
-  });
 }

@@ -10,12 +10,11 @@ import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writ
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
-import { build, transform, type BuildOptions, type Plugin } from "esbuild";
+import { build, type BuildOptions, type Plugin } from "esbuild";
 import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
 import { bundleObserver } from "./build/observer.ts";
 import { packages } from "./build/packages.ts";
-import { required } from "./build/required.ts";
 import { writeSchemas } from "./build/schemas.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -35,17 +34,6 @@ const byPath = [
 ];
 /** The report page embeds their functions as Node has them in memory. */
 const forPages = ["reports/page/browser/*.ts", "reports/words/lengths.ts", "runner/core/durations.ts"];
-/** Commands that take less time than loading the whole program: each is one file with just what it needs. */
-const quick = ["check/check-at-once", "drills/validate-at-once"];
-const apart: Plugin = {
-  name: "apart",
-  setup({ onResolve }) {
-    onResolve({ filter: new RegExp(`^\\./(${quick.join("|")})\\.ts$`) }, ({ path }) => ({
-      path: path.replace(/ts$/, "js"),
-      external: true,
-    }));
-  },
-};
 /** Schemas are built at load time: without this, everything that imports core's index would pull in zod. */
 const onlyWhatIsUsed: Plugin = {
   name: "only-what-is-used",
@@ -55,24 +43,6 @@ const onlyWhatIsUsed: Plugin = {
       const file = join(resolveDir, path);
       return /\/runner\/core\/(?!index\.ts$)/.test(file) ? { path: file, sideEffects: false } : null;
     });
-  },
-};
-/** `validate` reaches no platform, so its single file leaves the clients out. */
-const withoutClients: Plugin = {
-  name: "without-clients",
-  setup({ onResolve, onLoad }) {
-    onResolve({ filter: /./ }, ({ path, kind, importer }) =>
-      kind === "dynamic-import" && importer.includes("/runner/platform/") ? { path, namespace: "elsewhere" } : null,
-    );
-    // Few drills need these, and loading them takes a tenth of the command's time.
-    onResolve({ filter: /^node:(crypto|net|zlib)$/ }, ({ path }) => ({ path, namespace: "on-first-use" }));
-    onLoad({ filter: /./, namespace: "on-first-use" }, ({ path }) => ({
-      contents: `for (const name of ${JSON.stringify(Object.keys(process.getBuiltinModule(path)!))})
-        Object.defineProperty(exports, name, { get: () => process.getBuiltinModule(${JSON.stringify(path)})[name] });`,
-    }));
-    onLoad({ filter: /./, namespace: "elsewhere" }, ({ path }) => ({
-      contents: `throw new Error(${JSON.stringify(`${path} is not part of this command`)});`,
-    }));
   },
 };
 
@@ -90,7 +60,6 @@ const joining = {
   ...making,
   bundle: true,
   splitting: true,
-  minifySyntax: true,
   legalComments: "none",
   mainFields: ["module", "main"],
   preserveSymlinks: true,
@@ -98,20 +67,9 @@ const joining = {
   metafile: true,
 } satisfies BuildOptions;
 
-const withoutSpace = { minifyWhitespace: true, lineLimit: 200 };
-/** The quick commands are second copies of code that the package already has in readable form. */
-const compact = { ...joining, ...withoutSpace } satisfies BuildOptions;
-
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
-const kinds = all(["runner/{faults,probes}/*.ts"]).map(
-  (file) => [`#own/${file.replace(/ts$/, "js")}`, `./${file}`] as const,
-);
-const plugins = [onlyWhatIsUsed, packages(root)];
-const inOneFile = [required("runner/kinds/kinds.ts", Object.fromEntries(kinds), root), withoutClients, ...plugins];
-const [check, validate, together, pages, observer] = await Promise.all([
-  build({ ...compact, plugins, entryPoints: [`cli/${quick[0]}.ts`] }),
-  build({ ...compact, splitting: false, plugins: inOneFile, entryPoints: [`cli/${quick[1]}.ts`] }),
-  build({ ...joining, plugins: [apart, ...plugins], entryPoints: all(byPath) }),
+const [together, pages, observer] = await Promise.all([
+  build({ ...joining, plugins: [onlyWhatIsUsed, packages(root)], entryPoints: all(byPath) }),
   build({ ...making, entryPoints: all(forPages) }),
   bundleObserver(root),
 ]);
@@ -121,15 +79,7 @@ const write = (place: string, text: string): void => {
   mkdirSync(dirname(join(dist, place)), { recursive: true });
   writeFileSync(join(dist, place), text);
 };
-for (const { outputFiles, metafile } of [check, validate, together])
-  for (const { path, text } of outputFiles) {
-    // Our own code stays readable; files that are mostly other packages are a quarter smaller without white space.
-    const { inputs, bytes } = metafile.outputs[relative(root, path)]!;
-    const others = Object.entries(inputs).filter(([input]) => input.startsWith("node_modules/"));
-    const isOurs = others.reduce((sum, [, { bytesInOutput }]) => sum + bytesInOutput, 0) < 0.75 * bytes;
-    const { code } = isOurs ? { code: text } : await transform(text, withoutSpace);
-    write(relative(dist, path), code);
-  }
+for (const { path, text } of together.outputFiles) write(relative(dist, path), text);
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // Bundled code can be in any file, so the source names its own files as `#own/<path in the checkout>`.
@@ -175,7 +125,7 @@ if (nameless)
   throw new Error(
     `${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`,
   );
-const parts = packagesIn([check, validate, together, observer].map(({ metafile }) => metafile));
+const parts = packagesIn([together.metafile, observer.metafile]);
 write("LICENSES", licences(root, parts));
 write("sbom.cdx.json", softwareBill(root, parts));
 await writeSchemas(dirname(dist));

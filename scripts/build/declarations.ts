@@ -22,7 +22,7 @@ export function declarations(folder: string, entries: readonly string[], zod: st
     found.set(file, "");
     const isOfZod = file.startsWith("zod/");
     const text = readFileSync(isOfZod ? join(zod, relative("zod", file)) : join(folder, file), "utf8");
-    const led = isOfZod ? text.replaceAll("../locales/index.js", "../locales/en.js") : pastDoors(text, folder, file);
+    const led = isOfZod ? text : pastDoors(text, folder, file);
     found.set(
       file,
       led.replaceAll(anyImport, (_, quote: string, from: string) => {

@@ -26,25 +26,16 @@ export const packages = (root: string): Plugin => ({
       contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
     }));
 
-    // The browser build, which reads and writes text, without support for Node's streams.
-    onResolve({ filter: /^yaml$/ }, () => ({ path: join(root, "node_modules/yaml/browser/dist/index.js") }));
-    // zod's messages in fifty languages; this program speaks one.
-    onResolve({ filter: /^\.\.\/locales\/index\.js$/ }, ({ resolveDir }) => ({
-      path: join(resolveDir, "../locales/en.js"),
-    }));
+    // `debug` uses it if it happens to be installed, and only development tools install it.
+    onResolve({ filter: /^supports-color$/ }, () => ({ external: true }));
 
     // Its WebAssembly module, inlined instead of read from a file next to it.
     onResolve({ filter: /^@platformatic\/wasm-utils$/ }, ({ kind, resolveDir }) =>
       resolve("@platformatic/wasm-utils/bundled", { kind, resolveDir }),
     );
 
-    // Of the rest, only what is used: not its schema registries.
-    onResolve({ filter: /^\.\.?\/.+\.js$/ }, ({ path, importer, resolveDir }) =>
-      importer.includes("/@platformatic/kafka/dist/") ? { path: join(resolveDir, path), sideEffects: false } : null,
-    );
-
     // In a bundle, `await import()` of CommonJS would come without named exports.
-    onResolve({ filter: /^(@grpc\/grpc-js|etcd3)$/ }, ({ path, kind }) =>
+    onResolve({ filter: /^(@grpc\/grpc-js|etcd3|yaml)$/ }, ({ path, kind }) =>
       kind === "dynamic-import" ? { path, namespace: "named-exports" } : null,
     );
     onLoad({ filter: /./, namespace: "named-exports" }, ({ path }) => ({

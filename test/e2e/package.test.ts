@@ -4,6 +4,7 @@ import { accessSync, chmodSync, constants, cpSync, globSync, mkdirSync, readFile
 import { join } from "node:path";
 import { librariesOf } from "../../lab/world/mounts.ts";
 import { root, tempFolder, put, textAt } from "../scratch.ts";
+import { loadedFiles } from "./loaded-files.ts";
 
 describe("the built package", function () {
   this.timeout(300_000);
@@ -42,6 +43,48 @@ describe("the built package", function () {
     assert.deepEqual(
       globSync("dist/**/*.ts", { cwd: installed }).filter((path) => !path.endsWith(".d.ts")),
       [],
+    );
+  });
+
+  it("bundles only what npm audit --omit=dev checks, and every declared dependency", () => {
+    const { components } = JSON.parse(textAt(installed, "dist/sbom.cdx.json")) as {
+      components: { name: string; version: string }[];
+    };
+    const { packages } = JSON.parse(textAt(root, "package-lock.json")) as {
+      packages: Record<string, { version: string; dev?: true; dependencies: object }>;
+    };
+    const idOf = (path: string): string => `${path.split("node_modules/").at(-1)}@${packages[path]!.version}`;
+    const bundled = components.map(({ name, version }) => `${name}@${version}`);
+    const audited = Object.keys(packages)
+      .filter((path) => !packages[path]!.dev)
+      .map(idOf);
+    const declared = Object.keys(packages["bundled"]!.dependencies).map((name) => idOf(`node_modules/${name}`));
+    assert.deepEqual(
+      bundled.filter((id) => !audited.includes(id)),
+      [],
+    );
+    assert.deepEqual(
+      declared.filter((id) => !bundled.includes(id)),
+      [],
+    );
+  });
+
+  it("loads only the libraries that a command needs", () => {
+    const librariesFor = (...args: string[]): string[] => {
+      const names = loadedFiles(join(installed, "dist/cli/main.js"), args)
+        .filter((url) => url.startsWith("file:"))
+        // The bundler names each source file in a comment.
+        .flatMap((url) => readFileSync(new URL(url), "utf8").match(/(?<=^\/\/ node_modules\/)[^/]+/gm) ?? []);
+      return [...new Set(names)].sort();
+    };
+    const history = put(installed, "good.txt", "0 :invoke :write 4\n0 :ok :write 4\n");
+    assert.deepEqual(
+      {
+        help: librariesFor("--help"),
+        check: librariesFor("check", history),
+        validate: librariesFor("validate", "pod-kill"),
+      },
+      { help: ["commander"], check: [], validate: ["yaml", "zod"] },
     );
   });
 

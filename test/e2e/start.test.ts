@@ -1,22 +1,8 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { main } from "./firedrill.ts";
+import { loadedFiles } from "./loaded-files.ts";
 
-/** Prints each loaded file on exit. */
-const recorder = `data:text/javascript,${encodeURIComponent(`
-  import { registerHooks } from 'node:module';
-  import { writeSync } from 'node:fs';
-  const files = [];
-  registerHooks({ load: (url, context, next) => (files.push(url), next(url, context)) });
-  process.on('exit', () => writeSync(2, JSON.stringify(files)));`)}`;
-
-function loadedBy(...args: readonly string[]): string[] {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ["--import", recorder, main, ...args], {
-    encoding: "utf8",
-  });
-  assert.equal(status, 0, stdout);
-  return JSON.parse(stderr) as string[];
-}
+const loadedBy = (...args: readonly string[]): string[] => loadedFiles(main, args);
 
 const loaded = (files: readonly string[], pattern: RegExp): string[] =>
   files.flatMap((url) => pattern.exec(url)?.[1] ?? []);

@@ -55,7 +55,8 @@ describe("the software bill of materials", () => {
   it("is reproducible, and reveals nothing about the machine", () => {
     const folder = tempFolder();
     mkdirSync(join(folder, "node_modules"));
-    for (const file of ["package.json", "bundled/package.json", installed]) cpSync(join(root, file), join(folder, file));
+    for (const file of ["package.json", "bundled/package.json", installed])
+      cpSync(join(root, file), join(folder, file));
     assert.equal(softwareBill(folder, parts), text);
     for (const own of [root, hostname(), `/${userInfo().username}/`, "registry", "timestamp"])
       assert.ok(!text.includes(own), own);

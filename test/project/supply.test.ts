@@ -84,3 +84,20 @@ describe("what templates and manifests fetch", () => {
     for (const { text } of installing) assert.match(text, /^(#|\/\/) Pin <commit> below[^]*#<commit>/);
   });
 });
+
+describe("the lock file", () => {
+  const { packages } = JSON.parse(textAt(root, "package-lock.json")) as {
+    packages: Record<string, { dependencies?: object }>;
+  };
+
+  it("has no dependency that users would install beside the bundle", () => {
+    assert.equal(packages[""]!.dependencies, undefined, "move them to bundled/package.json");
+  });
+
+  it("puts the declared version of each library where the source finds it", () => {
+    assert.deepEqual(
+      Object.keys(packages).filter((path) => path.startsWith("bundled/")),
+      [],
+    );
+  });
+});
