@@ -17,7 +17,8 @@ import { chooseSuite, loadDrills, type ChosenSuite, type LoadedDrill } from "./s
 import { timeBudgetMs } from "../terminal/arguments.ts";
 import { inOwnLab, labFor, type LabParts } from "../platform/own-lab.ts";
 import { version } from "../version.js";
-import type { OptionsOf } from "../options.ts";
+import { warn } from "../terminal/output.ts";
+import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import type { gate as declared } from "./command.ts";
 
 type GateOptions = OptionsOf<typeof declared>;
@@ -40,6 +41,7 @@ export async function gateCommand(what: readonly string[], options: GateOptions)
   const own = drills.filter(({ drill }) => drill.environment === null);
   const named = namedPlatforms(options, Object.keys(chosen.suite.environments));
   if (own.length > 0 && named.own.env === undefined && named.own.lab === undefined) {
+    if (existsSync(usualEnvironmentFile)) warn(selectionWords.unusedEnvironment(usualEnvironmentFile));
     // One lab for all of them, with every part that any of them needs.
     const needs = own.map(({ scenario }) => labFor(scenario, kinds));
     const has = (part: keyof LabParts): boolean => needs.some((need) => need[part] === true);

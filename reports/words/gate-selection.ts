@@ -7,6 +7,8 @@ export const selectionWords = {
   changed: (files: number, range: string, hasSuite: boolean) =>
     `${count(files, "file")} changed in ${range}${hasSuite ? ", including the suite" : ""}.`,
   unnamed: (drills: readonly string[]) => `No pattern of gate.paths calls for ${listed(drills)}.`,
+  unusedEnvironment: (file: string) =>
+    `warning: without --env, a gate uses a temporary lab, not ${file}. To test your platform, add: --env ${file}`,
   unusedBaseline: (path: string) => `Times are not compared with ${path}, because --baseline was not given.`,
 };
 

@@ -30,6 +30,19 @@ describe("firedrill gate, on the command line", () => {
 
   const git = (...args: string[]): string => gitIn(folder, ...args);
 
+  it("says that it doesn't use the default environment, and how to choose it", async () => {
+    // No lab can run this drill, so none is started.
+    file(
+      "s.yaml",
+      "name: s\ndrills: [{ drill: process-kill, set: { port: 1, machine: m, url: 'http://127.0.0.1:1/' } }]",
+    );
+    assert.doesNotMatch((await firedrill(2, "gate", "s.yaml", "--yes")).stderr, /default\.yaml/);
+    file("environments/default.yaml", textAt(folder, "nothing.yaml"));
+    const { stderr } = await firedrill(2, "gate", "s.yaml", "--yes");
+    assert.match(stderr, /uses a temporary lab, .* add: --env environments\/default\.yaml\n.*no lab can run/);
+    assert.doesNotMatch((await firedrill(2, "gate", "s.yaml", "--env", "nothing.yaml")).stderr, /temporary lab/);
+  });
+
   const wrong: [what: string, args: () => string[], says: RegExp][] = [
     ["nothing to run", () => ["gate"], /missing required argument 'what'/],
     [
