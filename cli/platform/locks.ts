@@ -24,7 +24,7 @@ import { usualEnvironmentFile } from "../options.ts";
 import { userName } from "../run/who-runs.ts";
 import { warn } from "../terminal/output.ts";
 import { withWorld } from "./connect.ts";
-import { chooseEnvironment } from "./environment-file.ts";
+import { chooseEnvironment, defaultEnvironment } from "./environment-file.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
 /** Gives `work` the named environment's lock, or all locks of this machine if none is named. */
@@ -42,17 +42,6 @@ export async function withStores<T>(
   );
 }
 
-/**
- * This folder's environment, unless it is a lab's.
- * @throws ExpectedError if its file has a mistake, or may only be used when it is named
- */
-export async function defaultEnvironment(): Promise<Environment | undefined> {
-  if (!existsSync(usualEnvironmentFile)) return undefined;
-  const chosen = (await chooseEnvironment({ env: usualEnvironmentFile }, "lock"))!;
-  await (await import("../trust/may-run.ts")).requireMayRun(chosen);
-  return chosen.environment.enter ? undefined : chosen.environment;
-}
-
 /** Those of the named environment. If none is named: those of this machine, and of this folder's environment. */
 export async function locksAndHolds(options: NamedPlatform) {
   const read = (named: NamedPlatform) =>
@@ -60,7 +49,7 @@ export async function locksAndHolds(options: NamedPlatform) {
   const found = await read(options);
   if (options.env !== undefined || options.lab !== undefined) return found;
   try {
-    const environment = await defaultEnvironment();
+    const environment = await defaultEnvironment("lock");
     if (!environment?.lock && !environment?.store) return found;
     const shared = await read({ env: usualEnvironmentFile });
     return {

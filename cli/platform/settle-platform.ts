@@ -4,7 +4,7 @@ import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "../inside.ts";
 import { usualEnvironmentFile, type PlatformUse } from "../options.ts";
 import { comeFirst } from "../terminal/processes.ts";
-import { chooseEnvironment } from "./environment-file.ts";
+import { chooseEnvironment, defaultEnvironment } from "./environment-file.ts";
 
 /**
  * Sets `options.env` to the file to read, and enters the platform if it is a lab. Runs before anything else is loaded,
@@ -26,8 +26,7 @@ export async function settlePlatform(
       ? await (await import("../gate/platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
       : await fromBranch(envFrom, files);
   } else if (isUsual) {
-    const { requireMayRun } = await import("../trust/may-run.ts");
-    await requireMayRun((await chooseEnvironment({ env: usualEnvironmentFile }))!);
+    await defaultEnvironment();
     options.env = usualEnvironmentFile;
   }
   const { env } = options;

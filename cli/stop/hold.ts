@@ -9,7 +9,8 @@ import {
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { usualEnvironmentFile } from "../options.ts";
-import { defaultEnvironment, heldLocks, holdsIn, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
+import { defaultEnvironment } from "../platform/environment-file.ts";
+import { heldLocks, holdsIn, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { sharedLockLine } from "../platform/shared-lock.ts";
 import { userAtHost } from "../run/who-runs.ts";
 import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
@@ -20,7 +21,7 @@ import { stop, theOneMeant } from "./stop.ts";
 export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
   if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
   return withStores(options, async (stores, environment) => {
-    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment()))
+    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment("lock")))
       return holdCommand(reason, { env: usualEnvironmentFile });
     const store = environment ? stores[0]! : await lockOfRun(stores);
     const stoppedHere = await stopHereIfDown(store);
@@ -101,7 +102,7 @@ async function releaseOne({ store, hold }: { readonly store: LockStore; readonly
 export async function releaseCommand(options: NamedPlatform): Promise<number> {
   return withStores(options, async (stores, environment) => {
     const holds = await holdsIn(stores);
-    if (!environment && holds.length === 0 && (await defaultEnvironment()))
+    if (!environment && holds.length === 0 && (await defaultEnvironment("lock")))
       return releaseCommand({ env: usualEnvironmentFile });
     if (holds.length > 1)
       throw new ExpectedError(

@@ -25,7 +25,8 @@ import {
 } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
-import { defaultEnvironment, ownRuns, withStores } from "../platform/locks.ts";
+import { defaultEnvironment } from "../platform/environment-file.ts";
+import { ownRuns, withStores } from "../platform/locks.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
 import { userAtHost } from "../run/who-runs.ts";
 import { print, warn } from "../terminal/output.ts";
@@ -86,7 +87,7 @@ async function readLock(store: LockStore): Promise<Held[]> {
 /** Whether this folder has an environment file that may be used without being named. */
 async function mayUseDefault(): Promise<boolean> {
   try {
-    return (await defaultEnvironment()) !== undefined;
+    return (await defaultEnvironment("lock")) !== undefined;
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     throw new ExpectedError(stopWords.notSearched(error.message), exitCodes.inconclusive, { cause: error });

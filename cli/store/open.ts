@@ -5,7 +5,7 @@ import { RunStore } from "../../runner/history/index.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { usualEnvironmentFile } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
-import { chooseEnvironment } from "../platform/environment-file.ts";
+import { chooseEnvironment, defaultEnvironment } from "../platform/environment-file.ts";
 
 export interface StoreOptions {
   readonly env?: string | undefined;
@@ -21,9 +21,7 @@ export async function environmentWithStore({ env, store }: StoreOptions): Promis
     return undefined;
   const named = { env: env ?? usualEnvironmentFile };
   if ((await chooseEnvironment(named, "name"))!.environment.store === undefined) return undefined;
-  const chosen = (await chooseEnvironment(named, "store"))!;
-  if (env === undefined) await (await import("../trust/may-run.ts")).requireMayRun(chosen);
-  return chosen.environment;
+  return env === undefined ? defaultEnvironment("store") : (await chooseEnvironment(named, "store"))!.environment;
 }
 
 const mentionsStore = (text: string): boolean => /^[^#\n]*\bstore["']?\s*:/m.test(text);
