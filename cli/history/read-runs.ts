@@ -107,9 +107,9 @@ export function readCampaign(out: string, folder: string): ListedCampaign | unde
   const says = page ? "see its report" : statusWords.unfinished;
   if (has("day.ndjson")) return { kind: "game day", folder, says, page };
   if (/^\d{8}T\d{6}Z-margin-[0-9a-f]{4}$/.test(folder)) return { kind: "margin", folder, says, page };
-  if (has("gate.json")) return { kind: "gate", folder, says: summaryOf(() => readRecord(out, folder)), page };
+  if (has("gate.json")) return { kind: "gate", folder, ...summaryOf(() => readRecord(out, folder)), page };
   if (has(surveyFile))
-    return { kind: "survey", folder, says: summaryOf(() => surveySummary(join(out, folder))), page: "survey.html" };
+    return { kind: "survey", folder, ...summaryOf(() => surveySummary(join(out, folder))), page: "survey.html" };
   // A gate writes its record at its end.
   return /^\d{8}T\d{6}Z-gate-[0-9a-f]{4}$/.test(folder)
     ? { kind: "gate", folder, says: statusWords.unfinished, page }
@@ -126,12 +126,12 @@ function surveySummary(folder: string): Summary {
   return result.unfinished ? { headline: statusWords.unfinished } : { ...result, headline: surveyHeadline(result) };
 }
 
-function summaryOf(read: () => Summary): string {
+function summaryOf(read: () => Summary): Pick<ListedCampaign, "says" | "exitCode"> {
   try {
     const { headline, exitCode } = read();
-    return exitCode === undefined ? headline : `${headline} (exit ${exitCode})`;
+    return exitCode === undefined ? { says: headline } : { says: `${headline} (exit ${exitCode})`, exitCode };
   } catch (error) {
-    if (error instanceof ExpectedError) return error.message;
+    if (error instanceof ExpectedError) return { says: error.message };
     throw error;
   }
 }

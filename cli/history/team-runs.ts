@@ -55,7 +55,9 @@ export async function readTeamRuns(
     campaigns: [
       ...local.campaigns.filter(({ folder }) => !stored.has(folder)),
       ...manifests.flatMap(({ name, campaign }) =>
-        campaign ? { kind: campaign.kind, says: campaign.says, folder: name, page: null } : [],
+        campaign
+          ? { kind: campaign.kind, says: campaign.says, exitCode: campaign.exitCode, folder: name, page: null }
+          : [],
       ),
     ],
     odd: [...local.odd.filter(({ folder }) => !stored.has(folder)), ...unreadable],

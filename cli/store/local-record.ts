@@ -90,8 +90,8 @@ export async function packRecord(record: LocalRecord): Promise<Parameters<RunSto
     contents.set(file, /\.(?:ndjson|sig)$/.test(file) ? body : Buffer.from(mask.text(body.toString())));
   }
   if (mainFile !== journalFileName) {
-    const { kind, says } = readCampaign(dirname(folder), basename(folder))!;
-    return [{ name, campaign: { kind, says: mask.text(says), runs } }, contents];
+    const { kind, says, exitCode } = readCampaign(dirname(folder), basename(folder))!;
+    return [{ name, campaign: { kind, says: mask.text(says), exitCode, runs } }, contents];
   }
   const { summary, problems } = await summedRun(folder);
   return [{ name, run: { summary, problems, groups: hitsOfRun(folder) } }, contents];

@@ -1,4 +1,4 @@
-import { probeTraits, type Bar, type WellAgain } from "../core/index.ts";
+import { exitCodes, probeTraits, type Bar, type WellAgain } from "../core/index.ts";
 import {
   areaScores,
   ownLengths,
@@ -168,6 +168,8 @@ export interface ListedCampaign {
   readonly kind: "gate" | "survey" | "game day" | "margin";
   readonly folder: string;
   readonly says: string;
+  /** Of a gate or a survey that has ended. */
+  readonly exitCode?: number | undefined;
   /** The file name of its report, if any. */
   readonly page: string | null;
 }
@@ -215,10 +217,22 @@ export function listingOf(
       inOrder.flatMap(({ summary }) => (summary.running ? [] : [summary])),
       subjectKey,
     ),
-    campaigns: campaigns.toSorted((a, b) => (a.folder < b.folder ? 1 : -1)),
+    campaigns: campaigns
+      .filter((one) => verdict === undefined || hasVerdict(one, verdict, shown))
+      .toSorted((a, b) => (a.folder < b.folder ? 1 : -1)),
     odd,
     ...(incomplete !== undefined && { incomplete }),
   };
+}
+
+/** One without a verdict of its own, such as a game day or an interrupted gate, has those of its runs. */
+function hasVerdict(
+  { folder, exitCode }: ListedCampaign,
+  verdict: VerdictValue,
+  matching: readonly ListedRun[],
+): boolean {
+  const own = (["held", "broken", "inconclusive"] as const).find((value) => exitCodes[value] === exitCode);
+  return own ? own === verdict : matching.some(({ summary }) => summary.campaign === folder);
 }
 
 /** Recovery times over successive runs. */

@@ -72,7 +72,12 @@ const manifestSchema = z
       })
       .optional(),
     campaign: z
-      .object({ kind: z.enum(["gate", "survey", "game day", "margin"]), says: text, runs: list(fileName) })
+      .object({
+        kind: z.enum(["gate", "survey", "game day", "margin"]),
+        says: text,
+        exitCode: z.int().optional(),
+        runs: list(fileName),
+      })
       .optional(),
   })
   .refine(({ run, campaign }) => run ?? campaign);

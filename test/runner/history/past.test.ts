@@ -54,6 +54,18 @@ describe("a list of runs", () => {
     assert.deepEqual(areas.map(({ area }) => area).sort(), [...new Set(["pods", ...heldRun.run.tags])].sort());
   });
 
+  it("has only the gates with a verdict, and the game days with such a run", () => {
+    const campaigns = [
+      ...[0, 1, 4, 130].map((exitCode) => ({ kind: "gate" as const, folder: `exit-${exitCode}`, exitCode })),
+      { kind: "game day" as const, folder: "day" },
+    ].map((one) => ({ ...one, says: "", page: null }));
+    const own = [summed(1, { campaign: "exit-1" }), summed(2, { campaign: "day", verdict: "broken" })].map(listed);
+    const of = (verdict?: RunSummary["verdict"]): string[] =>
+      listingOf(own, { campaigns }, { verdict }).campaigns.map(({ folder }) => folder);
+    assert.deepEqual([of("held"), of("broken"), of("inconclusive")], [["exit-0"], ["exit-1", "day"], ["exit-4"]]);
+    assert.equal(of().length, 5);
+  });
+
   it("is filtered by drill, verdict and time: since is inclusive, until exclusive", () => {
     const of = (filter: Parameters<typeof listingOf>[2]): string[] =>
       listingOf(runs, {}, filter).runs.map(({ summary }) => summary.startedAt.slice(8, 10));
