@@ -32,7 +32,7 @@ export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
   summary: "kills processes, for their supervisor to restart",
   description:
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill is refused.",
-  example: { select: { leader: true } },
+  example: { process: { unit: "payments.service" }, select: { pick: 1 } },
   schema: z.strictObject({
     process: processSchema
       .optional()
