@@ -106,7 +106,7 @@ function installSteps({ source }: GithubInput): object[] {
   return [
     { uses: actions.setupNode, with: { "node-version": "24.21.0", "package-manager-cache": false } },
     // Outside of the checkout, whose .npmrc could name programs.
-    { run: `cd "$(mktemp -d)" && npm install --global --ignore-scripts "$(npm pack --silent '${source}')"` },
+    { run: `cd "$(mktemp -d)" && npm install --global '${source}'` },
   ];
 }
 

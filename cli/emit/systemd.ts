@@ -44,7 +44,7 @@ PrivateTmp=no
   return [
     {
       path: `${unit}.service`,
-      text: `# Pin firedrill ${version} on this machine: npm install --global "$(npm pack --silent git+https://<repository>#<commit>)"
+      text: `# Pin firedrill ${version} on this machine: npm install --global git+https://<repository>#<commit>
 # Runs the slots of the schedule "${oneLine(title)}" that are due, then exits. Its timers start it; to start it by hand:
 #   systemctl start ${unit}.service
 ${service(oneLine(title), scheduleArguments(input, { gameday: `${config}/${gamedayFile}`, environment: env, data: `/var/lib/${unit}` }))}`,

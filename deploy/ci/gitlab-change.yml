@@ -21,7 +21,7 @@ stages: [forecast, staging, gate, review, promote]
     FIREDRILL_COMMAND: tofu -chdir=infra/$STAGE apply -input=false plan.out
     FIREDRILL_LOCK_TIMEOUT: 30m
   before_script:
-    - &install (cd "$(mktemp -d)" && npm install --global --ignore-scripts --prefix "$CI_PROJECT_DIR.tmp/firedrill" "$(npm pack --silent 'git+https://<repository>#<commit>')")
+    - &install (cd "$(mktemp -d)" && npm install --global --prefix "$CI_PROJECT_DIR.tmp/firedrill" 'git+https://<repository>#<commit>')
     - &init tofu -chdir="infra/$STAGE" init -input=false
 
 .plan:

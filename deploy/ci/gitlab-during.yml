@@ -6,7 +6,7 @@
 #   apply:
 #     extends: .firedrill-terraform-apply
 #     image: <registry>/terraform-and-node
-#     before_script: ['(cd "$(mktemp -d)" && npm install --global --prefix "$CI_PROJECT_DIR.tmp/firedrill" "$(npm pack --silent git+https://<repository>#<commit>)")']
+#     before_script: ['(cd "$(mktemp -d)" && npm install --global --prefix "$CI_PROJECT_DIR.tmp/firedrill" git+https://<repository>#<commit>)']
 #     variables: { FIREDRILL_ENV: environments/staging.yaml, FIREDRILL_OBJECTIVE: 'longestOutage: 5s' }
 #
 # After a cancel, after_script cleans up, possibly in a new container. So install firedrill as above or in the image, and give

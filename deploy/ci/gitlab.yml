@@ -5,7 +5,7 @@
 #   include: { project: <group>/firedrill, file: deploy/ci/gitlab.yml, ref: <commit> }
 #   before-terraform:
 #     extends: .firedrill-gate
-#     before_script: ['(cd "$(mktemp -d)" && npm install --global --prefix "$CI_PROJECT_DIR.tmp/firedrill" "$(npm pack --silent git+https://<repository>#<commit>)")']
+#     before_script: ['(cd "$(mktemp -d)" && npm install --global --prefix "$CI_PROJECT_DIR.tmp/firedrill" git+https://<repository>#<commit>)']
 #     variables: { FIREDRILL_SUITE: gates/etcd.yaml, FIREDRILL_ENV: environments/staging.yaml }
 #
 # After a cancel, after_script cleans up, possibly in a new container. So install firedrill as above or in the image, and give

@@ -82,6 +82,8 @@ describe("what templates and manifests fetch", () => {
       "deploy/ci/gitlab.yml",
     ]);
     for (const { text } of installing) assert.match(text, /^(#|\/\/) Pin <commit> below[^]*#<commit>/);
+    // Without its prepare script, npm installs no command from a git address.
+    for (const { text } of installing) assert.doesNotMatch(text, /npm install.*--ignore-scripts/);
   });
 });
 

@@ -6,7 +6,7 @@
 #     with: { fetch-depth: 0 }        # for env-from, baseline: main, and changed
 #   - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
 #     with: { node-version: 24.21.0, package-manager-cache: false }
-#   - run: (cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<repository>#<commit>)")
+#   - run: (cd "$(mktemp -d)" && npm install --global git+https://<repository>#<commit>)
 #   - uses: <owner>/firedrill/deploy/ci/github@<commit>
 #     with: { suite: gates/etcd.yaml, env: environments/staging.yaml, baseline: main, repeat: 10 }
 #

@@ -19,7 +19,7 @@ jobs:
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24.21.0, package-manager-cache: false }
-      - run: cd "$(mktemp -d)" && npm install --global --ignore-scripts "$(npm pack --silent 'git+https://<repository>#<commit>')"
+      - run: cd "$(mktemp -d)" && npm install --global 'git+https://<repository>#<commit>'
       - name: Plan
         working-directory: infra/staging
         run: |
@@ -42,7 +42,7 @@ jobs:
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24.21.0, package-manager-cache: false }
-      - run: cd "$(mktemp -d)" && npm install --global --ignore-scripts "$(npm pack --silent 'git+https://<repository>#<commit>')"
+      - run: cd "$(mktemp -d)" && npm install --global 'git+https://<repository>#<commit>'
       - name: Plan
         working-directory: infra/staging
         run: |
@@ -77,7 +77,7 @@ jobs:
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24.21.0, package-manager-cache: false }
-      - run: cd "$(mktemp -d)" && npm install --global --ignore-scripts "$(npm pack --silent 'git+https://<repository>#<commit>')"
+      - run: cd "$(mktemp -d)" && npm install --global 'git+https://<repository>#<commit>'
       - name: Plan
         working-directory: infra/production
         run: |

@@ -341,7 +341,7 @@ describe("a schedule for GitHub", () => {
           "exec firedrill gameday schedule drills/gameday.yaml --once --env environments/staging.yaml --state .firedrill/state --out .firedrill/runs",
       ),
     );
-    assert.ok(steps.some(({ run = "" }) => run.endsWith(`npm pack --silent '${github.source}')"`)));
+    assert.ok(steps.some(({ run = "" }) => run.endsWith(`npm install --global '${github.source}'`)));
     assert.equal(
       steps[1].run,
       "[ ! -L .firedrill ] || rm .firedrill; rm -rf .firedrill/state .firedrill/runs",

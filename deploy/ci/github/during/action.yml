@@ -2,7 +2,7 @@
 #
 # A GitHub Action: runs a command that changes something, and reports what the platform went through meanwhile.
 #
-#   - run: (cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<repository>#<commit>)")
+#   - run: (cd "$(mktemp -d)" && npm install --global git+https://<repository>#<commit>)
 #   - uses: <owner>/firedrill/deploy/ci/github/during@<commit>
 #     with:
 #       env: environments/staging.yaml
