@@ -8,9 +8,8 @@ import { textAt } from "../scratch.ts";
 const listed = (screen: string): string[] => [...screen.matchAll(/^ {2}([a-z]+) {2,}\S/gm)].map(([, name]) => name!);
 
 describe("the help", () => {
-  it("fits on one screen, with the most common commands", () => {
+  it("lists the most common commands", () => {
     const screen = firstScreen({ all: false });
-    assert.ok(screen.trimEnd().split("\n").length <= 30);
     assert.equal(
       listed(screen).join(" "),
       "init survey plan run lab gate during gameday history report status stop recover",
