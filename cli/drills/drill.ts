@@ -1,5 +1,5 @@
 import { ExpectedError } from "../../runner/core/index.ts";
-import { hideHeaders, type Environment } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, type Environment } from "../../runner/environment/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { findDrill, variants, type DrillFile, type DrillVariant } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
@@ -56,7 +56,7 @@ export async function chooseDrill(
 ): Promise<ChosenDrill> {
   const read = await findVariant(source, { variantFor: environment, ...options });
   const chosen = await drillFor(read, source, kinds, options, environment);
-  hideHeaders(chosen.scenario, mask);
+  hideDrillSecrets(chosen.scenario, mask);
   return chosen;
 }
 

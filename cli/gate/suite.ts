@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { GateDrill, Place } from "../../runner/campaigns/index.ts";
-import { maskHeaders } from "../../runner/environment/index.ts";
+import { maskDrillSecrets } from "../../runner/environment/index.ts";
 import { measureOf } from "../../runner/history/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
@@ -124,7 +124,7 @@ function gateDrill({ suite, listed, scenario, read, suiteFile, top, repeat }: Dr
     after: listed.after,
     beside: listed.beside,
     environment: listed.in ?? null,
-    measure: measureOf(maskHeaders(scenario)),
+    measure: measureOf(maskDrillSecrets(scenario)),
     unmaskedMeasure: measureOf(scenario),
     place,
     slos: sloLines(text).map((line) => (isOurs ? { file: fromTop(file, top), line } : place)),

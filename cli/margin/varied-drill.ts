@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { written, type Range } from "../../runner/campaigns/index.ts";
 import { ExpectedError, type Plan } from "../../runner/core/index.ts";
 import { type Environment } from "../../runner/environment/index.ts";
-import { hideHeaders, secretParameters } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, secretParameters } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { ScenarioError } from "../../scenarios/load.ts";
@@ -87,7 +87,7 @@ export async function variedDrill(
     const text = stringify(whole, { aliasDuplicateObjects: false });
     try {
       const { scenario } = drillIn({ ...read, text }, source, kinds, { set: secretSet });
-      hideHeaders(scenario, mask);
+      hideDrillSecrets(scenario, mask);
       return { text, set: secretSet, scenario };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;

@@ -7,33 +7,41 @@ import { maskedNames } from "./declared.ts";
 import { eachValue } from "./environment-values.ts";
 import type { Environment } from "./environment.ts";
 
-/** The values of the headers whose names suggest a secret, such as `authorization`, by their place in the drill. */
-function secretHeaders(scenario: Scenario): Map<string, string> {
+/** Only plugins have such settings. The end of the name decides, as `tokenUrl` and `secretName` hold no secret. */
+const secretSetting =
+  /^(?:margin\.)?probes\.[^.]+\.[\w-]*(?:pass(?:word|wd|phrase)|secret|token|(?:api|access|private|secret)[_-]?key)$/i;
+
+/** The values of the headers and settings whose names suggest a secret, by their place in the drill. */
+function secretValues(scenario: Scenario): Map<string, string> {
   const found = new Map<string, string>();
   eachValue(scenario, (value, path) => {
-    if (path.at(-2) === "headers" && isSecretName(String(path.at(-1)))) found.set(pathText(path), String(value));
+    const place = pathText(path);
+    const isHeader = path.at(-2) === "headers" && isSecretName(String(path.at(-1)));
+    if (isHeader || (typeof value !== "boolean" && secretSetting.test(place))) found.set(place, String(value));
   });
   return found;
 }
 
-/** The names of the parameters that such headers use. By their uses, which include the probes of `margin`. */
+/** The names of the parameters in those values. By their uses, which include the probes of `margin`. */
 export function secretParameters({ parameters }: Pick<Scenario, "parameters">): string[] {
   return Object.keys(parameters).filter((name) =>
-    parameters[name]!.usedAt.some((place) => isSecretName(/\.headers\b(.*)/.exec(place)?.[1] ?? "")),
+    parameters[name]!.usedAt.some(
+      (place) => secretSetting.test(place) || isSecretName(/\.headers\b(.*)/.exec(place)?.[1] ?? ""),
+    ),
   );
 }
 
-/** The drill without the values of such headers and their parameters. */
-export function maskHeaders(scenario: Scenario): Scenario {
+/** The drill without those values and their parameters. */
+export function maskDrillSecrets(scenario: Scenario): Scenario {
   const places = new Set([
-    ...secretHeaders(scenario).keys(),
+    ...secretValues(scenario).keys(),
     ...secretParameters(scenario).map((name) => pathText(["parameters", name, "value"])),
   ]);
   return eachValue(scenario, (value, path) => (places.has(pathText(path)) ? masked : value)) as Scenario;
 }
 
 /** Masks those values from now on: in commands that repeat the drill, and wherever a service echoes them. */
-export function hideHeaders(scenario: Scenario, mask: Mask): void {
+export function hideDrillSecrets(scenario: Scenario, mask: Mask): void {
   const hide = (text: string, of: string, shownAs = masked): void => {
     if (whyNotMaskable(text) === undefined) mask.add(text, { of, shownAs });
   };
@@ -41,7 +49,7 @@ export function hideHeaders(scenario: Scenario, mask: Mask): void {
     const [given, shown] = [`${name}=${scenario.parameters[name]!.value}`, `${name}=${masked}`];
     if (given !== `${name}=`) hide(`--set ${quoted(given)}`, name, `--set ${quoted(shown)}`);
   }
-  for (const [place, value] of secretHeaders(scenario)) {
+  for (const [place, value] of secretValues(scenario)) {
     const withoutScheme = value.replace(/^\w+ +/, "");
     for (const text of [value, withoutScheme].filter(looksLikeToken)) hide(text, place);
   }
@@ -56,7 +64,7 @@ export function requireReadableNames(environment: Environment, mask: Mask): void
     );
 }
 
-/** A header's name is only a hint. Masking a word such as `staging` everywhere would ruin journals and undo records. */
+/** A name is only a hint. Masking a word such as `staging` everywhere would ruin journals and undo records. */
 function looksLikeToken(text: string): boolean {
   return text.length >= (/^[a-z-]+$/.test(text) ? 20 : 10);
 }

@@ -24,7 +24,7 @@ export {
   type NamedAddress,
   type Setting,
 } from "./declared.ts";
-export { hideHeaders, maskHeaders, requireReadableNames, secretParameters } from "./drill-secrets.ts";
+export { hideDrillSecrets, maskDrillSecrets, requireReadableNames, secretParameters } from "./drill-secrets.ts";
 export { hasLogin, loginKey, originOf, type HostCredentials } from "./credential-settings.ts";
 export { commandFolder, environmentLimitBytes, parseEnvironment, readEnvironment } from "./environment-file.ts";
 export { eachValue, hideSecrets, lacking, maskSecrets, takesReference } from "./environment-values.ts";

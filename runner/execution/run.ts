@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { messageOf, type Clock, type Plan, type Revision } from "../core/index.ts";
-import { maskHeaders, maskSecrets } from "../environment/index.ts";
+import { maskDrillSecrets, maskSecrets } from "../environment/index.ts";
 import {
   journalVersion,
   judgingRules,
@@ -396,7 +396,7 @@ function recordStart({
     ...versions,
     command,
     seed,
-    scenario: maskHeaders(scenario),
+    scenario: maskDrillSecrets(scenario),
     kinds: traitsToRecord(scenario, world.environment, kinds),
     source,
     environment: maskSecrets(world.environment),

@@ -1,7 +1,7 @@
 import { asTracked, type Scenario, type Slo } from "../../scenarios/schema.ts";
 import type { Counterpart, Expectation, ExpectedTime, Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { maskHeaders } from "../environment/index.ts";
+import { maskDrillSecrets } from "../environment/index.ts";
 import { environmentNameOf, measureOf, otherPlatform } from "./baseline.ts";
 import type { RunSummary, SummedSlo } from "./summary.ts";
 
@@ -24,7 +24,7 @@ export function expectedOf(
   runs: readonly RunSummary[],
 ): (Expectation | Learned)[] {
   const { scenario } = drill;
-  const measure = measureOf(maskHeaders(scenario));
+  const measure = measureOf(maskDrillSecrets(scenario));
   const alike = lastRunsOf(
     drill,
     runs,
@@ -74,7 +74,7 @@ export function counterpartsOf(drill: DrillThere, runs: readonly RunSummary[]): 
   const { scenario } = drill;
   const { respond } = scenario;
   if (respond === undefined) return [];
-  const measure = measureOf({ ...maskHeaders(scenario), respond: [] });
+  const measure = measureOf({ ...maskDrillSecrets(scenario), respond: [] });
   return lastRunsOf(
     drill,
     runs,

@@ -16,7 +16,7 @@ import {
   type ObserverGroup,
   type Plan,
 } from "../core/index.ts";
-import { maskHeaders, observersNamespace, type Environment } from "../environment/index.ts";
+import { maskDrillSecrets, observersNamespace, type Environment } from "../environment/index.ts";
 import {
   describeSelect,
   machinesIn,
@@ -154,7 +154,7 @@ export function observerRefusals(
   if (machines.length === 0) return [];
   const targets = machines.map((machine) => targetOf(machine, inventory));
   const work = { id: "observers", kind: "observers", when: "", says: "", undo: null, objections: [], targets };
-  const [{ probes }, masked] = [scenario, maskHeaders(scenario).probes];
+  const [{ probes }, masked] = [scenario, maskDrillSecrets(scenario).probes];
   const hasSecrets = (name: string): boolean =>
     kinds.probes[probes[name]!.kind]?.needs?.includes("etcd")
       ? (etcd?.password ?? etcd?.tls?.key) !== undefined

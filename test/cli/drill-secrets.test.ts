@@ -5,7 +5,7 @@ import { shellWords } from "../../cli/terminal/arguments.ts";
 import { mask as ownMask } from "../../cli/terminal/output.ts";
 import { parseRange } from "../../runner/campaigns/margin/range.ts";
 import { createMask } from "../../runner/core/index.ts";
-import { hideHeaders, maskHeaders, requireReadableNames } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, maskDrillSecrets, requireReadableNames } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { put, tempFolder } from "../scratch.ts";
@@ -26,14 +26,14 @@ describe("a secret header that is given as a parameter", () => {
   async function given(value: string) {
     const { scenario } = await chooseListedDrill(file(), await loadKinds(), { set: [`who=${value}`] });
     const mask = createMask();
-    hideHeaders(scenario, mask);
+    hideDrillSecrets(scenario, mask);
     return { scenario, mask };
   }
 
   for (const value of ["Bearer made-up-4711", "it's-made-up-4711", "q7"]) {
     it(`is neither in the recorded drill nor in the command to repeat it: ${value}`, async () => {
       const { scenario, mask } = await given(value);
-      assert.ok(!JSON.stringify(maskHeaders(scenario)).includes(value));
+      assert.ok(!JSON.stringify(maskDrillSecrets(scenario)).includes(value));
       assert.equal(mask.text(shellWords(["--set", `who=${value}`, "--env", "a"])), "--set 'who=***' --env a");
     });
   }
@@ -41,6 +41,15 @@ describe("a secret header that is given as a parameter", () => {
   it("is masked where a service echoes it without its scheme", async () => {
     await chooseDrill(file(), await loadKinds(), { set: ["who=Bearer made-up-4712"] });
     assert.equal(ownMask.text("made-up-4712 has expired"), "*** has expired");
+  });
+
+  it("is treated like a plugin's secret setting, unlike a setting that only names a secret", async () => {
+    const { scenario } = await given("made-up-4714");
+    const own = { kind: "mine", apiKey: "made-up-4714", secretName: "payments-db", useToken: true };
+    const who = { ...scenario.parameters["who"]!, usedAt: ["probes.own.apiKey"] };
+    const { probes, parameters } = maskDrillSecrets({ ...scenario, probes: { own }, parameters: { who } });
+    assert.deepEqual(probes["own"], { ...own, apiKey: "***" });
+    assert.equal(parameters["who"]!.value, "***");
   });
 
   it("never hides the platform's name from recover", async () => {

@@ -97,6 +97,21 @@ describe("a plugin, on the command line", function () {
     assert.match(stdout, /"headline": "Held: .*Smtp checks failed for/);
   });
 
+  it("gets its password setting, which stays out of the output and the run's files", async () => {
+    const plugin = `import { defineProbe, z } from "firedrill/plugin";
+export default defineProbe({ name: "mine", schema: z.object({ password: z.string() }),
+  check: ({ password }) => (password === "hunter-2" ? { value: "good" } : { value: "bad", why: "denied" }) });`;
+    const { cwd, exits, runFolder } = project(plugin, { probe: "kind: mine, password: hunter-2", lasts: "1s" });
+    const { stdout, stderr } = await exits(0, ...run, ...env);
+    const files = readdirSync(join(cwd, runFolder()));
+    assert.ok(files.includes("report.json"));
+    assert.deepEqual(
+      files.filter((file) => textAt(cwd, join(runFolder(), file)).includes("hunter-2")),
+      [],
+    );
+    assert.doesNotMatch(stdout + stderr, /hunter-2/);
+  });
+
   it("runs only once it is trusted, and is then known to validate, explain and list", async () => {
     const { cwd, at, exits } = project(doing(""));
     put(
