@@ -4,8 +4,8 @@
 #   sh scripts/setup.sh node    what `npm run firedrill` needs: npm packages, and a Node that is new enough
 #   sh scripts/setup.sh         what `npm start` needs besides: the lab's system packages
 #   sh scripts/setup.sh test    what `npm test` needs besides: a browser, the real command line tools, and Kubernetes
-#   sh scripts/setup.sh moto    what `npm run test:moto` needs: all npm packages, Node, moto, OpenTofu and etcd
-#   sh scripts/setup.sh hosts   what `npm run test:hosts` needs: systemd, sshd, PostgreSQL, Patroni and HAProxy
+#   sh scripts/setup.sh moto    what `npm test -- moto` needs: all npm packages, Node, moto, OpenTofu and etcd
+#   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL, Patroni and HAProxy
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -199,7 +199,7 @@ fi
 
 npm_command='npm start'
 if [ "$purpose" = test ]; then npm_command='npm test'; fi
-if [ "$purpose" = hosts ] || [ "$purpose" = moto ]; then npm_command="npm run test:$purpose"; fi
+if [ "$purpose" = hosts ] || [ "$purpose" = moto ]; then npm_command="npm test -- $purpose"; fi
 container="docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian

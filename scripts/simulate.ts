@@ -1,6 +1,6 @@
 // Runs drills in simulated time, each drawn from its seed, and checks what must be true of all of them:
 //
-//   npm run simulate                 those of `npm run test:all`
+//   npm run simulate                 a thousand
 //   npm run simulate -- 100000       that many seeds, from 0; the first failure is shrunk and shown step by step
 //   npm run simulate -- --seed 4711  one, reported in the same way
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test

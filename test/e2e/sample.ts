@@ -1,4 +1,4 @@
-/** Set by `npm run test:all`. */
+/** Set by every shard of tests that doesn't sample: see `scripts/test/shards.ts`. */
 export const all = process.env.FIREDRILL_TEST_ALL !== undefined;
 
 /** An even, repeatable sample of a long table, which would take an hour in labs. `npm run test:all` takes all rows. */

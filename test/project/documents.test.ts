@@ -134,18 +134,6 @@ describe("the documents", () => {
     assertEach(tests.flat(), (path) => existsSync(join(root, path)));
   });
 
-  it("no promise rests on a test that npm test leaves out", () => {
-    const [, list = ""] = /onlyWithAll\b.*?= \{(.*?)^\};/ms.exec(read("scripts/test.ts")) ?? [];
-    const leftOut = [...list.matchAll(/"(test\/[\w-]+)": \[(.*?)\]/gs)].flatMap(([, folder, names = ""]) =>
-      [...names.matchAll(/"([\w-]+)"/g)].map(([, name]) => `${folder}/${name}.test.ts`),
-    );
-    assert.ok(leftOut.length > 0, "scripts/test.ts has the list onlyWithAll");
-    assert.deepEqual(
-      leftOut.filter((path) => read("DESIGN.md").includes(path)),
-      [],
-    );
-  });
-
   for (const document of ["README.md", "docs/drills.md"]) {
     it(`${document} shows a drill that loads`, async () => {
       const drills = blocks(document, "yaml").filter(

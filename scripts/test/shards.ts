@@ -1,0 +1,187 @@
+import { globSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { usualRelease, type Release } from "../../lab/host/fetch-kube-assets.ts";
+import { faultCoverage } from "../../test/fault-coverage.ts";
+
+export const root = join(import.meta.dirname, "../..");
+
+/** One run of mocha. */
+export interface TestStep {
+  readonly title: string;
+  readonly files: readonly string[];
+  /** How many files run at once. Default: 1. */
+  readonly jobs?: number;
+  /** Parts of the titles of the tests to run, each of which must pass. Default: all tests. */
+  readonly only?: readonly string[];
+  /** For tests that only need CPU time, and may take what the others leave. */
+  readonly lowPriority?: boolean;
+  readonly kubernetes?: Release;
+}
+
+/** An npm script with its arguments, which counts as one test. */
+export interface ScriptStep {
+  readonly title: string;
+  readonly script: readonly [string, ...string[]];
+}
+
+export type Step = TestStep | ScriptStep;
+
+export interface Shard {
+  readonly description: string;
+  /** Runs only a sample of each long table: see `test/e2e/sample.ts`. */
+  readonly sampled?: boolean;
+  /** These run in turn. The steps of an inner list run at the same time. */
+  readonly stages: readonly (Step | readonly Step[])[];
+  readonly untested?: readonly string[];
+}
+
+/** The test files for patterns such as `e2e/etcd-*`. Throws if one matches nothing. */
+export function testFiles(...patterns: string[]): string[] {
+  return patterns.flatMap((pattern) => {
+    const found = globSync(`test/${pattern}.test.ts`, { cwd: root, exclude: (path) => path.endsWith("programs") });
+    if (found.length === 0) throw new Error(`no test file matches ${pattern}`);
+    return found.sort();
+  });
+}
+
+const inFolder = (folder: string, names: string): string[] =>
+  testFiles(...names.split(/\s+/).map((name) => `${folder}/${name}`));
+
+/** Each folder has one list of this kind, so a new file runs without being named. */
+const restOf = (folder: string, ...taken: string[][]): string[] =>
+  testFiles(`${folder}/*`).filter((file) => !taken.flat().includes(file));
+
+const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
+  description,
+  stages: [{ title: "Tests", files, jobs }],
+});
+
+const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts}/*"));
+
+const machines = inFolder(
+  "e2e",
+  `clock-skew disk-fill faults-by-every-way given-up-services network-slow own-kernel-ways pressure process-kill
+  service-stop`,
+);
+const workflows = inFolder("e2e", "ci-* contributing credentials during margin-runs package plugins tutorial");
+const servers = inFolder(
+  "e2e",
+  `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
+  specimen-programs`,
+);
+/** `quick` runs samples of these. */
+const tables = inFolder(
+  "e2e",
+  `etcd-consistency etcd-credentials etcd-endpoints etcd-link etcd-probes etcd-processes fuzz lab-etcd-gateway
+  least-rights store store-contention team-runs`,
+);
+
+const labRecovery = inFolder("in-lab", "*kill* stop sweep watchdog bad-weather disk-full machine-ways");
+const clusterFaults = inFolder("in-cluster", "kubernetes-* cpu-throttle node-ways static-pods sweep-kubernetes");
+const hostsDatabase = inFolder("hosts", "failover postgres-* roles examples");
+
+const meshDrills = inFolder("kubelets", "mesh-drills");
+const traffic = inFolder("kubelets", "dependency-failure lost-proxy mesh-stand-in routes services shared-observers");
+const surveyCauses = inFolder("kubelets", "survey-causes");
+const survey = inFolder("kubelets", "survey-cells survey-command survey-dependencies change-manifests forecast");
+const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
+
+/** conda-forge's oldest release since 1.26. All other tests use its newest. */
+const oldKubernetes: Release = { version: "1.29.4", condaMegabytes: 73 };
+
+function faultShard(): Shard {
+  const rows = Object.entries(faultCoverage);
+  const tests = rows.flatMap(([, row]) => ("file" in row ? [row] : []));
+  return {
+    description: "one real injection and undo of every fault kind",
+    stages: [...Map.groupBy(tests, ({ file }) => dirname(file))].map(([folder, its]) => ({
+      title: folder,
+      files: [...new Set(its.map(({ file }) => file))].sort(),
+      only: its.map(({ title }) => title),
+    })),
+    untested: rows.flatMap(([kind, row]) => ("untested" in row ? [`the fault ${kind}: ${row.untested}`] : [])),
+  };
+}
+
+/** Only one platform runs at a time: on two cores, etcd's members miss their heartbeats beside a second one. */
+export const shards: Readonly<Record<string, Shard>> = {
+  quick: {
+    description: "checks, unit tests, the simulation and most end-to-end tests (the default)",
+    sampled: true,
+    stages: [
+      [
+        { title: "Unit and contract tests", files: unit, jobs: 4 },
+        { title: "Types", script: ["typecheck"] },
+        { title: "Format, lint and imports", script: ["lint"] },
+      ],
+      [
+        { title: "End-to-end tests", files: restOf("e2e", machines, workflows, servers), jobs: 3 },
+        { title: "Drills in simulated time", files: restOf("simulation"), lowPriority: true },
+        { title: "100 random drills", script: ["simulate", "100"] },
+      ],
+    ],
+  },
+  unit: { ...oneStep("only the unit and contract tests of quick", unit, 4), sampled: true },
+  faults: faultShard(),
+  safety: {
+    ...oneStep(
+      "refusals, stop, the watchdog and killed runs, in labs",
+      testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}"),
+    ),
+    sampled: true,
+  },
+  simulation: {
+    description: "the whole fault matrix, and 1,000 random drills",
+    stages: [
+      [
+        { title: "Tests", files: inFolder("simulation", "matrix observers") },
+        { title: "1,000 random drills", script: ["simulate", "1000"] },
+      ],
+    ],
+  },
+  mutants: {
+    description: "mistakes planted in the engine, which the simulation must find",
+    stages: [{ title: "Mutants", script: ["simulate", "--mutants"] }],
+  },
+  "e2e-machines": oneStep("faults on processes, disks, clocks and packets", machines, 2),
+  "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
+  "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
+  "e2e-tables": oneStep("every row of the tables that quick samples", tables, 2),
+  "lab-recovery": oneStep("killed and stopped runs, in the lab", labRecovery),
+  "lab-commands": oneStep("the other tests in the lab without Kubernetes", restOf("in-lab", labRecovery)),
+  "lab-drills": oneStep("catalogue drills beside a witness", restOf("alone")),
+  "cluster-faults": oneStep("faults in the lab with Kubernetes", clusterFaults),
+  "cluster-commands": oneStep("the other tests in the lab with Kubernetes", restOf("in-cluster", clusterFaults)),
+  "cluster-old": {
+    description: `the client and drills on Kubernetes ${oldKubernetes.version}, where the others use ${usualRelease.version}`,
+    stages: [
+      {
+        title: "Tests",
+        files: testFiles("e2e/kubernetes-!(resize|weather)", "e2e/lock-lease", "alone/kubernetes-drills"),
+        kubernetes: oldKubernetes,
+      },
+    ],
+  },
+  moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
+  "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
+  "hosts-etcd": oneStep("etcd and services, on those hosts", restOf("hosts", hostsDatabase)),
+  "kubelets-pods": oneStep(
+    "pods and containers, on real kubelets",
+    restOf("kubelets", meshDrills, traffic, surveyCauses, survey, users),
+  ),
+  "kubelets-users": oneStep("a new user's first drills, and the examples", users),
+  "kubelets-traffic": oneStep("Services, routes, dependencies and observers", traffic),
+  "kubelets-mesh": oneStep("the mesh drills", meshDrills),
+  "kubelets-survey": oneStep("survey, and forecasts of changes", survey),
+  "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
+};
+
+/** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out those that only repeat. */
+export function shardsNamed(name: string): string[] {
+  const names = Object.keys(shards);
+  if (name === "all") return names.filter((one) => !["unit", "faults", "safety"].includes(one));
+  return names.filter((one) => one === name || one.startsWith(`${name}-`));
+}
+
+export const filesOf = ({ stages }: Shard): string[] =>
+  stages.flat().flatMap((step) => ("files" in step ? step.files : []));
