@@ -89,6 +89,11 @@ const users = inFolder("kubelets", "examples fitting-drills namespace new-user v
 /** conda-forge's oldest release since 1.26. All other tests use its newest. */
 const oldKubernetes: Release = { version: "1.29.4", condaMegabytes: 73 };
 
+const meshShard = (mesh: string): Shard => ({
+  description: `the mesh drills, on a stand-in for ${mesh}`,
+  stages: [{ title: "Tests", files: meshDrills, only: [`on ${mesh},`] }],
+});
+
 function faultShard(): Shard {
   const rows = Object.entries(faultCoverage);
   const tests = rows.flatMap(([, row]) => ("file" in row ? [row] : []));
@@ -171,7 +176,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   ),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
   "kubelets-traffic": oneStep("Services, routes, dependencies and observers", traffic),
-  "kubelets-mesh": oneStep("the mesh drills", meshDrills),
+  "kubelets-linkerd": meshShard("linkerd"),
+  "kubelets-istio": meshShard("istio"),
+  "kubelets-ambient": meshShard("istio-ambient"),
   "kubelets-survey": oneStep("survey, and forecasts of changes", survey),
   "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
 };
