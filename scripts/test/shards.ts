@@ -76,8 +76,16 @@ const tables = inFolder(
   least-rights store store-contention team-runs`,
 );
 
-const labRecovery = inFolder("in-lab", "*kill* stop sweep watchdog bad-weather disk-full machine-ways");
-const clusterFaults = inFolder("in-cluster", "kubernetes-* cpu-throttle node-ways static-pods sweep-kubernetes");
+/** `faults` and `safety` run these whole. */
+const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/killed-run");
+
+const labRuns = inFolder("in-lab", "approval bad-weather disk-full during etcd-* init");
+const labRecovery = inFolder("in-lab", "killed-* sweep watchdog machine-ways");
+const clusterFaults = inFolder("in-cluster", "kubernetes-* killed-midway");
+const clusterNodes = inFolder(
+  "in-cluster",
+  "cpu-throttle node-ways observers resource-limits restricted-* static-pods sweep-* witness",
+);
 const hostsDatabase = inFolder("hosts", "failover postgres-* roles examples");
 
 const meshDrills = inFolder("kubelets", "mesh-drills");
@@ -152,11 +160,19 @@ export const shards: Readonly<Record<string, Shard>> = {
   "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
   "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
   "e2e-tables": oneStep("every row of the tables that quick samples", tables, 2),
-  "lab-recovery": oneStep("killed and stopped runs, in the lab", labRecovery),
-  "lab-commands": oneStep("the other tests in the lab without Kubernetes", restOf("in-lab", labRecovery)),
+  "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
+  "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
+  "lab-commands": oneStep(
+    "the other tests in the lab without Kubernetes",
+    restOf("in-lab", inCi, labRuns, labRecovery),
+  ),
   "lab-drills": oneStep("catalogue drills beside a witness", restOf("alone")),
   "cluster-faults": oneStep("faults in the lab with Kubernetes", clusterFaults),
-  "cluster-commands": oneStep("the other tests in the lab with Kubernetes", restOf("in-cluster", clusterFaults)),
+  "cluster-nodes": oneStep("nodes, limits and observers, in that lab", clusterNodes),
+  "cluster-commands": oneStep(
+    "the other tests in the lab with Kubernetes",
+    restOf("in-cluster", inCi, clusterFaults, clusterNodes),
+  ),
   "cluster-old": {
     description: `the client and drills on Kubernetes ${oldKubernetes.version}, where the others use ${usualRelease.version}`,
     stages: [
@@ -172,7 +188,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   "hosts-etcd": oneStep("etcd and services, on those hosts", restOf("hosts", hostsDatabase)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
-    restOf("kubelets", meshDrills, traffic, surveyCauses, survey, users),
+    restOf("kubelets", inCi, meshDrills, traffic, surveyCauses, survey, users),
   ),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
   "kubelets-traffic": oneStep("Services, routes, dependencies and observers", traffic),
@@ -183,10 +199,10 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
 };
 
-/** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out those that only repeat. */
+/** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out `unit`, a part of `quick`. */
 export function shardsNamed(name: string): string[] {
   const names = Object.keys(shards);
-  if (name === "all") return names.filter((one) => !["unit", "faults", "safety"].includes(one));
+  if (name === "all") return names.filter((one) => one !== "unit");
   return names.filter((one) => one === name || one.startsWith(`${name}-`));
 }
 

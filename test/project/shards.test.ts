@@ -30,7 +30,10 @@ describe("the shards of tests", () => {
 
   it("run the test of every safety promise in CI", () => {
     assert.match(read(".ci/run"), /npm test\n.*npm test -- faults safety\n/);
-    const named = testFiles("**/*").filter((file) => read("DESIGN.md").includes(file));
+    const promises = read("DESIGN.md")
+      .split(/^## /m)
+      .find((part) => part.startsWith("The tests behind each promise"))!;
+    const named = testFiles("**/*").filter((file) => promises.includes(file));
     assert.deepEqual(missingFrom(["quick", "safety"], named), []);
   });
 });
