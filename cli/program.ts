@@ -5,7 +5,10 @@ import { flagOf, type AnyCommand, type Group, type Option } from "./options.ts";
 import { uploadQueued } from "./store/queue.ts";
 import { version } from "./version.js";
 
-type Work = () => Promise<number>;
+interface Work {
+  readonly run: () => Promise<number>;
+  readonly onExit?: (code: number) => Promise<void>;
+}
 
 class UsageError extends Error {
   readonly exitCode = 2;
@@ -24,10 +27,10 @@ export async function runProgram(args: readonly string[]): Promise<number> {
   } catch (error) {
     // Help or the version was printed.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    work = () => Promise.reject(error);
+    work = { run: () => Promise.reject(error) };
   }
   const { runGuarded } = await import("./terminal/output.ts");
-  return runGuarded(work!);
+  return runGuarded(work!.run, work!.onExit);
 }
 
 /**
@@ -74,7 +77,7 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
     for (const [name, { needs }] of Object.entries(options))
       if (needs && name in given && !(needs in given))
         throw new UsageError(`${flagOf(name)} only applies together with ${flagOf(needs)}`);
-    choose(async () => {
+    const run = async (): Promise<number> => {
       try {
         if (declared.runsDrills) (await import("./run/job-record.ts")).recordJobProcess(given["out"] as string);
         const use = declared.platform?.(given as never);
@@ -85,7 +88,12 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
       } finally {
         await uploadQueued();
       }
-    });
+    };
+    const onExit = async (code: number): Promise<void> => {
+      if (code !== 0 && declared.troubleshoots && !given["json"])
+        (await import("./run/troubleshooting.ts")).pointToTroubleshooting(code);
+    };
+    choose({ run, onExit });
   });
 }
 

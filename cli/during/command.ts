@@ -6,6 +6,7 @@ export const during = command({
   help: "measure what is down, and for how long, while a command runs or while others work; breaks nothing",
   completes: "drills",
   runsDrills: true,
+  troubleshoots: true,
   options: {
     for: {
       value: "<time>",
@@ -46,7 +47,7 @@ export const during = command({
     },
     lockTimeout,
     out,
-    verbose: { help: `with --for: ${verbose.help}` },
+    verbose: { help: `print the result in full; with --for, ${verbose.help}` },
     allowProtected: {
       ...allowProtected,
       help: `${allowProtected.help}; with --for, only if a probe does more than read`,
@@ -62,6 +63,7 @@ const { for: _for, ...watching } = during.options;
 export const observe = command({
   takes: "<time>",
   help: "the former name of firedrill during --for",
+  troubleshoots: true,
   options: watching,
   platform: () => ({ measures: true }),
   action: (options, time: string) => during.action({ ...options, for: time }, [] as never),

@@ -61,7 +61,7 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
     say,
   });
   // Standard output belongs to the command.
-  await tellRun(judged, environment, options.out, process.stderr);
+  await tellRun(judged, environment, options, process.stderr);
   // `firedrill stop` ends the measurement, but half a deployment may be worse than a whole one.
   if (followed.running()) say(commandWords.stillRunning);
   await followed.running()?.exited;
@@ -113,7 +113,7 @@ async function observeCommand(time: string, options: WatchOptions): Promise<numb
     },
     say: warn,
   });
-  await tellRun(judged, environment, options.out, process.stdout);
+  await tellRun(judged, environment, options, process.stdout);
   return judged.verdict.exitCode;
 }
 

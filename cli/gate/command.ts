@@ -20,6 +20,7 @@ export const gate = command({
   help: "run a suite, or drills one after another, before a change: fails when an SLO breaks or recovery became slower; without --env or --lab it runs in one temporary lab, not on environments/default.yaml",
   completes: "drills",
   runsDrills: true,
+  troubleshoots: true,
   options: {
     env: { ...env, help: `${env.help}, or <name>=<file> for an environment that the suite names`, repeats: true },
     envFrom,

@@ -22,12 +22,13 @@ import {
 } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { leftRuns } from "../../runner/recovery/index.ts";
-import { childEnd, outputOf, runExitCode, thisProgram } from "../terminal/processes.ts";
+import { childEnd, outputOf, runExitCode, thisProgram, type ChildEnd } from "../terminal/processes.ts";
 import { drillWords, shellWords } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
 import { healthCheck } from "../status/health.ts";
 import { steppedInto } from "../inside.ts";
 import { judgedJustNow } from "../report/judged-run.ts";
+import { withoutPointer } from "../run/troubleshooting.ts";
 import type { Platform, Platforms } from "./platforms.ts";
 import type { LoadedDrill } from "./suite.ts";
 
@@ -93,17 +94,19 @@ async function runOnce(
     startedAt: new Date(wallMs).toISOString(),
     tookMs: realClock.now() - startMs,
     judged: (await judgedJustNow(join(out, run))) ?? null,
-    lastWords: lastWordsOf(readFileSync(path, "utf8"), ended.killedBy),
+    lastWords: lastWordsOf(readFileSync(path, "utf8"), ended),
   };
 }
 
-function lastWordsOf(log: string, killedBy: NodeJS.Signals | null): string {
+function lastWordsOf(log: string, { code, killedBy }: ChildEnd): string {
   if (killedBy !== null) return `killed by ${killedBy}`;
-  const lines = log.trim().split("\n");
-  // Hints may follow the reasons.
-  const refusal = lines.findIndex((line) => line.startsWith("refused: "));
+  const lines = withoutPointer(log).trim().split("\n");
+  // Hints may follow the reasons. Bad input ends a run before it has printed anything but warnings.
+  const first = lines.findIndex((line) =>
+    code === exitCodes.badInput ? !line.startsWith("warning: ") : line.startsWith("refused: "),
+  );
   return lines
-    .slice(refusal)
+    .slice(first)
     .map((line) => line.trim())
     .join("; ");
 }

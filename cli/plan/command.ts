@@ -4,6 +4,7 @@ export const plan = command({
   takes: "<drill>",
   help: "show what a drill would hit and why that is safe; touches nothing",
   completes: "drills",
+  troubleshoots: true,
   options: {
     env,
     envFrom,

@@ -71,10 +71,10 @@ export async function writeReports(folder: string, run: JudgedRun): Promise<Writ
 }
 
 /**
- * The closing summary, and where the reports are.
+ * The result in full, and where all of its files are.
  * @param out only a terminal gets colours
  */
-export async function closingText(run: JudgedRun, out: NodeJS.WriteStream, paths: readonly string[]): Promise<string> {
+export async function fullText(run: JudgedRun, out: NodeJS.WriteStream, paths: readonly string[]): Promise<string> {
   const formats = await loadFormats();
   return `\n${formats["text"]!.render(run, await styleFor(out))}\n${paths.map((path) => `${path}\n`).join("")}`;
 }

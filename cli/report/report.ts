@@ -9,7 +9,7 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { isGateFolder } from "../gate/record.ts";
 import { surveyFile } from "../survey/record.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
-import { closingText, reportOf, styleFor, writeReports } from "./judged-run.ts";
+import { fullText, reportOf, styleFor, writeReports } from "./judged-run.ts";
 import { warn } from "../terminal/output.ts";
 import { out as runs, type OptionsOf } from "../options.ts";
 import type { report } from "./command.ts";
@@ -44,7 +44,7 @@ export async function reportCommand(run: string, { format, out, env }: OptionsOf
 
 async function writeAll(folder: string, out: string | undefined, judged: JudgedRun): Promise<void> {
   const { paths, failures } = await writeReports(out ?? folder, judged);
-  process.stdout.write(await closingText(judged, process.stdout, [...paths, join(folder, journalFileName)]));
+  process.stdout.write(await fullText(judged, process.stdout, [...paths, join(folder, journalFileName)]));
   for (const failure of failures) warn(failure);
 }
 

@@ -19,6 +19,7 @@ export const run = command({
   help: `run a drill, by its catalogue name or path; without --env or --lab it runs on the platform of ${usualEnvironmentFile}, or in a temporary lab if there is no such file`,
   completes: "drills",
   runsDrills: true,
+  troubleshoots: true,
   options: {
     env,
     envFrom,
@@ -28,7 +29,7 @@ export const run = command({
     recoveryTimeout: { value: "<duration>", help: "override the drill's recovery timeout, such as 90s" },
     undoTimeout: { value: "<duration>", help: "how long to keep trying to undo a fault before a human is called" },
     withoutResponses,
-    verbose,
+    verbose: { help: `print the result in full; ${verbose.help}` },
     out,
     json: { help: "print the journal's lines instead of the progress" },
     plan: {

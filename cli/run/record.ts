@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { join, resolve } from "node:path";
 import { loadFormats } from "../../reports/format.ts";
+import { closingSummary } from "../../reports/terminal/closing.ts";
 import { journalWords, recoveryWords } from "../../reports/words/endings.ts";
 import { noticeWords } from "../../reports/words/live.ts";
 import { inWords } from "../../reports/words/report.ts";
@@ -11,7 +12,7 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { ownPlace } from "../platform/environment-file.ts";
 import { keepJudged } from "../history/summaries.ts";
-import { closingText, writeReports } from "../report/judged-run.ts";
+import { fullText, styleFor, writeReports } from "../report/judged-run.ts";
 import { campaignIn } from "../platform/campaign.ts";
 import { queueUpload } from "../store/queue.ts";
 import { forCiLog, mask, tellCi, warn } from "../terminal/output.ts";
@@ -21,13 +22,12 @@ import { version } from "../version.js";
 /**
  * Writes a finished run's reports, prints the result, and caches the verdict.
  *
- * @param runs the parent of the run's folder
  * @param out standard output sometimes belongs to something else
  */
 export async function tellRun(
   judged: JudgedRun,
   environment: Environment,
-  runs: string,
+  { out: runs, verbose }: { readonly out: string; readonly verbose?: boolean | undefined },
   out: NodeJS.WriteStream,
 ): Promise<void> {
   const folder = resolve(runs, judged.run.id);
@@ -35,7 +35,12 @@ export async function tellRun(
   if (campaignIn(environment) === undefined) queueUpload(environment, runs);
   const { paths, failures } = await writeReports(folder, judged);
   await writeSummary(environment, judged, process.env, out);
-  out.write(await closingText(judged, out, [...paths, join(folder, journalFileName)]));
+  // Without its reports, this output may be all that is left of a run.
+  out.write(
+    verbose || failures.length > 0
+      ? await fullText(judged, out, [...paths, join(folder, journalFileName)])
+      : `\n${closingSummary(judged, join(runs, judged.run.id), await styleFor(out))}`,
+  );
   for (const failure of failures) warn(failure);
   await keepJudged(runs, judged);
 }

@@ -105,7 +105,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     return withHints(error, { scenario, environment, kinds, platform: platformWords(options), rights });
   });
   // With --json, standard output belongs to the journal.
-  await tellRun(judged, environment, options.out, options.json ? process.stderr : process.stdout);
+  await tellRun(judged, environment, options, options.json ? process.stderr : process.stdout);
   return judged.verdict.exitCode;
 }
 

@@ -28,6 +28,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { readPrintedPlan } from "../plan/printed-plan.ts";
 import { drillWords, platformWords } from "../terminal/arguments.ts";
 import { childEnd, outputOf, runExitCode } from "../terminal/processes.ts";
+import { withoutPointer } from "../run/troubleshooting.ts";
 import { withCampaign } from "../platform/campaign.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
@@ -236,7 +237,7 @@ function wordsOf(drill: SlotDrill, { env, lab, allowProtected }: ChildOptions): 
 }
 
 function lastLines(text: string): string {
-  return text
+  return withoutPointer(text)
     .trim()
     .split("\n")
     .slice(-mostLines)

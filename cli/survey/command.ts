@@ -15,6 +15,7 @@ import {
 export const survey = command({
   help: `find your services, run the standard failures on each, and show what it survives and how to fix the rest; without --env or --lab it runs on the platform of ${usualEnvironmentFile}, or in a temporary lab if there is no such file`,
   runsDrills: true,
+  troubleshoots: true,
   options: {
     namespace: {
       value: "<name>",

@@ -114,8 +114,13 @@ export function tellCi(stream: Stream, command: string): void {
 /**
  * The guards that all commands share: masks secrets, escapes CI commands, survives lost output, and reports errors.
  * Returns the exit code.
+ *
+ * @param onExit has the last word, except after a bug in firedrill
  */
-export async function runGuarded(command: () => Promise<number>): Promise<number> {
+export async function runGuarded(
+  command: () => Promise<number>,
+  onExit?: (code: number) => Promise<void>,
+): Promise<number> {
   hideVariables(process.env);
   for (const stream of [process.stdout, process.stderr]) {
     maskStream(stream);
@@ -125,15 +130,17 @@ export async function runGuarded(command: () => Promise<number>): Promise<number
   // Without this Node itself would print the error unmasked, and exit with a code that means a broken SLO.
   process.on("uncaughtException", (error) => process.exit(reportDefect(error)));
   try {
-    return await command();
+    const code = await command().catch(reportExpected);
+    await onExit?.(code);
+    return code;
   } catch (error) {
-    return report(error);
+    return reportDefect(error);
   }
 }
 
-/** Reports an error. Only unexpected ones get a stack trace. */
-function report(error: unknown): number {
-  if (!(error instanceof Error && "exitCode" in error)) return reportDefect(error);
+/** Reports an expected error without a stack trace, and rethrows any other. */
+function reportExpected(error: unknown): number {
+  if (!(error instanceof Error && "exitCode" in error)) throw error;
   warn(messageOf(error));
   return error.exitCode as number;
 }

@@ -5,7 +5,7 @@ export function ranBy({ by }: Pick<TestedRun, "by">): string {
   if (by === null) return "not recorded";
   const { user, host, ci, aws, kubernetes } = by;
   return [
-    `${user} on ${host}${ci ? `, ${ci.name}${ci.job === undefined ? "" : ` job ${ci.job}`}` : ""} (claimed)`,
+    `${user} on ${host}${ci ? `, ${ci.name}${ci.job === undefined ? "" : ` job ${ci.job}`}` : ""} (self-reported)`,
     aws !== undefined && `AWS ${aws}`,
     kubernetes !== undefined && `Kubernetes ${kubernetes}`,
   ]

@@ -84,7 +84,7 @@ export function unseenWay({ forGood }: Recovery): string {
 export const notBack = "not seen to come back";
 
 /**
- * The slowest step: `new instance running (2.65 s, 59% of the way)`. The share is of the time from the fault to the
+ * The slowest step: `new instance running (2.65 s, 59% of the total)`. The share is of the time from the fault to the
  * last step seen. Null if no step took any time.
  */
 export function criticalPath({ steps, slowest }: Recovery): string | null {
@@ -95,7 +95,7 @@ export function criticalPath({ steps, slowest }: Recovery): string | null {
   const allMs = Math.max(...seen) - Math.min(...seen);
   const share =
     Number.isFinite(step.tookMs) && Number.isFinite(allMs) && allMs > 0
-      ? `, ${Math.round((step.tookMs / allMs) * 100)}% of the way`
+      ? `, ${Math.round((step.tookMs / allMs) * 100)}% of the total`
       : "";
   return `${step.step} (${time(step.tookMs)}${share})`;
 }

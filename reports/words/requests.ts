@@ -13,7 +13,7 @@ import { nothing } from "./times.ts";
 
 type Row = readonly [whose: string, stands: string, rate: string, latency: string, failed: string];
 
-export const requestHeads = ["requests of", "stands", "rate", "p50 / p99 / p99.9", "failed"] as const;
+export const requestHeads = ["requests of", "location", "rate", "p50 / p99 / p99.9", "failed"] as const;
 
 /**
  * A row per stream: name, origin, rate, latency, failures by kind. Similar streams come after their total, those with

@@ -160,7 +160,7 @@ export function responsibility({ run }: JudgedRun): Fact[] {
 function runBy({ user, host, ci, aws, kubernetes }: NonNullable<JudgedRun["run"]["by"]>): string {
   const job = ci && [ci.name, ci.job, ci.url && `(${ci.url})`].filter(Boolean).join(" ");
   return [
-    `${user}@${host}${job ? `, in ${job}` : ""} (claimed)`,
+    `${user}@${host}${job ? `, in ${job}` : ""} (self-reported)`,
     aws && `on AWS as ${aws}`,
     kubernetes && `on Kubernetes as ${kubernetes}`,
   ]

@@ -119,7 +119,7 @@ describe("a mistyped name is answered with the nearest one, and nothing else:", 
   for (const [typed, meant] of mistakes) {
     it(typed, async () => {
       const answer = new Promise((resolve) =>
-        makeProgram((work) => resolve(work())).parse(typed.split(" "), { from: "user" }),
+        makeProgram((work) => resolve(work.run())).parse(typed.split(" "), { from: "user" }),
       );
       const message = new RegExp(`^[^;\\n]+; did you mean ${meant}\\?$`);
       await assert.rejects(answer, { message, exitCode: 2 });

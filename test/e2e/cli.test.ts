@@ -271,6 +271,7 @@ describe("the command line", () => {
     for (const command of [["plan"], ["run", "--yes"]]) {
       const { stderr } = await expectExit(3, ...command, drill, "--env", environment(), "--out", folder);
       assert.match(stderr, /^refused: run run-1 died on .* firedrill recover --sweep/m);
+      assert.match(stderr, /\nWhat to do: see \/.*\/docs\/troubleshooting\.md\n$/);
     }
     // recover says nothing about its own runs while this one is open.
     const { stdout, stderr: told } = await answers(6, "recover", "--env", environment(), "--out", folder);

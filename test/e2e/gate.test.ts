@@ -146,6 +146,42 @@ describe("firedrill gate, on the command line", () => {
     });
   }
 
+  const onLaptop = (name: string): string[] => {
+    const drill = {
+      name: "pause",
+      title: "Pause",
+      why: "To test.",
+      baseline: { for: "1s" },
+      recovery: { timeout: "5s", stableFor: "1s" },
+      probes: { port: { kind: "tcp", address: "127.0.0.1:1" } },
+      faults: [
+        {
+          id: "pause",
+          kind: "process-pause",
+          for: "1s",
+          process: { name: "no-such-program" },
+          select: { names: [name] },
+        },
+      ],
+      slos: [{ name: "up", probe: "port", always: true }],
+    };
+    const machines = "reach: { local: {} }\nmachines: [{ name: laptop, address: 127.0.0.1 }]\n";
+    const traffic = name === "laptop" ? "" : "traffic: { hosts: [127.0.0.1], maxRate: 50/s, maxRequests: 100000 }\n";
+    const env = file("laptop.yaml", textAt(folder, "nothing.yaml") + machines + traffic);
+    return ["gate", file("pause.yaml", JSON.stringify(drill)), "--env", env, "--yes"];
+  };
+
+  it("gives the error as the reason for bad input, and not just the hint after it", async () => {
+    const { stdout } = await firedrill(2, ...onLaptop("desktop"));
+    assert.match(stdout, /^✗ bad input .*1 of 1 {2}fault pause: .*desktop.*firedrill list drills/m);
+  });
+
+  it("points to the troubleshooting page once when its runs are refused", async () => {
+    const { stdout, stderr } = await firedrill(3, ...onLaptop("laptop"));
+    assert.equal((stdout + stderr).match(/troubleshooting\.md/g)?.length, 1);
+    assert.match(stderr, /troubleshooting\.md\n$/);
+  });
+
   it("runs each drill like firedrill run, and reports the results on the terminal and in files", async () => {
     const args = ["gate", "suite.yaml", "--env", "nothing.yaml", "--yes", "--junit", "out/junit.xml"];
     const { stdout } = expectEnded(2, args, await startFiredrill(args, { cwd: folder }).ended);

@@ -99,6 +99,13 @@ describe("the built package", function () {
     }
   });
 
+  it("points to its own copy of the troubleshooting page when a drill is refused", () => {
+    const env = put(installed, "no-traffic.yaml", "name: no-traffic\n");
+    const { status, stderr } = firedrill("during", "--for", "1s", "--probe", "http http://127.0.0.1:1/", "--env", env);
+    assert.equal(status, 3, stderr);
+    assert.match(textAt("/", /^What to do: see (.+)/m.exec(stderr)![1]!), /^# When a run is refused/);
+  });
+
   it("judges a history, and draws what is wrong", () => {
     const history = put(
       installed,

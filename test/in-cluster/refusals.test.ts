@@ -283,6 +283,7 @@ recovery: { timeout: 60s, stableFor: 1s }
       );
       const lines = stderr
         .trim()
+        .replace(/\nWhat to do: .*$/, "")
         .replace(/\nwhat this platform can run: .*$/, "")
         .split("\n");
       assert.ok(

@@ -1,0 +1,332 @@
+/** The parts of a run's result in a terminal. Each returns its lines, and lists at most `most` items. */
+import { count, listed } from "../../runner/core/counts.ts";
+import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
+import type { Style } from "../format.ts";
+import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "../words/columns.ts";
+import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
+import { alsoHitInWords } from "../words/faults.ts";
+import { cut, targetsByZone } from "../words/sentences.ts";
+import { loadRows, requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
+import {
+  criticalPath,
+  inForceInWords,
+  recoveryName,
+  recoveryTime,
+  unseenWay,
+  worthInWords,
+} from "../words/recoveries.ts";
+import {
+  alarmWords,
+  effectInWords,
+  openFaults,
+  noOutageSeen,
+  plainWords,
+  reasonOf,
+  recoverCommand,
+  responsibility,
+  signs,
+  tally,
+} from "../words/verdicts.ts";
+import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
+import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
+import { outputsInWords, outputsTitle } from "../words/outputs.ts";
+import { clockOf, moment, nothing } from "../words/times.ts";
+import { visible } from "../words/untrusted.ts";
+import { writesInLines, writesTitle } from "../words/writes.ts";
+
+const mostOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
+
+const widest = 60;
+
+const signWidth = 18;
+
+/** What comes between the title and the verdict, in order. */
+export const details = {
+  work,
+  faults,
+  responses,
+  recoveries,
+  capacity,
+  writes,
+  requests,
+  notes,
+  outputs,
+  consistency,
+  surprises,
+};
+
+export function paragraphs(sections: readonly (readonly string[])[]): string {
+  return sections
+    .filter((lines) => lines.length > 0)
+    .map((lines) => `${lines.join("\n")}\n`)
+    .join("\n");
+}
+
+export function title(run: JudgedRun, style: Style): string[] {
+  const where = `(${visible(run.run.drill)} in ${visible(run.environment.name)}, seed ${run.run.seed})`;
+  return [
+    ...titleLines(visible(run.run.title), where, style),
+    ...(run.run.unverified ?? []).flatMap((one) => sentenceLines(`TLS not verified: ${visible(one)}`, style.columns)),
+  ];
+}
+
+export function provenance(run: JudgedRun, style: Style): string[] {
+  const facts = responsibility(run).map(({ what, says }) => `${what} ${says}`);
+  return sentences([clockOf(run), ...facts], style, 0).map(style.faint);
+}
+
+function work(run: JudgedRun, style: Style, most: number): string[] {
+  if (!run.measured) return [];
+  const { shown, more } = cut(outagesByStep(run), most);
+  const rows = shown.map(({ atMs, stream, lasted, after }) => [
+    moment(atMs),
+    visible(stream),
+    lasted,
+    after === undefined ? "" : `after: ${visible(after)}`,
+  ]);
+  const says = `${run.measured.of === "command" ? "The command" : "The measurement"} ${endOfWork(run.measured)}`;
+  return [
+    style.strong(visible(says)),
+    ...(rows.length > 0 ? indented(rows, style) : [`  ${visible(noOutageSeen(run))}`]),
+    ...rest(more, "time"),
+  ];
+}
+
+function faults(run: JudgedRun, style: Style, most: number): string[] {
+  if (run.faults.length === 0 || run.measured) return [];
+  const { shown, more } = cut(run.faults, most);
+  const rows = shown.map((fault) => [
+    fault.injectedMs === null ? "not done" : moment(fault.injectedMs),
+    visible(fault.id),
+    visible(fault.kind),
+    `${visible(targetsByZone(fault.targets))}${visible(alsoHitInWords(fault, run))}${faultState(fault)}`,
+  ]);
+  return [style.strong("Injected"), ...indented(rows, style, [[3, ""]]), ...rest(more, "fault")];
+}
+
+function responses(run: JudgedRun, style: Style): string[] {
+  if (!run.responses) return [];
+  const given = run.responses.given.map((one) => [
+    one.injectedMs === null ? "not done" : moment(one.injectedMs),
+    visible(one.id),
+    visible(one.kind),
+    `${visible(inForceInWords(one))}${one.open ? ", STILL OPEN" : ""}`,
+  ]);
+  const worth = worthInWords(run);
+  return [
+    style.strong(run.responses.leftOut ? plainWords.noResponses : "Responses"),
+    ...indented(given, style),
+    ...sentences(worth, style),
+  ];
+}
+
+function faultState(fault: JudgedFault): string {
+  const doubt = effectInWords(fault);
+  const failed = `${doubt === null ? "" : `; ${visible(doubt)}`}${fault.error === null ? "" : `, failed: ${visible(fault.error)}`}`;
+  if (fault.open) return `${failed}, STILL OPEN`;
+  return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
+}
+
+function recoveries(run: JudgedRun, style: Style, most: number): string[] {
+  if (run.waterfall.length === 0) return [];
+  const { shown, more } = cut(run.waterfall, most);
+  const rows = shown.map((recovery) => {
+    const slowest = criticalPath(recovery);
+    const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
+    const missing = recovery.steps
+      .filter((step) => step.at === null && step !== check && step.step !== "SLO met")
+      .map((step) => step.step);
+    return [
+      visible(recoveryName(recovery)),
+      visible(recovery.zone),
+      visible(recoveryTime(recovery) ?? unseenWay(recovery)),
+      missing.length > 0
+        ? `not seen: ${visible(listed(missing, 3))}`
+        : check || slowest === null
+          ? visible(check?.note ?? "")
+          : `slowest: ${visible(slowest)}`,
+    ];
+  });
+  return [style.strong("Recovery"), ...indented(rows, style, [[3, ""]]), ...rest(more, "target")];
+}
+
+function writes(run: JudgedRun, style: Style): string[] {
+  const lines = writesInLines(run, mostOf.ids).flatMap((line) =>
+    sentenceLines(visible(line), style.columns && style.columns - 2),
+  );
+  return lines.length > 0 ? [style.strong(writesTitle), ...lines.map((line) => `  ${line}`)] : [];
+}
+
+function capacity(run: JudgedRun, style: Style, most: number): string[] {
+  const table = capacityTable(run);
+  if (!table) return [];
+  const { shown, more } = cut(table.rows, most);
+  const rows = shown.map(({ cells }) => cells.map(visible));
+  const spare = [
+    [5, ""],
+    [1, capacityHeads[1]],
+  ] as const;
+  return [
+    style.strong(capacityTitle),
+    ...indentedTable({ heads: capacityHeads, rows, spare }, style.columns, widest),
+    ...rest(more, "group"),
+    ...sentenceLines(visible(table.caption), style.columns && style.columns - 2).map(
+      (line) => `  ${style.faint(line)}`,
+    ),
+  ];
+}
+
+function requests(run: JudgedRun, style: Style, most: number): string[] {
+  const rows = [...requestRows(run), ...loadRows(run)];
+  if (rows.length === 0) return [];
+  const { shown, more } = cut(rows, most);
+  return [
+    style.strong("Requests"),
+    ...indentedTable(
+      {
+        heads: requestHeads,
+        rows: shown.map((row) => row.map(visible)),
+        spare: [
+          [4, "failed"],
+          [1, requestHeads[1]],
+          [3, "p50 / p99 / p99.9"],
+        ],
+      },
+      style.columns,
+      widest,
+    ),
+    ...rest(more, "stream"),
+    ...shadows(run, style, most),
+  ];
+}
+
+/** Shows only the first difference; the other formats have the rest. */
+function shadows(run: JudgedRun, style: Style, most: number): string[] {
+  const { shown, more } = cut(shadowsInWords(run), most);
+  return [
+    ...shown.flatMap(({ sentence, differences }) => [
+      ...sentences([sentence], style),
+      ...sentences(differences.slice(0, 1), style, 4),
+    ]),
+    ...rest(more, "shadow"),
+  ];
+}
+
+function notes(run: JudgedRun, style: Style, most: number): string[] {
+  const all = notesBesides(run);
+  if (all.length === 0) return [];
+  const { shown, more } = cut(all, Math.min(most, mostOf.notes));
+  const rows = shown.map((note) => [moment(note.atMs), visible(note.text)]);
+  const lines = style.columns === undefined ? rows.map((row) => `  ${row.join("  ")}`) : indented(rows, style);
+  return [style.strong("Notes"), ...lines, ...rest(more, "note")];
+}
+
+function outputs(run: JudgedRun, style: Style, most: number): string[] {
+  const failures = outputsInWords(run).filter(({ explainsVerdict }) => explainsVerdict);
+  const lines = failures
+    .slice(-Math.min(most, mostOf.outputs))
+    .flatMap((one) => [
+      `  ${visible(one.caption)}`,
+      ...one.lines.slice(-Math.min(most, mostOf.lines)).map((line) => style.faint(`    ${visible(line)}`)),
+    ]);
+  return lines.length > 0 ? [style.strong(outputsTitle), ...lines] : [];
+}
+
+function consistency(run: JudgedRun, style: Style, most: number): string[] {
+  if (!run.consistency?.length) return [];
+  const [first] = counterexamples(run);
+  const lines = run.consistency.flatMap((one) => {
+    const words = consistencyInWords(one);
+    return [`${one.probe}: ${words.verdict}`, ...(words.cost === null ? [] : [words.cost])];
+  });
+  const { shown, more } = cut(first ? operationLines(first.shown) : [], most);
+  const counterexample = first
+    ? [
+        ...sentences([first.shown.says], style).map(style.broken),
+        ...sentences(shown, style, 4),
+        ...rest(more, "operation"),
+      ]
+    : [];
+  return [style.strong("Consistency"), ...counterexample, ...sentences(lines, style)];
+}
+
+/** Surprises are what drills are run for, so they go right above the verdicts. */
+function surprises(run: JudgedRun, style: Style): string[] {
+  const rows = run.slos.flatMap(({ name, surprise }) =>
+    surprise === undefined ? [] : [[visible(name), visible(surprise)]],
+  );
+  return rows.length === 0 ? [] : [style.strong("Surprises"), ...indented(rows, style)];
+}
+
+export function stillBroken(run: JudgedRun, style: Style): string[] {
+  const open = openFaults(run);
+  return [
+    ...open.flatMap((fault) =>
+      sentenceLines(`${alarmWords.title}: ${visible(alarmWords.fault(fault))}.`, style.columns).map(style.broken),
+    ),
+    ...(open.length > 0 ? [style.broken(`Run: ${visible(recoverCommand(run))}`)] : []),
+  ];
+}
+
+/** In the drill's order. Those that held are the first to be left out. */
+export function slos(run: JudgedRun, style: Style, most: number): string[] {
+  const worstFirst = ["broken", "inconclusive", "held"].flatMap((value) =>
+    run.slos.filter((slo) => slo.verdict === value),
+  );
+  const others = worstFirst.slice(most);
+  const shown = run.slos.filter((slo) => !others.includes(slo));
+  if (shown.length === 0) return [];
+  const rows = shown.map((slo) => [
+    visible(slo.name),
+    visible(slo.measured),
+    visible(slo.margin === "" ? nothing : slo.margin),
+  ]);
+  const [head, ...table] = tableLines(
+    { heads: ["SLO", "measured", "margin"], rows, spare: [[2, ""]] },
+    style.columns === undefined ? undefined : style.columns - signWidth,
+    widest,
+  );
+  return [
+    ...head!.map((line) => style.faint(`${" ".repeat(signWidth)}${line}`)),
+    ...shown.flatMap((slo, index) => [
+      `  ${style[slo.verdict](`${signs[slo.verdict]} ${slo.verdict}`.padEnd(signWidth - 2))}${table[index]![0]!}`,
+      ...[...table[index]!.slice(1), ...why(slo, style)].map((line) => `${" ".repeat(signWidth)}${line}`),
+    ]),
+    ...rest(others.length, "SLO").map((line) => `${line}: ${tally({ ...run, slos: others })}`),
+  ];
+}
+
+export function verdict(run: JudgedRun, style: Style): string[] {
+  const { value, exitCode } = run.verdict;
+  const word = `${signs[value]} ${value.toUpperCase()}`;
+  const exit = `(exit ${exitCode})`;
+  const [first, ...more] = sentenceLines(`${word} ${visible(run.verdict.summary)}`, style.columns);
+  const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
+  const last = more.at(-1) ?? first!;
+  return last.length + 1 + exit.length <= (style.columns ?? Infinity)
+    ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`]
+    : [...lines, style.faint(exit)];
+}
+
+/** What held needs no explanation here; the other formats have it. */
+function why(slo: JudgedRun["slos"][number], style: Style): string[] {
+  if (slo.verdict === "held") return [];
+  const text = visible(`${slo.objective}: ${reasonOf(slo)}`);
+  return sentenceLines(text, style.columns === undefined ? undefined : style.columns - signWidth).map((line) =>
+    style.faint(line),
+  );
+}
+
+export function sentences(texts: readonly string[], { columns }: Style, indent = 2): string[] {
+  return texts
+    .flatMap((text) => sentenceLines(visible(text), columns && columns - indent))
+    .map((line) => `${" ".repeat(indent)}${line}`);
+}
+
+function indented(rows: Table["rows"], { columns }: Style, spare: Table["spare"] = []): string[] {
+  return indentedTable({ rows, spare }, columns, widest);
+}
+
+function rest(more: number, what: string): string[] {
+  return more === 0 ? [] : [`  … and ${count(more, `more ${what}`)}`];
+}
