@@ -1,4 +1,5 @@
 import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
+import { trackedProbe } from "../scenarios/former-names.ts";
 import { defineFormat } from "./format.ts";
 import { trackedName } from "./words/slos.ts";
 import { visible } from "./words/untrusted.ts";
@@ -22,7 +23,26 @@ const verdicts = ["held", "broken", "inconclusive"] as const;
 const answers = ["good", "bad", "unknown"] as const;
 
 function families(run: JudgedRun): Family[] {
-  return [...ofRun(run), ...ofSlos(run), ...ofFaults(run), ...ofRecoveries(run), ...ofProbes(run), ...ofWrites(run)];
+  const all = [
+    ...ofRun(run),
+    ...ofSlos(run),
+    ...ofFaults(run),
+    ...ofRecoveries(run),
+    ...ofProbes(run),
+    ...ofWrites(run),
+  ];
+  return all.map((one) => ({ ...one, samples: one.samples.map((sample) => tracked(sample, run)) }));
+}
+
+/** A renamed probe keeps its time series. */
+function tracked(sample: Sample, { scenario }: JudgedRun): Sample {
+  const { probe: name, stream } = sample.labels ?? {};
+  if (name === undefined) return sample;
+  const probe = trackedProbe(scenario, name);
+  return {
+    ...sample,
+    labels: { ...sample.labels, probe, ...(stream && { stream: stream.replace(name, () => probe) }) },
+  };
 }
 
 function ofRun({ run, verdict, score }: JudgedRun): Family[] {

@@ -212,8 +212,8 @@ function checkZones(faults: readonly unknown[], responses: readonly unknown[], r
 
 function parametersOf(drill: z.output<typeof frame>, { parameters }: Substituted): Record<string, Parameter> {
   return Object.fromEntries(
-    Object.entries(drill.parameters).flatMap(([name, { description }]) =>
-      parameters.has(name) ? [[name, { description, ...parameters.get(name)! }]] : [],
+    Object.entries(drill.parameters).flatMap(([name, { description, formerly }]) =>
+      parameters.has(name) ? [[name, { description, ...(formerly && { formerly }), ...parameters.get(name)! }]] : [],
     ),
   );
 }

@@ -7,6 +7,9 @@ import { isMapping, pathText, type Path, type Report, type YamlTree } from "./ya
 export const parameterSchema = z.strictObject({
   default: parameterValue.optional(),
   description: z.string().min(1),
+  formerly: identifier
+    .optional()
+    .describe("Its original name, if it was renamed: `--set` still accepts that one, and histories keep using it"),
   example: parameterValue
     .optional()
     .describe("Instead of a default: `validate` and `permissions` use it, but a run needs `--set`"),
@@ -69,6 +72,15 @@ export function parameterFor(declarations: Declarations, ...what: readonly Named
 
 type Given = Readonly<Record<string, string>>;
 
+/** The name that a parameter has now, given that or its former one. */
+export function currentName(declarations: Declarations, name: string): string {
+  return declarations.has(name) ? name : ([...declarations].find(([, { formerly }]) => formerly === name)?.[0] ?? name);
+}
+
+export function underCurrentNames(declarations: Declarations, set: Given): Given {
+  return Object.fromEntries(Object.entries(set).map(([name, value]) => [currentName(declarations, name), value]));
+}
+
 function isReplaced({ alternatives = [] }: Declaration, set: Given): boolean {
   return alternatives.some((other) => set[other]);
 }
@@ -121,13 +133,12 @@ export interface Substituted {
 export const reference = /^\$([A-Za-z_][\w-]*)$/;
 
 /** A leading `$$` is an escaped `$`. The `parameters` section itself is left alone. */
-export function substitute(tree: YamlTree, set: Readonly<Record<string, string>>, report: Report): Substituted {
+export function substitute(tree: YamlTree, given: Given, report: Report): Substituted {
+  const written = declarationsOf(tree.value);
+  const set = underCurrentNames(written, given);
   const declared = isMapping(tree.value) && isMapping(tree.value.parameters) ? tree.value.parameters : {};
   const declarations: Declarations = new Map(
-    [...declarationsOf(tree.value)].map(([name, one]) => [
-      name,
-      isReplaced(one, set) ? { ...one, optional: true } : one,
-    ]),
+    [...written].map(([name, one]) => [name, isReplaced(one, set) ? { ...one, optional: true } : one]),
   );
   const parameters = valuesOf(declared, declarations, set, report);
   const unresolved = new Set<string>();

@@ -70,6 +70,9 @@ export const probeBase = z.strictObject({
     .boolean()
     .optional()
     .describe("Where it can't run, it is left out with its SLOs, and the verdict says so"),
+  formerly: identifier
+    .optional()
+    .describe("Its original name, if it was renamed: baselines, histories and metrics keep using that one"),
 });
 
 const latencyObjective = z
@@ -333,6 +336,7 @@ export const scenarioSchema = z.strictObject({
 });
 
 export interface Parameter {
+  readonly formerly?: string;
   readonly description: string;
   readonly value: string | number | boolean;
   /** Where it is used, such as `faults[0].select.zone`. */

@@ -44,6 +44,12 @@ export const suiteDrillSchema = z.strictObject({
     .describe("Drills of this suite, in other environments, that may run at the same time"),
 });
 
+const health = z.strictObject({
+  within: positiveDuration
+    .default(defaultHealthyWithinMs)
+    .describe("How long the environment may take to be healthy again after a drill; 5m by default"),
+});
+
 export const suiteSchema = z.strictObject({
   name: identifier.describe("What reports call the suite"),
   title: z.string().min(1).optional().describe("What it is for, in one line"),
@@ -66,14 +72,8 @@ export const suiteSchema = z.strictObject({
     .describe(
       "How long the whole suite may take: drills that have not started by then are skipped, and running ones are stopped",
     ),
-  whole: z
-    .strictObject({
-      within: positiveDuration
-        .default(defaultHealthyWithinMs)
-        .describe("How long the environment may take to be healthy again after a drill; 5m by default"),
-    })
-    .prefault({})
-    .describe("What must hold between drills"),
+  healthy: health.optional().describe("What must hold between drills"),
+  whole: health.optional().describe("The former name of `healthy`"),
   baseline: z.string().min(1).optional().describe("The baseline, relative to this file: a file, or a folder of them"),
   waive: z
     .record(z.string().min(1), z.string().trim().min(1))
@@ -105,7 +105,10 @@ export type SuiteDrill = Omit<Checked["drills"][number], "id"> & {
   /** 1-based line in the suite's file; null without a file. */
   readonly line: number | null;
 };
-export type Suite = Omit<Checked, "drills"> & { readonly drills: readonly SuiteDrill[] };
+export type Suite = Omit<Checked, "drills" | "healthy" | "whole"> & {
+  readonly healthy: z.output<typeof health>;
+  readonly drills: readonly SuiteDrill[];
+};
 export type SuitePlatform = Checked["environments"][string];
 
 const what = "the suite";
@@ -126,7 +129,9 @@ export function loadSuite(text: string, file: string): Suite {
     text,
     file,
     { schema: suiteSchema, what, having: " with name and drills" },
-    (suite, report, tree) => {
+    ({ whole, ...written }, report, tree) => {
+      if (whole && written.healthy) report(["whole"], "key", "whole is the former name of healthy; leave it out");
+      const suite = { ...written, healthy: written.healthy ?? whole ?? health.parse({}) };
       const drills = suite.drills.map((drill, index) => ({
         ...drill,
         id: drill.id ?? nameOf(drill.drill),
@@ -141,7 +146,11 @@ export function loadSuite(text: string, file: string): Suite {
 /** A suite of these drills, with all defaults. */
 export function suiteOf(drills: readonly string[]): Suite {
   const suite = suiteSchema.parse({ name: "drills", drills: drills.map((drill) => ({ drill })) });
-  return { ...suite, drills: suite.drills.map((drill) => ({ ...drill, id: nameOf(drill.drill), line: null })) };
+  return {
+    ...suite,
+    healthy: health.parse({}),
+    drills: suite.drills.map((drill) => ({ ...drill, id: nameOf(drill.drill), line: null })),
+  };
 }
 
 function nameOf(drill: string): string {

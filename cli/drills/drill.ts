@@ -8,7 +8,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { givenDuration, type NamedPlatform } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
-import { declarationsOf, missingParameters, type Declarations } from "../../scenarios/parameters.ts";
+import { declarationsOf, missingParameters, underCurrentNames, type Declarations } from "../../scenarios/parameters.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 
 interface ChosenDrill {
@@ -38,7 +38,9 @@ function variantOf({ etcd, aws, kubernetes, machines }: Environment): DrillVaria
 export async function findVariant(source: string, { set = [], variantFor }: DrillOptions): Promise<DrillFile> {
   if (variantFor) return findDrill(source, variantOf(variantFor));
   const read = await findDrill(source);
-  const takesAll = (one: DrillFile): boolean => Object.keys(parameters(set)).every((name) => declaredIn(one).has(name));
+  const takesAll = (one: DrillFile): boolean =>
+    set.length === 0 ||
+    Object.keys(underCurrentNames(declaredIn(one), parameters(set))).every((name) => declaredIn(one).has(name));
   if (read.catalogueName === undefined || takesAll(read)) return read;
   return (await Promise.all(variants.map((variant) => findDrill(source, variant)))).find(takesAll) ?? read;
 }
@@ -98,7 +100,8 @@ export function declaredIn({ text }: DrillFile): Declarations {
 
 /** @throws ExpectedError if the drill would run on the example of a parameter */
 export function requireParameters(read: DrillFile, set: readonly string[]): void {
-  const [declared, given] = [declaredIn(read), parameters(set)];
+  const declared = declaredIn(read);
+  const given = underCurrentNames(declared, parameters(set));
   const missing = missingParameters(declared, given);
   // The loader reports a mistyped parameter.
   if (missing.length === 0 || Object.keys(given).some((name) => !declared.has(name))) return;
@@ -117,7 +120,8 @@ export async function completeSet(
 ): Promise<readonly string[]> {
   if (environment) requireParameters(read, set);
   if (!environment?.kubernetes) return set;
-  const [declared, given] = [declaredIn(read), parameters(set)];
+  const declared = declaredIn(read);
+  const given = underCurrentNames(declared, parameters(set));
   // The loader reports a mistyped parameter.
   const isMistyped = Object.keys(given).some((name) => !declared.has(name));
   if (isMistyped || ![...declared.values()].some(({ names }) => names)) return set;

@@ -128,7 +128,7 @@ async function run(
   const driven = await runDrills({
     failFast: options.failFast === true,
     withinMs,
-    wholeWithinMs: suite.whole.within,
+    wholeWithinMs: suite.healthy.within,
     onEvent(event) {
       output.onEvent(event);
       follow?.(event);

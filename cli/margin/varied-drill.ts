@@ -7,6 +7,7 @@ import type { Kinds } from "../../runner/kinds/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { ScenarioError } from "../../scenarios/load.ts";
 import { suggest } from "../../scenarios/nearest.ts";
+import { currentName } from "../../scenarios/parameters.ts";
 import type { Limits, Scenario } from "../../scenarios/schema.ts";
 import { isMapping, pathText, readYaml } from "../../scenarios/yaml-tree.ts";
 import { completeSet, declaredIn, drillIn, findVariant } from "../drills/drill.ts";
@@ -41,11 +42,13 @@ export async function variedDrill(
   given: readonly string[],
   environment?: Environment,
 ): Promise<VariedDrill> {
-  const { name, unit } = range;
+  const { unit } = range;
   const read = await findVariant(source, { set: given, variantFor: environment });
+  const declarations = declaredIn(read);
+  const name = currentName(declarations, range.name);
   const { value: original } = readYaml(read.text, { quiet: true });
   const isParameter = isMapping(original) && isMapping(original.parameters) && Object.hasOwn(original.parameters, name);
-  if (given.some((one) => one.startsWith(`${name}=`)))
+  if (given.some((one) => currentName(declarations, one.split("=")[0]!) === name))
     throw new ExpectedError(`--set and --vary both name ${name}; leave out the --set`);
   const set = await completeSet(read, given, environment);
   const { parameters, faults } = drillIn(read, source, kinds, {
@@ -71,9 +74,9 @@ export async function variedDrill(
     if (limits) drill.limits = limits;
     const declared = Object.entries(parameters).map(([key, one]) => [
       key,
-      { ...(!secrets.includes(key) && { default: one.value }), description: one.description },
+      { ...(!secrets.includes(key) && { default: one.value }), description: one.description, formerly: one.formerly },
     ]);
-    const unset = [...declaredIn(read)]
+    const unset = [...declarations]
       .filter(([key]) => !(key in parameters))
       .map(([key, { default: _value, names: _names, ...one }]) => [key, { ...one, optional: true }]);
     const whole: Mapping = { ...drill, parameters: Object.fromEntries([...declared, ...unset]) };
@@ -119,6 +122,10 @@ function pathIn(drill: Mapping, name: string): (string | number)[] {
     throw wrong(
       `nothing under ${keys[0]} can be varied; give a parameter's name, or a path into a fault, probe or load`,
     );
+  if (keys[0] === "probes")
+    keys[1] =
+      Object.entries(drill.probes as Record<string, Mapping>).find(([, one]) => one.formerly === keys[1])?.[0] ??
+      keys[1]!;
   let part: unknown = drill;
   return keys.map((key, depth) => {
     const known = Array.isArray(part)

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { asTracked, type Scenario } from "../../scenarios/schema.ts";
+import { trackedDrill } from "../../scenarios/former-names.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
 import { ExpectedError, hashOf, inKeyOrder } from "../core/index.ts";
 import { ownLengths, type JudgedRun } from "../judging/index.ts";
 import { median, type Sample } from "./statistics.ts";
@@ -158,10 +159,10 @@ export function rounded(value: number, stepMs: number): number {
  * SLO, but no limits or descriptions. Runs with the same one can be compared. Optional probes don't count, as they come
  * and go with the environment.
  */
-export function measureOf({ probes, load, baseline, faults, respond = [], slos, recovery }: Scenario): string {
+export function measureOf(drill: Scenario): string {
+  const { probes, load, baseline, faults, respond = [], slos, recovery } = trackedDrill(drill);
   const what = slos
     .filter(({ probe }) => !probes[probe]?.optional)
-    .map(asTracked)
     .map(({ name, probe, from, during, latency }) => ({
       name,
       probe,

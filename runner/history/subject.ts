@@ -1,5 +1,6 @@
 /** What a run drilled. A drill's name doesn't say: the same one is run for many services and zones. */
-import { asTracked, type FaultSpec } from "../../scenarios/schema.ts";
+import { trackedDrill } from "../../scenarios/former-names.ts";
+import type { FaultSpec } from "../../scenarios/schema.ts";
 import { isMapping } from "../../scenarios/yaml-tree.ts";
 import { inKeyOrder, serviceKey, servicesHit, type Revision, type ServiceRef } from "../core/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
@@ -18,7 +19,7 @@ export function subjectOf({ scenario, plan, responses }: JudgedRun): Subject {
       ([, { value, usedAt }]) =>
         value !== "" && usedAt.some((place) => /^(?:faults|probes|load|respond)\b/.test(place)),
     )
-    .map(([name, { value }]) => [name, String(value)] as const);
+    .map(([name, { value, formerly = name }]) => [formerly, String(value)] as const);
   const services = plan?.faults.flatMap(({ targets }) =>
     servicesHit(targets).map(({ service }) => serviceKey(service)),
   );
@@ -34,8 +35,9 @@ export function subjectKey(run: { drill: string; environment: string; subject: S
 }
 
 /** A fingerprint of faults, probes and SLOs. A zone counts the same whether it was drawn or named. */
-export function askedOf({ scenario: { faults, probes, load, slos }, plan, measured }: JudgedRun): string {
-  const asked = [faults, probes, load, slos.map(asTracked), ...(measured?.of === "command" ? [measured.says] : [])];
+export function askedOf({ scenario, plan, measured }: JudgedRun): string {
+  const { faults, probes, load, slos } = trackedDrill(scenario);
+  const asked = [faults, probes, load, slos, ...(measured?.of === "command" ? [measured.says] : [])];
   const text = JSON.stringify(asked, (key, value: unknown) =>
     (key === "zone" || key === "notZone") && isMapping(value) ? (plan?.zones[String(value["any"])] ?? value) : value,
   );

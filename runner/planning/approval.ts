@@ -1,4 +1,5 @@
-import { asTracked, type Scenario } from "../../scenarios/schema.ts";
+import { trackedDrill } from "../../scenarios/former-names.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
 import { hashOf, type Plan, type PlannedFault } from "../core/index.ts";
 import { approvalRule, platformIdentity, sharedSettings, type Environment } from "../environment/index.ts";
 import type { Approval } from "../journal/index.ts";
@@ -111,8 +112,9 @@ export function drillFingerprint(scenario: Scenario, environment: Environment): 
   return `${scenario.name}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment)])}`;
 }
 
-function whatItDoes({ title: _title, why: _why, failsWhen: _tests, ...drill }: Scenario): unknown {
-  return { ...drill, slos: drill.slos.map(asTracked) };
+function whatItDoes(scenario: Scenario): unknown {
+  const { title: _title, why: _why, failsWhen: _tests, ...drill } = trackedDrill(scenario);
+  return drill;
 }
 
 /**

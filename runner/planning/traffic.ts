@@ -177,7 +177,7 @@ function copyOf({ serverName: _, ...spec }: RequestSpec, to: string): RequestSpe
 const usualMost = 200;
 
 export interface EtcdDemand {
-  /** `probe lies`. */
+  /** `probe consistency`. */
   readonly who: string;
   readonly perSecond: number;
 }

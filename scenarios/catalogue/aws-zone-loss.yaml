@@ -12,7 +12,7 @@ parameters:
   requests-back-within: { default: 2m, description: how long requests to that URL may fail }
   power-is-back-after: { default: 10m, description: how long the power stays off }
   refill-within: { default: 8m, description: how long the other zones may take to make up the capacity; shorter than the outage }
-  whole-again-within: { default: 30m, description: 'how long everything may take to recover, from the start of the outage' }
+  recovers-within: { default: 30m, description: 'how long everything may take to recover, from the start of the outage', formerly: whole-again-within }
 
 # Each probe and fault is left out where the account has nothing of its kind.
 probes:
@@ -37,8 +37,8 @@ slos:
   - { name: requests soon succeed again, probe: requests, longestOutage: $requests-back-within }
   - { name: every target group keeps a healthy target, probe: targets, always: true }
   - { name: groups refill in the other zones, probe: refill, recoversWithin: $refill-within, from: power }
-  - { name: every group is back at full capacity, probe: groups, recoversWithin: $whole-again-within, outageUntilUndo: expected }
-  - { name: groups spread over their zones again, probe: balance, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, probe: groups, recoversWithin: $recovers-within, outageUntilUndo: expected }
+  - { name: groups spread over their zones again, probe: balance, recoversWithin: $recovers-within }
   # Not recoversWithin: pods move once more when their groups rebalance.
   # A StatefulSet's pod waits for its volume, so one replica elsewhere is enough.
   - { name: no workload stays down with the zone, probe: workloads, longestOutage: $refill-within }

@@ -13,7 +13,7 @@ parameters:
   event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of an event, with its id and key' }
   power-is-back: { default: 60s, description: 'how long launches are suspended; longer than events may be delayed' }
   flows-again-within: { default: 40s, description: how long events may be delayed }
-  whole-again-within: { default: 5m, description: how long the nodes may take to recover }
+  recovers-within: { default: 5m, description: how long the nodes may take to recover, formerly: whole-again-within }
 
 probes:
   events: { kind: events, topic: $topic, readFrom: $told-in, text: $event, rate: 40/s, every: 250ms, timeout: 5s, overdueAfter: 10s, lostAfter: 30s }
@@ -28,7 +28,7 @@ faults:
 slos:
   - { name: events soon flow again, formerly: events are soon published and delivered again, probe: events, longestOutage: $flows-again-within }
   - { name: no event is lost, probe: events, lossless: true }
-  - { name: every node is ready again, probe: nodes, recoversWithin: $whole-again-within }
+  - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
 
 abort:
   - { probe: events, badFor: 2m }

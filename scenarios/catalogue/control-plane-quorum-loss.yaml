@@ -9,7 +9,7 @@ parameters:
   namespace: { names: namespace, default: shop, description: the service's namespace }
   workload: { names: workload, default: deployment/web, description: a workload whose pods must survive }
   back-within: { default: 5m, description: how long the API may be down }
-  whole-again-within: { default: 5m, description: how long everything may take to recover }
+  recovers-within: { default: 5m, description: how long everything may take to recover, formerly: whole-again-within }
 
 probes:
   api: { kind: kube-api, every: 250ms, timeout: 2s }
@@ -28,10 +28,10 @@ slos:
   - { name: quorum recovers on its own, formerly: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
   # Broken under no-replacement and no-volume: four of nine members can't elect a leader.
   - { name: the API recovers on its own, formerly: the API is back by itself, probe: api, recoversWithin: $back-within }
-  - { name: every pod is ready, probe: pods, recoversWithin: $whole-again-within }
-  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
-  - { name: every node is ready, probe: nodes, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every pod is ready, probe: pods, recoversWithin: $recovers-within }
+  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
+  - { name: every node is ready, probe: nodes, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
 
 abort:
   - { probe: api, badFor: 8m }

@@ -10,7 +10,7 @@ parameters:
   service: { names: service, optional: true, requiredBy: [requests], description: 'its Service if it has one, or one that depends on it' }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
-  whole-again-within: { default: 2m, description: how long the daemon may take to be ready again }
+  recovers-within: { default: 2m, description: how long the daemon may take to be ready again, formerly: whole-again-within }
 
 probes:
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $daemon } }
@@ -24,10 +24,10 @@ faults:
   - { id: daemon, kind: daemon-kill, at: 0s, select: { namespace: $namespace, owner: $daemon, pick: 1 } }
 
 slos:
-  - { name: the daemon is ready again on its node, probe: pods, recoversWithin: $whole-again-within }
-  - { name: every node has its daemon, probe: daemons, recoversWithin: $whole-again-within }
-  - { name: killed pods have ended, formerly: what was killed is gone, probe: gone, recoversWithin: $whole-again-within }
-  - { name: requests succeed again, probe: requests, recoversWithin: $whole-again-within }
+  - { name: the daemon is ready again on its node, probe: pods, recoversWithin: $recovers-within }
+  - { name: every node has its daemon, probe: daemons, recoversWithin: $recovers-within }
+  - { name: killed pods have ended, formerly: what was killed is gone, probe: gone, recoversWithin: $recovers-within }
+  - { name: requests succeed again, probe: requests, recoversWithin: $recovers-within }
 
 abort:
   - { probe: daemons, badFor: 4m }

@@ -14,7 +14,7 @@ parameters:
   cidr: { optional: true, description: an address range to take away instead }
   dependency-port: { optional: true, description: its port; by default all }
   away-for: { default: 30s, description: how long it hangs; longer than the application takes to start }
-  whole-again-within: { default: 3m, description: 'how long until the pod is ready, counted from the start' }
+  recovers-within: { default: 3m, description: 'how long until the pod is ready, counted from the start', formerly: whole-again-within }
   max-down: { optional: true, description: 'how many of its pods may be down, or all; by default all but one' }
 
 probes:
@@ -33,10 +33,10 @@ faults:
     select: { namespace: $namespace, owner: $workload, pick: 1 }
 
 slos:
-  - { name: the pod is ready once it is back, probe: workload, recoversWithin: $whole-again-within, outageUntilUndo: expected }
+  - { name: the pod is ready once it is back, probe: workload, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
 abort:
   - { probe: workload, badFor: 15m }
 
 limits: { zones: 0, instances: 0, etcdMembersDown: 0, pods: 1, podsOfWorkload: $max-down }
-recovery: { timeout: $whole-again-within, stableFor: 1s }
+recovery: { timeout: $recovers-within, stableFor: 1s }

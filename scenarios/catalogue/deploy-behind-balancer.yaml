@@ -11,7 +11,7 @@ parameters:
   workload: { default: deployment/api-gateway, description: the workload to roll out }
   target-group: { default: edge, description: the target group that its pods are in }
   url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: the URL that customers request from the load balancer }
-  whole-again-within: { default: 3m, description: how long the rollout may take }
+  recovers-within: { default: 3m, description: how long the rollout may take, formerly: whole-again-within }
 
 probes:
   requests: { kind: http, url: $url, rate: 48/s, every: 250ms, timeout: 5s }
@@ -25,8 +25,8 @@ faults:
 
 slos:
   - { name: no request fails while targets drain, probe: requests, always: true }
-  - { name: every target is healthy again, probe: targets, recoversWithin: $whole-again-within }
-  - { name: every pod runs the new version, formerly: every pod is of the new version, probe: pods, recoversWithin: $whole-again-within }
+  - { name: every target is healthy again, probe: targets, recoversWithin: $recovers-within }
+  - { name: every pod runs the new version, formerly: every pod is of the new version, probe: pods, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 60s }

@@ -13,7 +13,7 @@ parameters:
   url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: the URL that customers request from the load balancer }
   longest-outage: { default: 10s, description: how long some requests may fail }
   zone-is-away-for: { default: 30s, description: 'how long the zone is cut off; longer than requests may fail' }
-  whole-again-within: { default: 5m, description: how long the targets may take to be healthy again }
+  recovers-within: { default: 5m, description: how long the targets may take to be healthy again, formerly: whole-again-within }
 
 probes:
   requests: { kind: http, url: $url, rate: 48/s, every: 250ms, timeout: 3s }
@@ -26,7 +26,7 @@ faults:
 
 slos:
   - { name: customers are served by the other zones, probe: requests, longestOutage: $longest-outage }
-  - { name: every target is healthy again, probe: targets, recoversWithin: $whole-again-within }
+  - { name: every target is healthy again, probe: targets, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 60s }

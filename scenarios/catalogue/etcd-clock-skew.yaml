@@ -9,8 +9,8 @@ lab: none
 
 parameters:
   ahead: { default: 1h, description: 'how far ahead; the member will reject TLS certificates that expire before then' }
-  right-again-after: { default: 30s, description: how long the clock is wrong }
-  whole-again-within: { default: 1m, description: how long the member may take to recover }
+  restored-after: { default: 30s, description: how long the clock is wrong, formerly: right-again-after }
+  recovers-within: { default: 1m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -21,12 +21,12 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: clock, kind: clock-skew, at: 0s, for: $right-again-after, ahead: $ahead, select: { leader: true } }
+  - { id: clock, kind: clock-skew, at: 0s, for: $restored-after, ahead: $ahead, select: { leader: true } }
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes continue, formerly: writes go on, probe: writes, longestOutage: 2s }
-  - { name: every member is healthy, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is healthy, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

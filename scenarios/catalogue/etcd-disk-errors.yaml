@@ -6,8 +6,8 @@ why: >-
 tags: [etcd, disk]
 
 parameters:
-  works-again-after: { default: 20s, description: how long each fsync fails }
-  whole-again-within: { default: 2m, description: how long the member may take to recover }
+  restored-after: { default: 20s, description: how long each fsync fails, formerly: works-again-after }
+  recovers-within: { default: 2m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -19,13 +19,13 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: disk, kind: disk-fail, at: 0s, for: $works-again-after, select: { follower: true, pick: 1 } }
+  - { id: disk, kind: disk-fail, at: 0s, for: $restored-after, select: { follower: true, pick: 1 } }
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 5 s, probe: writes, longestOutage: 5s }
-  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

@@ -7,8 +7,8 @@ tags: [etcd, leader, disk]
 
 parameters:
   data: { default: /var/lib/etcd, description: a folder on the disk that holds etcd's database }
-  room-again-after: { default: 20s, description: how long the disk is full }
-  whole-again-within: { default: 2m, description: how long the member may take to recover }
+  restored-after: { default: 20s, description: how long the disk is full, formerly: room-again-after }
+  recovers-within: { default: 2m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -20,13 +20,13 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: disk, kind: disk-fill, at: 0s, for: $room-again-after, path: $data, select: { leader: true } }
+  - { id: disk, kind: disk-fill, at: 0s, for: $restored-after, path: $data, select: { leader: true } }
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

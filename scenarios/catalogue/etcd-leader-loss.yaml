@@ -6,13 +6,13 @@ why: >-
 tags: [etcd, leader]
 
 parameters:
-  whole-again-within: { default: 5m, description: how long the group and the member may take to recover }
+  recovers-within: { default: 5m, description: how long the group and the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
   writes: { kind: etcd-write, every: 20ms, timeout: 1s }
   members: { kind: etcd-members, every: 250ms, timeout: 1s }
-  lies: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s }
+  consistency: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s, formerly: lies }
   groups: { kind: asg-capacity, every: 1s, timeout: 5s, select: { role: etcd } }
 
 baseline: { for: 3s }
@@ -26,10 +26,10 @@ slos:
   - name: failed writes spend at most 2 % of the month's error budget
     probe: writes
     errorBudget: { slo: 99.95%, window: 30d, spend: 2% }
-  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
-  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: consistency, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

@@ -8,7 +8,7 @@ tags: [etcd, leader, network, gray]
 parameters:
   lost: { default: 10%, description: the share of packets that are dropped }
   heals-after: { default: 20s, description: how long packets are dropped }
-  whole-again-within: { default: 1m, description: how long the member may take to recover }
+  recovers-within: { default: 1m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -24,7 +24,7 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

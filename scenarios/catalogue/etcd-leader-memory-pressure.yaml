@@ -10,7 +10,7 @@ lab: none
 parameters:
   take: { default: 50%, description: the share of the available memory to take }
   released-after: { default: 30s, description: how long the pressure lasts }
-  whole-again-within: { default: 2m, description: how long the member may take to recover }
+  recovers-within: { default: 2m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -26,7 +26,7 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

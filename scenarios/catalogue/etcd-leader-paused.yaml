@@ -7,7 +7,7 @@ tags: [etcd, leader, gray]
 
 parameters:
   continues-after: { default: 15s, description: how long the leader hangs }
-  whole-again-within: { default: 1m, description: how long the member may take to catch up }
+  recovers-within: { default: 1m, description: how long the member may take to catch up, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -23,7 +23,7 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

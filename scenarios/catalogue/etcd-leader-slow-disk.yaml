@@ -8,7 +8,7 @@ tags: [etcd, leader, disk, gray]
 parameters:
   delay: { default: 300ms, description: 'the delay added to each fsync; with 3s, another member becomes leader' }
   slow-for: { default: 15s, description: how long the disk is slow }
-  whole-again-within: { default: 1m, description: how long the member may take to catch up }
+  recovers-within: { default: 1m, description: how long the member may take to catch up, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 5s, election: 10s }
@@ -25,7 +25,7 @@ slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
   - { name: half of the writes take under 2 s during the fault, formerly: half of the writes take less than 2 s meanwhile, probe: writes, latency: { p50: 2s }, during: fault }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

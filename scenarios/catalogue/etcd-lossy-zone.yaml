@@ -8,8 +8,8 @@ tags: [etcd, zone, network, gray]
 parameters:
   zone: { default: any, description: the zone with the lossy link }
   lost: { default: 20%, description: the share of packets that are dropped }
-  line-is-good-after: { default: 20s, description: how long packets are dropped }
-  whole-again-within: { default: 1m, description: how long the members may take to catch up }
+  restored-after: { default: 20s, description: how long packets are dropped, formerly: line-is-good-after }
+  recovers-within: { default: 1m, description: how long the members may take to catch up, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -20,12 +20,12 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: line, kind: network-slow, at: 0s, for: $line-is-good-after, loss: $lost, select: { role: etcd, zone: $zone } }
+  - { id: line, kind: network-slow, at: 0s, for: $restored-after, loss: $lost, select: { role: etcd, zone: $zone } }
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 15 s, probe: writes, longestOutage: 15s }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

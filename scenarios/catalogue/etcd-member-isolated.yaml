@@ -7,14 +7,14 @@ tags: [etcd, network]
 
 parameters:
   groups-are-back-after: { default: 10s, description: how long the member is isolated }
-  whole-again-within: { default: 2m, description: how long the member may take to recover }
+  recovers-within: { default: 2m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
   writes: { kind: etcd-write, every: 20ms, timeout: 1s }
   members: { kind: etcd-members, every: 250ms, timeout: 1s }
-  lies: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s }
-  doors: { kind: etcd-reachable, every: 500ms, timeout: 1s }
+  consistency: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s, formerly: lies }
+  connections: { kind: etcd-reachable, every: 500ms, timeout: 1s, formerly: doors }
   groups: { kind: asg-capacity, every: 1s, timeout: 5s, select: { role: etcd } }
 
 baseline: { for: 3s }
@@ -26,10 +26,10 @@ slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 5 s, probe: writes, longestOutage: 5s }
   - { name: no machine is replaced, probe: groups, always: true }
-  - { name: every member takes new connections again, probe: doors, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member takes new connections again, probe: connections, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
-  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: consistency, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

@@ -6,8 +6,8 @@ why: >-
 tags: [etcd, leader, network, gray]
 
 parameters:
-  hears-again-after: { default: 15s, description: how long the leader receives nothing }
-  whole-again-within: { default: 1m, description: how long the member may take to catch up }
+  restored-after: { default: 15s, description: how long the leader receives nothing, formerly: hears-again-after }
+  recovers-within: { default: 1m, description: how long the member may take to catch up, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -18,12 +18,12 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: deaf, kind: network-cut, at: 0s, for: $hears-again-after, direction: in, select: { leader: true } }
+  - { id: deaf, kind: network-cut, at: 0s, for: $restored-after, direction: in, select: { leader: true } }
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

@@ -6,9 +6,9 @@ why: >-
 tags: [etcd, disk, quorum]
 
 parameters:
-  room-again-after: { default: 20s, description: how long etcd refuses writes }
+  restored-after: { default: 20s, description: how long etcd refuses writes, formerly: room-again-after }
   writes-back-within: { default: 30s, description: 'how long writes may be down, including the time of the alarm' }
-  whole-again-within: { default: 2m, description: how long a member that has left may take to recover }
+  recovers-within: { default: 2m, description: how long a member that has left may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -20,13 +20,13 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: space, kind: etcd-space, at: 0s, for: $room-again-after }
+  - { id: space, kind: etcd-space, at: 0s, for: $restored-after }
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: written data stays readable, formerly: what was written can be read all the time, probe: ledger, always: true }
   - { name: writes resume when the alarm is cleared, formerly: writes are back with the end of the alarm, probe: writes, recoversWithin: $writes-back-within }
-  - { name: every member is present and caught up, formerly: every member is there and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is present and caught up, formerly: every member is there and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

@@ -11,8 +11,8 @@ lab: none
 
 parameters:
   command: { default: power-off, description: the command's name in the environment file }
-  on-again-after: { default: 30s, description: how long the machine is without power }
-  whole-again-within: { default: 5m, description: how long it may take to boot and catch up }
+  power-is-back-after: { default: 30s, description: how long the machine is without power, formerly: on-again-after }
+  recovers-within: { default: 5m, description: how long it may take to boot and catch up, formerly: whole-again-within }
 
 probes:
   writes: { kind: etcd-write, every: 20ms, timeout: 1s }
@@ -22,11 +22,11 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: power, kind: command, at: 0s, for: $on-again-after, run: $command, select: { leader: true } }
+  - { id: power, kind: command, at: 0s, for: $power-is-back-after, run: $command, select: { leader: true } }
 
 slos:
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: the member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: the member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

@@ -14,7 +14,7 @@ probes:
   ledger: { kind: etcd-durability, every: 500ms, timeout: 2s }
   data: { kind: etcd-hash, every: 500ms, timeout: 2s }
   members: { kind: etcd-members, every: 250ms, timeout: 1s }
-  lies: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s }
+  consistency: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s, formerly: lies }
   groups: { kind: asg-capacity, every: 500ms, timeout: 5s, select: { role: etcd } }
 
 baseline: { for: 3s }
@@ -32,7 +32,7 @@ slos:
   - { name: no acknowledged write is missing, probe: ledger, recoversWithin: 10m }
   - { name: all members hold the same data, probe: data, recoversWithin: 10m }
   # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
-  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: consistency, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

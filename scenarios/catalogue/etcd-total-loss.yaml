@@ -7,7 +7,7 @@ tags: [etcd, quorum]
 
 parameters:
   back-within: { default: 5m, description: how long writes may be down }
-  whole-again-within: { default: 5m, description: how long the groups and the members may take to recover }
+  recovers-within: { default: 5m, description: how long the groups and the members may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 1s }
@@ -15,7 +15,7 @@ probes:
   ledger: { kind: etcd-durability, every: 500ms, timeout: 2s }
   data: { kind: etcd-hash, every: 1s, timeout: 2s }
   members: { kind: etcd-members, every: 250ms, timeout: 1s }
-  lies: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s }
+  consistency: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s, formerly: lies }
   groups: { kind: asg-capacity, every: 1s, timeout: 5s, select: { role: etcd } }
   disks: { kind: volumes-attached, every: 1s, timeout: 5s, select: { role: etcd } }
 
@@ -29,13 +29,13 @@ slos:
   - { name: quorum recovers on its own, formerly: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
   - { name: writes recover on their own, formerly: writes are back by themselves, probe: writes, longestOutage: $back-within }
   # Broken under data-lost: no member has the data.
-  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
-  - { name: all members hold the same data, probe: data, recoversWithin: $whole-again-within }
-  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
-  - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $recovers-within }
+  - { name: all members hold the same data, probe: data, recoversWithin: $recovers-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $recovers-within }
+  - { name: every disk is attached again, probe: disks, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
-  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: consistency, consistent: true }
 
 abort:
   - { probe: writes, badFor: 8m }

@@ -7,14 +7,14 @@ tags: [etcd, disk]
 
 parameters:
   disk-is-back-after: { default: 10s, description: how long the volume is detached }
-  whole-again-within: { default: 5m, description: how long the member may take to recover }
+  recovers-within: { default: 5m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
   writes: { kind: etcd-write, every: 20ms, timeout: 1s }
   ledger: { kind: etcd-durability, every: 500ms, timeout: 2s }
   members: { kind: etcd-members, every: 250ms, timeout: 1s }
-  lies: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s }
+  consistency: { kind: etcd-consistency, every: 1s, timeout: 2s, rate: 20/s, formerly: lies }
   disks: { kind: volumes-attached, every: 1s, timeout: 5s, select: { role: etcd } }
 
 baseline: { for: 3s }
@@ -25,12 +25,12 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
+  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $recovers-within }
   # Broken under no-volume and volume-stays-detached.
-  - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every disk is attached again, probe: disks, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
-  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: consistency, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

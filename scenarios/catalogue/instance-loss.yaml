@@ -6,7 +6,7 @@ tags: [aws, capacity]
 
 parameters:
   auto-scaling-group: { names: auto-scaling-group, default: '*', description: 'the Auto Scaling Group that loses a machine; * for any' }
-  whole-again-within: { default: 10m, description: how long the group may take to get back to full capacity }
+  recovers-within: { default: 10m, description: how long the group may take to get back to full capacity, formerly: whole-again-within }
 
 probes:
   groups: { kind: asg-capacity, every: 1s, timeout: 5s, select: { names: [$auto-scaling-group] } }
@@ -17,7 +17,7 @@ faults:
   - { id: machine, kind: instance-terminate, at: 0s, select: { tags: { 'aws:autoscaling:groupName': $auto-scaling-group }, pick: 1 } }
 
 slos:
-  - { name: the group has all its machines again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: the group has all its machines again, probe: groups, recoversWithin: $recovers-within }
 
 abort:
   - { probe: groups, badFor: 14m }

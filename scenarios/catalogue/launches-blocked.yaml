@@ -7,7 +7,7 @@ tags: [etcd, capacity]
 
 parameters:
   launches-work-after: { default: 15s, description: "how long launches are blocked, or longer until one has failed" }
-  whole-again-within: { default: 5m, description: how long the group and the member may take to recover }
+  recovers-within: { default: 5m, description: how long the group and the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -24,9 +24,9 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 5 s, probe: writes, longestOutage: 5s }
-  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $recovers-within }
   # Broken under no-volume.
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
 
 abort:
   - { probe: writes, badFor: 60s }

@@ -12,7 +12,7 @@ parameters:
   workload: { names: workload, description: a workload in the mesh }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   at-least: { default: 99%, description: the share of requests that must succeed }
-  whole-again-within: { default: 5m, description: 'how long until every pod is ready again, counted from the start' }
+  recovers-within: { default: 5m, description: 'how long until every pod is ready again, counted from the start', formerly: whole-again-within }
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload }, path: $path, mesh: true, rate: 20/s, every: 250ms, timeout: 5s }
@@ -27,8 +27,8 @@ faults:
 
 slos:
   - { name: requests keep succeeding, probe: requests, availability: $at-least }
-  - { name: requests succeed afterwards, probe: requests, recoversWithin: $whole-again-within }
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
+  - { name: requests succeed afterwards, probe: requests, recoversWithin: $recovers-within }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 60s }

@@ -15,7 +15,7 @@ parameters:
   at-least: { default: 99%, description: the share of requests that must succeed }
   longest-outage: { default: 5s, description: how long all requests may fail }
   # A controller that failed to create a pod may pause for up to 1000 s.
-  whole-again-within: { default: 20m, description: 'how long until every pod is ready again, counted from the start' }
+  recovers-within: { default: 20m, description: 'how long until every pod is ready again, counted from the start', formerly: whole-again-within }
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload }, path: $path, mesh: true, rate: 20/s, every: 250ms, timeout: 5s }
@@ -31,8 +31,8 @@ slos:
   - { name: requests keep succeeding, probe: requests, availability: $at-least }
   # The longer the recovery takes, the smaller the share that an outage costs.
   - { name: the service stays up, probe: requests, longestOutage: $longest-outage }
-  - { name: requests succeed afterwards, probe: requests, recoversWithin: $whole-again-within }
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
+  - { name: requests succeed afterwards, probe: requests, recoversWithin: $recovers-within }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 60s }

@@ -13,7 +13,7 @@ parameters:
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   frozen-for: { default: 90s, description: how long it hangs }
   served-again-within: { default: 75s, description: how long requests may keep failing; Istio's readiness probe takes a minute }
-  whole-again-within: { default: 3m, description: 'how long until every pod is ready again, counted from the start' }
+  recovers-within: { default: 3m, description: 'how long until every pod is ready again, counted from the start', formerly: whole-again-within }
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload }, path: $path, mesh: true, rate: 20/s, every: 250ms, timeout: 5s }
@@ -26,7 +26,7 @@ faults:
 
 slos:
   - { name: requests are routed around it, probe: requests, recoversWithin: $served-again-within }
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within, outageUntilUndo: expected }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
 abort:
   - { probe: requests, badFor: 2m }

@@ -18,7 +18,7 @@ parameters:
   rate: { default: 20/s, description: how many requests each Service gets }
   at-least: { default: 70%, description: the share of requests to the workload that must succeed meanwhile }
   caller-at-least: { default: 95%, description: the same for the caller }
-  whole-again-within: { default: 3m, description: 'how long until all requests succeed again, counted from the start' }
+  recovers-within: { default: 3m, description: 'how long until all requests succeed again, counted from the start', formerly: whole-again-within }
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload }, path: $path, mesh: true, rate: $rate, every: 250ms, timeout: 5s }
@@ -34,7 +34,7 @@ slos:
   - { name: the caller keeps answering, probe: caller, availability: $caller-at-least, during: fault }
   - { name: the other requests succeed, probe: requests, availability: $at-least, during: fault }
   - { name: every pod of the namespace stays ready, probe: pods, always: true }
-  - { name: requests succeed afterwards, probe: requests, recoversWithin: $whole-again-within }
+  - { name: requests succeed afterwards, probe: requests, recoversWithin: $recovers-within }
 
 abort:
   - { probe: pods, badFor: 60s }

@@ -19,7 +19,7 @@ parameters:
   rate: { default: 20/s, description: how many requests each Service gets }
   at-least: { default: 70%, description: the share of requests to the workload that must succeed meanwhile }
   caller-at-least: { default: 95%, description: the same for the caller }
-  whole-again-within: { default: 3m, description: 'how long until all requests succeed again, counted from the start' }
+  recovers-within: { default: 3m, description: 'how long until all requests succeed again, counted from the start', formerly: whole-again-within }
   p50: { default: 1s, description: the time within which the workload must answer half of the requests }
   caller-p99: { default: 1500ms, description: the time within which the caller must answer 99% of them }
 
@@ -39,7 +39,7 @@ slos:
   - { name: the other requests succeed, probe: requests, availability: $at-least, during: fault }
   - { name: the other requests stay fast, probe: requests, latency: { p50: $p50 }, during: fault }
   - { name: every pod of the namespace stays ready, probe: pods, always: true }
-  - { name: requests succeed afterwards, probe: requests, recoversWithin: $whole-again-within }
+  - { name: requests succeed afterwards, probe: requests, recoversWithin: $recovers-within }
 
 abort:
   - { probe: pods, badFor: 60s }

@@ -14,7 +14,7 @@ parameters:
   availability: { default: 99%, description: the share of requests that must succeed }
   node: { names: node, optional: true, description: the node to drain; by default any }
   addresses: { names: min-available, default: 4, description: how many ready addresses the disruption budget guarantees }
-  whole-again-within: { default: 2m, description: how long the pods may take to be ready elsewhere }
+  recovers-within: { default: 2m, description: how long the pods may take to be ready elsewhere, formerly: whole-again-within }
 
 probes:
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
@@ -30,10 +30,10 @@ faults:
 
 slos:
   - { name: the disruption budget is kept, probe: served, always: true }
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
-  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
+  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
   # Broken under stuck-terminating: a finalizer that is never removed keeps the pod around.
-  - { name: evicted pods have ended, formerly: what was evicted is gone, probe: gone, recoversWithin: $whole-again-within }
+  - { name: evicted pods have ended, formerly: what was evicted is gone, probe: gone, recoversWithin: $recovers-within }
   # Broken if pods exit while they still get requests.
   - { name: requests keep succeeding, probe: requests, availability: $availability }
 

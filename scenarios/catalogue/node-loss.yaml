@@ -8,7 +8,7 @@ tags: [kubernetes, node]
 parameters:
   namespace: { names: namespace, default: shop, description: the service's namespace }
   workload: { names: workload, default: deployment/web, description: a workload that has pods on many nodes }
-  whole-again-within: { default: 5m, description: how long pods and nodes may take to recover }
+  recovers-within: { default: 5m, description: how long pods and nodes may take to recover, formerly: whole-again-within }
 
 probes:
   api: { kind: kube-api, every: 250ms, timeout: 2s }
@@ -24,9 +24,9 @@ faults:
 slos:
   - { name: the API is never down for long, formerly: the API is never away for long, probe: api, longestOutage: 10s }
   # Broken under no-reschedule.
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
-  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
-  - { name: every node is ready again, probe: nodes, recoversWithin: $whole-again-within }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
+  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
+  - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
 
 abort:
   - { probe: api, badFor: 60s }

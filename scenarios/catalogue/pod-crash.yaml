@@ -15,7 +15,7 @@ parameters:
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   container: { optional: true, description: the container to kill; by default the application's }
   availability: { default: 85%, description: the share of requests that must succeed }
-  whole-again-within: { default: 2m, description: how long the restart may take }
+  recovers-within: { default: 2m, description: how long the restart may take, formerly: whole-again-within }
 
 probes:
   requests: { kind: http, optional: true, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, rate: 20/s, every: 250ms, timeout: 2s }
@@ -29,7 +29,7 @@ faults:
 slos:
   # Some fail until the kubelet reports the crash. Broken if the pod is ready again before it listens.
   - { name: requests keep succeeding, probe: requests, availability: $availability }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 2m }

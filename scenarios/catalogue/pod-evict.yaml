@@ -13,7 +13,7 @@ parameters:
   service: { names: service, optional: true, description: its Service; follows from the workload }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
-  whole-again-within: { default: 2m, description: how long the replacement may take to be ready }
+  recovers-within: { default: 2m, description: how long the replacement may take to be ready, formerly: whole-again-within }
 
 probes:
   requests: { kind: http, optional: true, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, rate: 20/s, every: 250ms, timeout: 2s }
@@ -27,7 +27,7 @@ faults:
 slos:
   # Broken if a pod exits as soon as it gets SIGTERM (add a preStop pause), or is ready before it listens.
   - { name: no request fails, probe: requests, always: true }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 2m }

@@ -16,7 +16,7 @@ parameters:
   direction: { default: both, description: 'what is blocked: ingress, egress or both' }
   heals-after: { default: 60s, description: how long it is cut off }
   served-again-within: { default: 45s, description: how long requests may keep failing }
-  whole-again-within: { default: 3m, description: 'how long until all pods are ready, counted from the start' }
+  recovers-within: { default: 3m, description: 'how long until all pods are ready, counted from the start', formerly: whole-again-within }
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, rate: 20/s, every: 250ms, timeout: 2s }
@@ -29,7 +29,7 @@ faults:
 
 slos:
   - { name: requests are routed around it, probe: requests, recoversWithin: $served-again-within }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within, outageUntilUndo: expected }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
 abort:
   - { probe: requests, badFor: 2m }

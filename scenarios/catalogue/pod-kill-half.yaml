@@ -12,7 +12,7 @@ parameters:
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   availability: { default: 85%, description: the share of requests that must succeed }
-  whole-again-within: { default: 2m, description: how long the replacements may take to be ready }
+  recovers-within: { default: 2m, description: how long the replacements may take to be ready, formerly: whole-again-within }
 
 probes:
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
@@ -28,8 +28,8 @@ faults:
 slos:
   - { name: the service always has an address, probe: served, always: true }
   # Broken under slow-start (the replacements are ready late) and no-reschedule.
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
-  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
+  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
   # A few are lost with a killed pod. Broken if its replacement gets requests before it can answer them.
   - { name: requests keep succeeding, probe: requests, availability: $availability }
 

@@ -17,7 +17,7 @@ parameters:
   heals-after: { default: 60s, description: how long packets are delayed }
   availability: { default: 99%, description: the share of requests that must succeed }
   p99: { default: 1s, description: how long 99% of them may take }
-  whole-again-within: { default: 3m, description: 'how long until all pods are ready, counted from the start' }
+  recovers-within: { default: 3m, description: 'how long until all pods are ready, counted from the start', formerly: whole-again-within }
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, rate: 20/s, every: 250ms, timeout: 2s }
@@ -31,7 +31,7 @@ faults:
 slos:
   - { name: requests keep succeeding, probe: requests, availability: $availability, during: fault }
   - { name: requests stay fast, probe: requests, latency: { p99: $p99 }, during: fault }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within, outageUntilUndo: expected }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
 abort:
   - { probe: requests, badFor: 2m }

@@ -15,7 +15,7 @@ parameters:
   holds-within: { default: 10s, description: how long the rule may take to block requests }
   rule-lasts: { default: 25s, description: how long the rule is in place }
   longest-outage: { default: 10s, description: how long some customer requests may fail }
-  whole-again-within: { default: 2m, description: how long the targets may take to be healthy again }
+  recovers-within: { default: 2m, description: how long the targets may take to be healthy again, formerly: whole-again-within }
 
 probes:
   blocked: { kind: turned-away, url: $url, rate: 24/s, ordinary: 8/s, every: 500ms, timeout: 5s }
@@ -31,7 +31,7 @@ faults:
 slos:
   - { name: the rule takes effect, formerly: the rule holds, probe: blocked, longestOutage: $holds-within }
   - { name: customers are not cut off, probe: customers, longestOutage: $longest-outage }
-  - { name: every target is healthy again, probe: targets, recoversWithin: $whole-again-within }
+  - { name: every target is healthy again, probe: targets, recoversWithin: $recovers-within }
 
 abort:
   - { probe: customers, badFor: 60s }

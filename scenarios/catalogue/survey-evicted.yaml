@@ -17,7 +17,7 @@ parameters:
   no-failures: { optional: true, default: true, description: no request may fail; leave it empty to set availability }
   availability: { optional: true, description: the share of requests that must succeed }
   stable-for: { default: 3s, description: how long the new pods have to stay up }
-  whole-again-within: { default: 5m, description: how long until all replicas are available again }
+  recovers-within: { default: 5m, description: how long until all replicas are available again, formerly: whole-again-within }
   max-down: { optional: true, description: 'how many of its pods may be down, or all; by default all but one' }
 
 probes:
@@ -32,11 +32,11 @@ faults:
 slos:
   # Broken if a pod exits as soon as it gets SIGTERM, or is ready before it listens.
   - { name: requests keep succeeding, probe: requests, always: $no-failures, availability: $availability }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 2m }
   - { probe: workload, badFor: 1h }
 
 limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1, podsOfWorkload: $max-down }
-recovery: { timeout: $whole-again-within, stableFor: $stable-for }
+recovery: { timeout: $recovers-within, stableFor: $stable-for }

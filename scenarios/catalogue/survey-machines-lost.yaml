@@ -16,7 +16,7 @@ parameters:
   pick: { default: 1, description: 'how many are terminated, or all' }
   max-down: { default: 1, description: the most machines that this may be }
   served-again-within: { default: 2m, description: how long requests may keep failing }
-  whole-again-within: { default: 10m, description: how long the group may take to get back to full capacity }
+  recovers-within: { default: 10m, description: how long the group may take to get back to full capacity, formerly: whole-again-within }
 
 probes:
   requests: { kind: http, url: $url, rate: $rate, timeout: $timeout }
@@ -32,12 +32,12 @@ faults:
 slos:
   - { name: requests move to the other machines, probe: requests, recoversWithin: $served-again-within }
   - { name: the target group keeps a healthy target, probe: served, always: true }
-  - { name: all targets are healthy again, probe: targets, recoversWithin: $whole-again-within }
-  - { name: the group has all its machines again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: all targets are healthy again, probe: targets, recoversWithin: $recovers-within }
+  - { name: the group has all its machines again, probe: groups, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 5m }
   - { probe: groups, badFor: 1h }
 
 limits: { zones: 1, instances: $max-down, etcdMembersDown: 1, quorumLoss: refuse }
-recovery: { timeout: $whole-again-within, stableFor: 3s }
+recovery: { timeout: $recovers-within, stableFor: 3s }

@@ -17,7 +17,7 @@ parameters:
   container: { optional: true, description: the container to freeze; by default the application's }
   frozen-for: { optional: true, description: how long it hangs; by default until the limit is known to be met or missed }
   served-again-within: { default: 15s, description: how long requests may keep failing }
-  whole-again-within: { default: 5m, description: how long until all replicas are available again }
+  recovers-within: { default: 5m, description: how long until all replicas are available again, formerly: whole-again-within }
   max-down: { optional: true, description: 'how many of its pods may be down, or all; by default all but one' }
 
 probes:
@@ -31,11 +31,11 @@ faults:
 
 slos:
   - { name: requests are routed around it, probe: requests, recoversWithin: $served-again-within }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within, outageUntilUndo: expected }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
 abort:
   - { probe: requests, badFor: 2m }
   - { probe: workload, badFor: 1h }
 
 limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1, podsOfWorkload: $max-down }
-recovery: { timeout: $whole-again-within, stableFor: 3s }
+recovery: { timeout: $recovers-within, stableFor: 3s }

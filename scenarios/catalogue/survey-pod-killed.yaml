@@ -16,7 +16,7 @@ parameters:
   timeout: { default: 2s, description: how long a request may take }
   served-again-within: { default: 5s, description: how long requests may keep failing }
   stable-for: { default: 3s, description: how long the new pods have to stay up }
-  whole-again-within: { default: 5m, description: how long until all replicas are available again }
+  recovers-within: { default: 5m, description: how long until all replicas are available again, formerly: whole-again-within }
   max-down: { optional: true, description: 'how many of its pods may be down, or all; by default all but one' }
 
 probes:
@@ -34,11 +34,11 @@ slos:
   - { name: requests move to the other pods, probe: requests, recoversWithin: $served-again-within }
   # A replacement that starts within that limit must not hide that no pod was left.
   - { name: the service always has an address, probe: served, always: true }
-  - { name: all replicas are available, probe: workload, recoversWithin: $whole-again-within }
+  - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within }
 
 abort:
   - { probe: requests, badFor: 2m }
   - { probe: workload, badFor: 1h }
 
 limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1, podsOfWorkload: $max-down }
-recovery: { timeout: $whole-again-within, stableFor: $stable-for }
+recovery: { timeout: $recovers-within, stableFor: $stable-for }

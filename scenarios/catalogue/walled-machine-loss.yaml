@@ -11,7 +11,7 @@ parameters:
   role: { default: vault, description: the role behind the wall }
   from: { default: worker, description: the role that must not reach it }
   watched-for: { default: 30s, description: 'how long to keep watching after recovery; longer than a new machine''s programs take to start listening' }
-  whole-again-within: { default: 10m, description: how long the replacement may take to start }
+  recovers-within: { default: 10m, description: how long the replacement may take to start, formerly: whole-again-within }
 
 probes:
   wall: { kind: separated, select: { role: $from }, to: { role: $role }, ports: [22, 8200] }
@@ -26,7 +26,7 @@ faults:
 slos:
   - { name: nobody gets through the wall, probe: wall, always: true }
   - { name: the rules stay as they were, probe: rules, always: true }
-  - { name: the machine is replaced, probe: machines, recoversWithin: $whole-again-within }
+  - { name: the machine is replaced, probe: machines, recoversWithin: $recovers-within }
 
 abort:
   - { probe: wall, badFor: 60s }

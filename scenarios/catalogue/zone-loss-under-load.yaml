@@ -11,7 +11,7 @@ parameters:
   url: { default: 'http://api-gateway/accounts/acc_1', description: the URL to request }
   at-least: { default: 60%, description: 'the share of requests that must succeed. Unobserved requests count against it; raise it unless firedrill and the platform share two CPUs, as in a lab' }
   power-is-back-after: { default: 10s, description: how long launches are suspended }
-  whole-again-within: { default: 5m, description: how long the nodes may take to recover }
+  recovers-within: { default: 5m, description: how long the nodes may take to recover, formerly: whole-again-within }
 
 probes:
   elsewhere: { kind: http, url: $url, via: node-local, rate: 20/s, every: 250ms, timeout: 8s, select: { notZone: $zone } }
@@ -25,7 +25,7 @@ faults:
 
 slos:
   - { name: requests in other zones keep succeeding, formerly: requests of the other zones go on succeeding, probe: elsewhere, availability: $at-least }
-  - { name: every node is ready again, probe: nodes, recoversWithin: $whole-again-within }
+  - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
 
 abort:
   - { probe: elsewhere, badFor: 60s }

@@ -8,7 +8,7 @@ tags: [etcd, zone, network]
 parameters:
   zone: { default: any, description: the zone that is cut off }
   network-is-back-after: { default: 10s, description: how long the zone is cut off }
-  whole-again-within: { default: 2m, description: how long the members may take to agree on a leader again }
+  recovers-within: { default: 2m, description: how long the members may take to agree on a leader again, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -27,9 +27,9 @@ slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
   - { name: no machine is replaced, probe: groups, always: true }
-  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  - { name: all members hold the same data, probe: data, recoversWithin: $whole-again-within }
+  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
+  - { name: all members hold the same data, probe: data, recoversWithin: $recovers-within }
 
 abort:
   - { probe: writes, badFor: 60s }

@@ -11,7 +11,7 @@ parameters:
   workload: { names: workload, default: deployment/web, description: a workload that is spread over the zones }
   service: { names: service, default: web, description: the Service whose addresses are counted }
   power-is-back-after: { default: 10s, description: how long launches are suspended }
-  whole-again-within: { default: 5m, description: how long pods and nodes may take to recover }
+  recovers-within: { default: 5m, description: how long pods and nodes may take to recover, formerly: whole-again-within }
 
 probes:
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
@@ -29,9 +29,9 @@ faults:
 slos:
   - { name: the service always has an address, probe: served, always: true }
   # Broken under no-reschedule.
-  - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
-  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
-  - { name: every node is ready again, probe: nodes, recoversWithin: $whole-again-within }
+  - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
+  - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
+  - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
 
 abort:
   - { probe: served, badFor: 60s }

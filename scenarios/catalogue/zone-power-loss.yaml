@@ -8,7 +8,7 @@ tags: [etcd, zone]
 parameters:
   zone: { default: any, description: the zone that loses its power }
   power-is-back-after: { default: 15s, description: how long nothing can be launched in the zone }
-  whole-again-within: { default: 5m, description: how long the groups and the members may take to recover }
+  recovers-within: { default: 5m, description: how long the groups and the members may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -27,11 +27,11 @@ slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
   # Broken under launch-stays-suspended and no-replacement: nothing is launched when power returns.
-  - { name: every machine is running again, formerly: every machine runs again, probe: machines, recoversWithin: $whole-again-within }
-  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every machine is running again, formerly: every machine runs again, probe: machines, recoversWithin: $recovers-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $recovers-within }
   # Broken under no-volume: machines without their disks.
-  - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every disk is attached again, probe: disks, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
 
 abort:
   - { probe: writes, badFor: 60s }

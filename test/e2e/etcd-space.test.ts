@@ -94,7 +94,7 @@ describe("an etcd that firedrill makes refuse writes", function () {
   const expect = async (code: number, ...args: string[]): Promise<Ended> =>
     expectEnded(code, args, await start(...args).ended);
   const killed = async (...options: string[]): Promise<void> => {
-    const running = start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=5m", ...options);
+    const running = start("run", "etcd-out-of-space", "--yes", "--set", "restored-after=5m", ...options);
     await running.says(/fault space: injected/);
     assert.match(
       (await expect(4, "health", "--env", "environments/default.yaml")).stdout,
@@ -130,7 +130,7 @@ describe("an etcd that firedrill makes refuse writes", function () {
   it("accepts them again when the drill ends", async () => {
     const ended = await retryAfterStall(
       join(cwd, "runs"),
-      () => start("run", "etcd-out-of-space", "--yes", "--set", "room-again-after=2s").ended,
+      () => start("run", "etcd-out-of-space", "--yes", "--set", "restored-after=2s").ended,
     );
     assert.equal(ended.code, 0, ended.stdout + ended.stderr);
     assert.match(ended.stdout, /fault space: undone: .*disarmed the NOSPACE alarm/);

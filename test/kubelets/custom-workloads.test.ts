@@ -49,7 +49,7 @@ describe("workloads that custom resources own", function () {
       1,
       ...run("pod-evict", "cluster/pg"),
       "--set",
-      "whole-again-within=5s",
+      "recovers-within=5s",
       "--recovery-timeout",
       "15s",
     );

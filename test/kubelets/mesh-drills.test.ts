@@ -73,10 +73,10 @@ const expiredIssuer = (limitSeconds: number) => ({
   },
 });
 
-const kill = { drill: "mesh-proxy-kill", set: { "whole-again-within": "30s" } };
+const kill = { drill: "mesh-proxy-kill", set: { "recovers-within": "30s" } };
 const frozen = { drill: "mesh-proxy-frozen", set: { "frozen-for": "18s", "served-again-within": "10s" } };
 const discovery = { drill: "mesh-discovery-down", set: { "down-for": "30s" } };
-const identity = { drill: "mesh-identity-down", set: { "down-for": "12s", "whole-again-within": "50s" } };
+const identity = { drill: "mesh-identity-down", set: { "down-for": "12s", "recovers-within": "50s" } };
 const injector = { drill: "mesh-injector-down", set: { "down-for": "12s" }, kinds: sidecars };
 const restart = { drill: "mesh-control-plane-restart" };
 

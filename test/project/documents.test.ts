@@ -149,7 +149,7 @@ describe("the documents", () => {
     const [suite] = blocks("docs/gate.md", "yaml");
     assert.equal(loadSuite(suite!, "docs/gate.md").name, "before-infrastructure");
     const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter(
-      (key) => !["title", "baseline"].includes(key),
+      (key) => !["title", "baseline", "whole"].includes(key),
     );
     assertEach(keys, (key) => new RegExp(`^ *(?:- )?${key}:`, "m").test(suite!));
   });

@@ -11,6 +11,7 @@ import { exitCodes } from "../../runner/core/errors.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import type { JudgedRun, Recovery } from "../../runner/judging/judged-run.ts";
+import { trackedDrill } from "../../scenarios/former-names.ts";
 import { asTracked } from "../../scenarios/schema.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 
@@ -111,7 +112,7 @@ describe("files of the released version", () => {
       const then = await chooseDrill(join(here, "catalogue", file), kinds, {});
       const now = await chooseDrill(basename(file, ".yaml"), kinds, {});
       for (const name of Object.keys(then.scenario.parameters))
-        assert.ok(name in now.scenario.parameters, `${file} has no ${name} any more`);
+        assert.ok(name in trackedDrill(now.scenario).parameters, `${file} has no ${name} any more`);
     }
   });
 

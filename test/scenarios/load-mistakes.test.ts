@@ -18,7 +18,7 @@ describe("a drill whose values are wrong", () => {
     [
       "has a key of another kind",
       change("every: 20ms", "election: 5s"),
-      "7:31 probes.writes.election is not known here; keys: kind, every, timeout, select, optional, hedge, via, prefix",
+      "7:31 probes.writes.election is not known here; keys: kind, every, timeout, select, optional, formerly, hedge, via, prefix",
     ],
     [
       "has no unit",

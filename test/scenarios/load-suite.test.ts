@@ -15,7 +15,7 @@ environments:
 drills:
   - drill: etcd-leader-loss
     in: ireland
-    set: { whole-again-within: 90s, zone: eu-west-1a }
+    set: { recovers-within: 90s, zone: eu-west-1a }
   - drill: drills/zone.yaml
     id: frankfurt-zone
     in: frankfurt
@@ -46,7 +46,7 @@ describe("loading a suite", () => {
   it("reads durations and percentages, gives each drill an id, a line and defaults", () => {
     const suite = loadSuite(good, "s.yaml");
     assert.deepEqual(
-      [suite.name, suite.repeat, suite.slower, suite.within, suite.whole.within],
+      [suite.name, suite.repeat, suite.slower, suite.within, suite.healthy.within],
       ["before-a-change", 10, 0.15, 7_200_000, 300_000],
     );
     assert.deepEqual(
@@ -57,7 +57,7 @@ describe("loading a suite", () => {
         ["etcd-member-loss", 20, undefined, undefined, [], []],
       ],
     );
-    assert.deepEqual(suite.drills[0]?.set, { "whole-again-within": "90s", zone: "eu-west-1a" });
+    assert.deepEqual(suite.drills[0]?.set, { "recovers-within": "90s", zone: "eu-west-1a" });
   });
 
   it("builds one from drills given by name or path", () => {

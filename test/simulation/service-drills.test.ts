@@ -12,7 +12,7 @@ const gateway = { namespace: "bank", workload: "deployment/api-gateway" };
 
 async function drillWith(name: string, values: object) {
   const drill = parse((await findDrill(name)).text);
-  for (const [key, value] of Object.entries({ "served-again-within": "20s", "whole-again-within": "45s", ...values }))
+  for (const [key, value] of Object.entries({ "served-again-within": "20s", "recovers-within": "45s", ...values }))
     if (key in drill.parameters) drill.parameters[key].default = value;
   if (drill.parameters.service) {
     // Simulated requests only go through the load balancer.

@@ -7,7 +7,7 @@ tags: [etcd, leader]
 
 parameters:
   restarted-by: { optional: true, description: 'what restarts it, if the plan cannot find out' }
-  whole-again-within: { default: 5m, description: how long the member may take to recover }
+  recovers-within: { default: 5m, description: how long the member may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -24,7 +24,7 @@ slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
   - { name: failed writes spend at most 2 % of the month's error budget, probe: writes, errorBudget: { slo: 99.95%, window: 30d, spend: 2% } }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

@@ -8,7 +8,7 @@ tags: [etcd, quorum]
 parameters:
   continues-after: { default: 15s, description: how long the members are frozen }
   back-within: { default: 1m, description: 'how long writes may be down, including the freeze' }
-  whole-again-within: { default: 5m, description: how long the members may take to recover }
+  recovers-within: { default: 5m, description: how long the members may take to recover, formerly: whole-again-within }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 1s }
@@ -26,9 +26,9 @@ faults:
 slos:
   - { name: quorum recovers on its own, probe: quorum, recoversWithin: $back-within }
   - { name: writes recover on their own, probe: writes, longestOutage: $back-within }
-  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
-  - { name: all members hold the same data, probe: data, recoversWithin: $whole-again-within }
-  - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
+  - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $recovers-within }
+  - { name: all members hold the same data, probe: data, recoversWithin: $recovers-within }
+  - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
 abort:

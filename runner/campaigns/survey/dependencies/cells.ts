@@ -121,7 +121,7 @@ export function startCell(
       workload,
       ...destinationOf(dependency),
       "away-for": formatDuration(awayMs),
-      "whole-again-within": formatDuration(awayMs + backOff.maxMs + maxStartMs),
+      "recovers-within": formatDuration(awayMs + backOff.maxMs + maxStartMs),
       "max-down": replicas === 1 ? "all" : undefined,
     },
     estimatedMs: runOverheadMs / 2 + awayMs,

@@ -66,7 +66,7 @@ function groupRow(id: string, group: Group, settings: Settings, view: View): Row
       "target-group": targetGroup,
       ...(url && { url, timeout, rate: requestRate(settings, machines.length, environment).rate }),
       "served-again-within": settings["failover-within"],
-      "whole-again-within": settings["recovers-within"],
+      "recovers-within": settings["recovers-within"],
       ...set,
     },
     estimatedMs: replacementMs(view),
@@ -122,7 +122,7 @@ function etcdRow(id: string, settings: Settings, view: View): Row {
   }));
   const losesQuorum = voters.length - 1 < quorumSum([], inventory)!.needed;
   const cell: Omit<DraftCell, "failure" | "drill"> = {
-    set: { "whole-again-within": settings["recovers-within"] },
+    set: { "recovers-within": settings["recovers-within"] },
     estimatedMs: machines.some(({ group }) => group) ? replacementMs(view) : 30_000,
     excluded: policyReason(targets, view),
     forecast: losesQuorum ? { code: "no-quorum", members: voters.length } : undefined,

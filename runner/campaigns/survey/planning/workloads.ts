@@ -109,7 +109,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
     workload: ref,
     service: measured.endpoint?.service ?? "",
     ...(measured.endpoint && { port: settings.port, path: settings.path, timeout: settings.timeout, rate }),
-    "whole-again-within": settings["recovers-within"],
+    "recovers-within": settings["recovers-within"],
   };
   // Without requests or a readiness probe, only time shows whether a new pod works.
   const isUnchecked = !measured.endpoint && !found.podSpec?.containers.every(({ readinessProbe }) => readinessProbe);
@@ -215,7 +215,7 @@ function rollout(subject: Subject): Failure {
   const excluded = notApplicable(whyNothingRestarts(workload, object));
   return {
     takes,
-    set: { ...gracefulLimit(settings), ...(isLong && { "whole-again-within": formatDuration(3 * estimatedMs) }) },
+    set: { ...gracefulLimit(settings), ...(isLong && { "recovers-within": formatDuration(3 * estimatedMs) }) },
     estimatedMs,
     excluded,
     forecast: !excluded && takes >= replicasServing(subject) ? { code } : undefined,

@@ -1,0 +1,31 @@
+/** Runs are compared and approved under the original names of SLOs, probes and parameters, so a rename changes nothing. */
+import { asTracked, type Scenario } from "./schema.ts";
+
+export function trackedProbe({ probes }: Pick<Partial<Scenario>, "probes">, name: string): string {
+  return probes?.[name]?.formerly ?? name;
+}
+
+/** The drill as it was before anything in it was renamed. A journal's drill may lack sections. */
+export function trackedDrill(drill: Scenario): Scenario {
+  const { probes, parameters, slos, abort } = drill;
+  const onProbe = <T extends { probe: string }>(one: T): T => ({ ...one, probe: trackedProbe(drill, one.probe) });
+  const place = (path: string): string => path.replace(/(?<=^probes\.)[\w-]+/, (name) => trackedProbe(drill, name));
+  return {
+    ...drill,
+    slos: slos.map(asTracked).map(onProbe),
+    ...(abort && { abort: abort.map(onProbe) }),
+    ...(probes && {
+      probes: Object.fromEntries(
+        Object.entries(probes).map(([name, { formerly = name, ...probe }]) => [formerly, probe]),
+      ),
+    }),
+    ...(parameters && {
+      parameters: Object.fromEntries(
+        Object.entries(parameters).map(([name, { formerly = name, ...one }]) => [
+          formerly,
+          { ...one, usedAt: one.usedAt.map(place) },
+        ]),
+      ),
+    }),
+  };
+}
