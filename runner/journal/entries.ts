@@ -417,7 +417,7 @@ export type RawHole = z.output<typeof hole>;
  * doesn't know pass.
  */
 export function flawOf(entry: Entry): string | undefined {
-  // A long run has millions of plain observations, and their schema takes ten times as long as this check.
+  // A long run has millions of plain observations, and even their compiled schema takes far longer than this check.
   if (entry.type === "observations" && Array.isArray(entry.raw))
     return schemaFlaw({ ...entry, raw: entry.raw.filter((one) => !isPlain(one)) }) && schemaFlaw(entry);
   return schemaFlaw(entry);
@@ -428,7 +428,17 @@ function isPlain(one: unknown): boolean {
 }
 
 function schemaFlaw(entry: Entry): string | undefined {
-  const body = Object.hasOwn(entrySchemas, entry.type) ? entrySchemas[entry.type].safeParse(entry).error : undefined;
-  const issue = (lineSchema.safeParse(entry).error ?? body)?.issues[0];
+  const body = Object.hasOwn(entrySchemas, entry.type) ? entrySchemas[entry.type] : undefined;
+  const issue = issueOf(lineSchema, entry) ?? (body && issueOf(body, entry));
   return issue && `${issue.path.join(".")}: ${issue.message}`;
+}
+
+/** Compiling a schema makes it many times faster, but doesn't pay for the entries that a run has few of. */
+const compileAfterUses = 50;
+const validators = new Map<z.ZodType, { schema: z.ZodType; uses: number }>();
+
+function issueOf(schema: z.ZodType, entry: Entry): z.core.$ZodIssue | undefined {
+  const validator = validators.get(schema) ?? validators.set(schema, { schema, uses: 0 }).get(schema)!;
+  if (++validator.uses === compileAfterUses) validator.schema = z.compile(schema);
+  return validator.schema.validate(entry) ? undefined : schema.safeParse(entry).error?.issues[0];
 }

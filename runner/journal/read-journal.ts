@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { StringDecoder } from "node:string_decoder";
 import { ExpectedError, hasCode, keepHeapSmall, messageOf, readOwn, replaceFile, type Clock } from "../core/index.ts";
 import { flawOf, journalVersion, type Entry } from "./entries.ts";
+import { parseLine } from "./parse-line.ts";
 
 export const journalFileName = "journal.ndjson";
 
@@ -176,7 +177,7 @@ export function parseJournal(text: string, path: string): Entry[] {
 export function parseEntry(line: string): Entry | undefined {
   let value: unknown;
   try {
-    value = JSON.parse(line);
+    value = parseLine(line);
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
