@@ -139,7 +139,7 @@ function excerpt(line: string): string {
   return line.length > 60 ? `${line.slice(0, 60)}…` : line;
 }
 
-const chunkBytes = 1 << 20;
+const chunkBytes = 1 << 16;
 /** A JavaScript string holds at most half a gigabyte. */
 const longestLineBytes = 1 << 28;
 const newline = 10;

@@ -48,7 +48,7 @@ const heldUpAfterMs = 20;
  * @param latencies of the good answers, in milliseconds, in order of arrival
  */
 export function usualLatencies(latencies: Float64Array, everyMs: number): (n: number) => UsualLatency {
-  const overall = quantileInPlace(latencies.slice(), 0.5) ?? 0;
+  const [overall = 0] = quantilesInPlace(latencies.slice(), [0.5]);
   const limit = Math.max(4 * overall, overall + heldUpAfterMs);
   const heldUp: number[] = [];
   for (let index = 0; index < latencies.length; index++) if (latencies[index]! > limit) heldUp.push(index);
@@ -67,13 +67,9 @@ export function usualLatencies(latencies: Float64Array, everyMs: number): (n: nu
     // At the very start there are no earlier answers, so the next ones have to do.
     const before = Math.min(n, latencies.length);
     const until = Math.max(before - heldUpBefore(before), Math.min(20, usual.length));
-    const sample = usual.slice(Math.max(0, until - sampleSize), until).sort();
-    return {
-      median: quantile(sample, 0.5) ?? 0,
-      likely: (quantile(sample, 0.95) ?? everyMs / 2) + slack,
-      sure: 2 * (sample.at(-1) ?? everyMs / 2) + slack,
-      slack,
-    };
+    const sample = usual.slice(Math.max(0, until - sampleSize), until);
+    const [median = 0, p95 = everyMs / 2, max = everyMs / 2] = quantilesInPlace(sample, [0.5, 0.95, 1]);
+    return { median, likely: p95 + slack, sure: 2 * max + slack, slack };
   };
 }
 
@@ -82,18 +78,30 @@ export function quantile(sorted: ArrayLike<number>, q: number): number | undefin
   return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)];
 }
 
-/** The same for unsorted values, which it reorders. */
-export function quantileInPlace(values: Float64Array, q: number): number | undefined {
-  return nthSmallest(values, Math.max(0, Math.ceil(q * values.length) - 1));
+/** The same for unsorted values, which it reorders. `shares` must ascend: each is sought above the one before. */
+export function quantilesInPlace(values: Float64Array, shares: readonly number[]): (number | undefined)[] {
+  let from = 0;
+  return shares.map((q) => {
+    const n = Math.max(0, Math.ceil(q * values.length) - 1);
+    const found = nthSmallest(values, n, from);
+    from = n;
+    return found;
+  });
 }
 
-/** What would be at index `n` after sorting, found in a fifth of the time by quickselect. Reorders the values. */
-export function nthSmallest(values: Float64Array, n: number): number | undefined {
-  let [low, high] = [0, values.length - 1];
+/**
+ * What would be at index `n` after sorting, found in a fifth of the time by quickselect. Reorders the values.
+ *
+ * @param from how many of the smallest are already at the front
+ */
+export function nthSmallest(values: Float64Array, n: number, from = 0): number | undefined {
+  let low = from;
+  let high = values.length - 1;
   // Unlucky pivots would take quadratic time, so whatever is left after these rounds is sorted.
   for (let round = 0; round < 32 && low < high; round += 1) {
     const pivot = values[(low + high) >> 1]!;
-    let [left, right] = [low, high];
+    let left = low;
+    let right = high;
     while (left <= right) {
       while (values[left]! < pivot) left += 1;
       while (values[right]! > pivot) right -= 1;
@@ -106,7 +114,7 @@ export function nthSmallest(values: Float64Array, n: number): number | undefined
     else if (n >= left) low = left;
     else return values[n];
   }
-  values.subarray(low, high + 1).sort();
+  if (low < high) values.subarray(low, high + 1).sort();
   return values[n];
 }
 

@@ -10,7 +10,7 @@ export {
   firstWhere,
   nthSmallest,
   quantile,
-  quantileInPlace,
+  quantilesInPlace,
   timedOut,
   usualLatencies,
   type Answer,

@@ -1,4 +1,4 @@
-import { mostObserversApart, quantileInPlace, rounded } from "../core/index.ts";
+import { mostObserversApart, quantilesInPlace, rounded } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import type { JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
@@ -101,8 +101,8 @@ function latencySlices(observations: ObservationColumns): JudgedStream["latency"
   for (let from = 0, to = 0; from < size; from = to) {
     const index = Math.floor(starts[from]! / sliceMs);
     while (to < size && Math.floor(starts[to]! / sliceMs) === index) to += 1;
-    const of = (q: number): number => rounded(quantileInPlace(latencies.subarray(from, to), q)!, 2);
-    slices.push({ atMs: (index + 0.5) * sliceMs, p50: of(0.5), p99: of(0.99), max: of(1) });
+    const [p50, p99, max] = quantilesInPlace(latencies.subarray(from, to), [0.5, 0.99, 1]);
+    slices.push({ atMs: (index + 0.5) * sliceMs, p50: rounded(p50!, 2), p99: rounded(p99!, 2), max: rounded(max!, 2) });
   }
   return slices;
 }

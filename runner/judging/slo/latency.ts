@@ -89,7 +89,8 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
     // Unknown answers count as the fastest for one bound, and as the slowest for the other.
     quantile(q, limitMs) {
       const unknown = unknownFor(limitMs);
-      return { min: quantileOf(fast, unknown, 0, q), max: quantileOf(slow, 0, unknown, q) };
+      const max = quantileOf(slow, 0, unknown, q);
+      return { min: fast === slow && unknown === 0 ? max : quantileOf(fast, unknown, 0, q), max };
     },
     among: (limitMs) => ({ counts: "answers", of: good, unknown: unknownFor(limitMs) }),
   };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { nthSmallest } from "../../../runner/core/index.ts";
+import { nthSmallest, quantile, quantilesInPlace } from "../../../runner/core/index.ts";
 
 describe("a quantile of unsorted latencies", () => {
   it("is the value that sorting would put there", () => {
@@ -8,6 +8,11 @@ describe("a quantile of unsorted latencies", () => {
     fc.assert(
       fc.property(values, fc.nat(200), (all, n) => {
         assert.equal(nthSmallest(Float64Array.from(all), n), Float64Array.from(all).sort()[n]);
+        const shares = [0, n / 400, 0.5, 0.99, 1];
+        assert.deepEqual(
+          quantilesInPlace(Float64Array.from(all), shares),
+          shares.map((q) => quantile(Float64Array.from(all).sort(), q)),
+        );
       }),
     );
   });
