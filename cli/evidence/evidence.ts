@@ -21,7 +21,7 @@ import { journalFileName, verifyRun, type Receipt, type VerifiedRun } from "../.
 import { meant } from "../../scenarios/nearest.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { reportOf } from "../report/judged-run.ts";
-import { mayPass, momentOf, readEach } from "../history/read-runs.ts";
+import { listFolders, mayPass, momentOf, readEach } from "../history/read-runs.ts";
 import { runningNow } from "../platform/locks.ts";
 import { downloadMissing, downloadsIn } from "../store/download.ts";
 import { localRecord } from "../store/local-record.ts";
@@ -108,7 +108,8 @@ export async function evidenceCommand({
       );
       return tested;
     };
-    const { runs, odd, campaigns } = await readEach(kept, mayPass({ sinceMs: fromMs, untilMs }), addRun, downloaded);
+    const folders = await listFolders(kept, downloaded);
+    const { runs, odd, campaigns } = await readEach(folders, mayPass({ sinceMs: fromMs, untilMs }), addRun);
     const isDayOf = ({ environment, startedAt }: HeldDay): boolean =>
       isWithin(startedAt) && (env === undefined || environment === (chosen?.name ?? env));
     const gamedays = await addDays(

@@ -16,7 +16,7 @@ import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { canRun, fitsHere } from "../drills/fitting-drills.ts";
 import { gateCommand } from "../gate/gate.ts";
-import { readEach } from "../history/read-runs.ts";
+import { listFolders, readEach } from "../history/read-runs.ts";
 import type { OptionsOf } from "../options.ts";
 import { lookOnly } from "../plan/plan.ts";
 import { reportOf } from "../report/judged-run.ts";
@@ -31,7 +31,7 @@ export async function provingRuns({ claims }: Pick<Forecast, "claims">, out: str
   if (drills.size === 0) return [];
   const proving = await readOnce<ProvingRun>(out, "proving");
   const { runs } = await readEach(
-    out,
+    await listFolders(out),
     (name) => [...drills].some((drill) => name.includes(drill)),
     (name) =>
       proving.of(name, async (folder) => {

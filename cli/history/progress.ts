@@ -26,7 +26,7 @@ export interface JudgingProgress {
  * @param environment lists only this one's runs
  */
 export function judgingProgress(out: NodeJS.WriteStream, preview?: Filter, environment?: string): JudgingProgress {
-  let draw: { (text: string): void; clear(): void } | undefined;
+  const draw = redrawing(out);
   let dueMs: number | undefined;
   let updates = 0;
   return {
@@ -49,10 +49,22 @@ export function judgingProgress(out: NodeJS.WriteStream, preview?: Filter, envir
       // An area's score depends on runs that aren't judged yet.
       const table = historyText({ runs: newest, areas: [], campaigns: [], odd: [] }, style).trimEnd().split("\n");
       const above = newest.length === 0 ? [] : [...table.slice(0, Math.max(0, height + 1 - footer.length)), ""];
-      draw ??= (await import("log-update")).createLogUpdate(out, { showCursor: true });
-      draw(mask.text([...above, ...footer].join("\n")));
+      draw(mask.text(`${[...above, ...footer].join("\n")}\n`));
       dueMs = realClock.now() + redrawMs;
     },
-    clear: () => draw?.clear(),
+    clear: () => draw(""),
+  };
+}
+
+/**
+ * Each text replaces the one before. Not with log-update, whose Unicode tables take as long to load as four runs to
+ * judge: these lines already fit, and with wrapping turned off, wide characters can't add a row.
+ */
+function redrawing(out: NodeJS.WriteStream): (text: string) => void {
+  let rows = 0;
+  return (text) => {
+    const erase = rows > 0 ? `\r\u001B[${rows}A\u001B[J` : "";
+    out.write(erase + (text && `\u001B[?7l${text}\u001B[?7h`));
+    rows = text.split("\n").length - 1;
   };
 }

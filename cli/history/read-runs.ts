@@ -29,7 +29,8 @@ export async function readRuns(
 ): Promise<{ runs: ListedRun[]; odd: Listing["odd"]; campaigns: ListedCampaign[] }> {
   const isRunning = await runningNow();
   const judged = await judgedOnce(out);
-  const names = (await runNames(out)).filter((name) => wanted(name) && existsSync(join(out, name, journalFileName)));
+  const folders = await listFolders(out);
+  const total = folders.filter(({ folder, hasJournal }) => hasJournal && wanted(folder)).length;
   const runs: ListedRun[] = [];
   let done = 0;
   let isStopped = false;
@@ -48,17 +49,17 @@ export async function readRuns(
       problems,
     });
     if (isCached) return;
-    await progress?.update(runs, done, names.length);
+    await progress?.update(runs, done, total);
     await receiveSignals();
   };
   return onSignals(
     stopSignals,
     () => (isStopped = true),
     async () => {
-      const found = await readEach(out, (name) => !isStopped && wanted(name), read);
+      const found = await readEach(folders, (name) => !isStopped && wanted(name), read);
       await judged.keep();
       await receiveSignals();
-      if (isStopped) throw new ExpectedError(statusWords.judgingInterrupted(done, names.length), exitCodes.interrupted);
+      if (isStopped) throw new ExpectedError(statusWords.judgingInterrupted(done, total), exitCodes.interrupted);
       progress?.clear();
       return { ...found, runs };
     },
@@ -71,19 +72,30 @@ async function receiveSignals(): Promise<void> {
   await nextTurn();
 }
 
+interface Folder {
+  readonly parent: string;
+  readonly folder: string;
+  readonly hasJournal: boolean;
+}
+
 /** @param elsewhere further records, which replace any of the same name: the parent folder of each */
+export async function listFolders(out: string, elsewhere: ReadonlyMap<string, string> = new Map()): Promise<Folder[]> {
+  return [...new Set([...(await runNames(out)), ...elsewhere.keys()])].map((folder) => {
+    const parent = elsewhere.get(folder) ?? out;
+    return { parent, folder, hasJournal: existsSync(join(parent, folder, journalFileName)) };
+  });
+}
+
 export async function readEach<T>(
-  out: string,
+  folders: readonly Folder[],
   wanted: (folder: string) => boolean,
   read: (folder: string) => Promise<T>,
-  elsewhere: ReadonlyMap<string, string> = new Map(),
 ): Promise<{ runs: T[]; odd: Listing["odd"]; campaigns: ListedCampaign[] }> {
   const campaigns: ListedCampaign[] = [];
   const runs: T[] = [];
   const odd: { folder: string; why: string }[] = [];
-  for (const folder of new Set([...(await runNames(out)), ...elsewhere.keys()])) {
-    const parent = elsewhere.get(folder) ?? out;
-    if (!existsSync(join(parent, folder, journalFileName))) {
+  for (const { parent, folder, hasJournal } of folders) {
+    if (!hasJournal) {
       const campaign = readCampaign(parent, folder);
       if (campaign) campaigns.push(campaign);
       else odd.push({ folder, why: statusWords.noJournal });
