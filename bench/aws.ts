@@ -32,9 +32,9 @@ async function measure(size: typeof large, scope?: object) {
 const inSmall = await measure(small);
 for (const [what, scope] of [["5,000 instances"], ["with aws.scope", { tags: { role: "app-0" } }]] as const) {
   const inLarge = await measure(large, scope);
-  const compared = (key: keyof typeof inSmall, factor: number) => ({
+  const compared = (key: keyof typeof inSmall, maxRatio: number) => ({
     measured: inLarge[key],
-    limit: Math.ceil(factor * inSmall[key]),
+    maxRatio,
     beside: { what: "25 instances", measured: inSmall[key] },
   });
   printFigures([

@@ -48,7 +48,7 @@ try {
     process.stderr.write(`${gate} of ${gates}, load ${loads.at(-1)}: ${end.headline}\n${end.exitCode ? stdout : ""}`);
   }
   printFigures([
-    { what: "healthy gates that passed", measured: passed, unit: `of ${gates}`, limit: gates, atLeast: true },
+    { what: `passed, of ${gates} healthy ones`, measured: passed, unit: "gates", limit: gates, atLeast: true },
     { what: "retries after a stall", measured: retries, unit: "runs" },
     { what: "load average, lowest", measured: Math.min(...loads), unit: "" },
     { what: "… highest", measured: Math.max(...loads), unit: "" },

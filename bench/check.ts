@@ -21,11 +21,12 @@ const of = await byTurns(17, {
   whole: () => check(whole.text, { says: "linearizable: 2000 operations" }),
   register: (round) => check(register(round), { says: "on 1 key" }),
 });
-const figure = (what: string, name: Parameters<typeof of>[0], limit: number) => ({
+const figure = (what: string, name: Parameters<typeof of>[0], maxRatio: number) => ({
   what,
-  measured: of(name, "cpuSeconds") / of("bare", "cpuSeconds"),
-  unit: "× node -e 0",
-  limit,
+  measured: of(name, "cpuSeconds"),
+  unit: "s of CPU",
+  beside: { what: "node -e 0", measured: of("bare", "cpuSeconds") },
+  maxRatio,
 });
 printFigures([
   figure("a store, 2,000 operations of 50 clients, one append lost", "lossy", 3),

@@ -23,8 +23,7 @@ printFigures([
     what: `npm start in a fresh clone, with Node ${system}`,
     measured: seconds,
     unit: "s",
-    goal: 35,
-    limit: 60,
+    maxRatio: 3.5,
     beside: { what: "the drill alone", measured: t / 1e3 },
   },
 ]);

@@ -31,13 +31,13 @@ try {
   const beside = { what: "an empty store", measured: of("empty", "cpuSeconds") };
   printFigures([
     {
-      what: "coverage of 10,000 stored runs",
+      what: "coverage of 10,000 stored runs: read",
       measured: asked.filter((url) => url.includes("/files/")).length,
-      unit: "journals read",
+      unit: "journals",
       limit: 0,
     },
-    { what: "… requests", measured: of("full", "requests"), unit: "", limit: 12 },
-    { what: "… CPU", measured: of("full", "cpuSeconds"), unit: "s", limit: 5 * beside.measured, beside },
+    { what: "… sent", measured: of("full", "requests"), unit: "requests", limit: 12 },
+    { what: "… CPU", measured: of("full", "cpuSeconds"), unit: "s", maxRatio: 5, beside },
     { what: "… CPU without the store's cache", measured: uncached.cpuSeconds, unit: "s", beside },
   ]);
 } finally {

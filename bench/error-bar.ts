@@ -164,17 +164,19 @@ function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonl
     ({ start, end, length }) =>
       length.min > 0 && end && seen.some(([sentMs, doneMs]) => sentMs > start.max && doneMs < end.min),
   );
+  // The witness's timer ticks twice in each of the probe's intervals.
+  const ticks = seen.map(([sentMs]) => sentMs).sort(ascending);
+  const intervals = ticks.slice(2).map((ms, index) => ms - ticks[index]!);
   return [
     {
       what: `${members} members, a check every 20 ms, median width`,
       measured: quantile(widths.sort(ascending), 0.5) ?? Infinity,
       unit: "ms",
-      goal: members === 3 ? 25 : undefined,
-      limit: 25 * members,
-      beside: { what: "the interval", measured: everyMs },
+      maxRatio: 1.2 * members,
+      beside: { what: "a bare timer's interval", measured: quantile(intervals.sort(ascending), 0.5) ?? Infinity },
     },
-    { what: `outages missed, of ${lost.length}`, measured: missed, limit: 0, unit: "" },
-    { what: "outages during which the witness wrote", measured: lies.length, limit: 0, unit: "" },
-    { what: "truth outside the error bar", measured: outside, limit: 0, unit: "" },
+    { what: `outages missed, of ${lost.length}`, measured: missed, limit: 0, unit: "outages" },
+    { what: "outages during which the witness wrote", measured: lies.length, limit: 0, unit: "outages" },
+    { what: "truth outside the error bar", measured: outside, limit: 0, unit: "outages" },
   ];
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startLocalEtcd } from "../test/e2e/local-etcd.ts";
 import { printFigures } from "./figures.ts";
-import { byTurns, costOf, probing, start } from "./measure.ts";
+import { byTurns, costOf, memoryFigure, probing, start } from "./measure.ts";
 
 const seconds = 10;
 const { endpoints, close } = await startLocalEtcd(9);
@@ -28,11 +28,10 @@ try {
       what: "nine every 20 ms, CPU",
       measured: of("run", "cpuPercent"),
       unit: "% of a core",
-      goal: 12,
-      limit: 30,
+      maxRatio: 1.75,
       beside,
     },
-    { what: "… memory", measured: of("run", "megabytes"), unit: "MB", limit: 200 },
+    await memoryFigure("… memory", of("run", "megabytes"), 3.75),
   ]);
 } finally {
   await close();

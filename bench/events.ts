@@ -1,18 +1,24 @@
-/** What a run costs while it publishes and follows 2,000 events a second over NATS, and how late they arrive. */
+/**
+ * What a run costs while it publishes and follows 2,000 events a second over NATS, and how late they arrive; beside the
+ * NATS client alone.
+ */
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ascending, quantile } from "../runner/core/answer.ts";
 import { readJournal } from "../runner/journal/read-journal.ts";
 import { makeStream, startLocalNats } from "../test/e2e/local-nats.ts";
 import { printFigures } from "./figures.ts";
-import { probing } from "./measure.ts";
+import { costOf, memoryFigure, probing, start } from "./measure.ts";
 
-const rate = "2000/s";
+const [perSecond, settleSeconds, seconds] = [2_000, 4, 10];
+const rate = `${perSecond}/s`;
 const nats = await startLocalNats(1);
 try {
   await makeStream(nats, "bench", 1);
   const { cpuPercent, megabytes, run } = await probing(
     { events: { nats: { servers: nats.servers[0] }, topics: ["bench.*"], maxRate: rate } },
     { kind: "events", topic: "bench.events", rate, keys: 100 },
-    10,
+    seconds,
   );
   const sent: number[] = [];
   const latencies: number[] = [];
@@ -23,11 +29,38 @@ try {
     for (let index = 0; index < arrived.length; index += 2)
       latencies.push(arrived[index + 1]! - sent[arrived[index]!]!);
   latencies.sort(ascending);
+
+  await makeStream(nats, "bare", 1);
+  const args = [nats.servers[0]!, `${perSecond}`, `${settleSeconds + seconds + 1}`];
+  const { child, ended } = start(process.execPath, [join(import.meta.dirname, "events/bare.ts"), ...args]);
+  const [bare, { stdout }] = await Promise.all([
+    sleep(settleSeconds * 1e3).then(() => costOf(child.pid!, seconds)),
+    ended,
+  ]);
+  const alone = (measured: number) => ({ what: "the NATS client alone", measured });
   printFigures([
-    { what: "2,000 a second, published and followed, CPU", measured: cpuPercent, limit: 50, unit: "% of a core" },
-    { what: "… memory", measured: megabytes, limit: 200, unit: "MB" },
-    { what: "… delivery latency, p50", measured: quantile(latencies, 0.5)!, limit: 5, unit: "ms" },
-    { what: "… arrived", measured: (100 * latencies.length) / sent.length, limit: 100, unit: "%", atLeast: true },
+    {
+      what: "2,000 a second, published and followed, CPU",
+      measured: cpuPercent,
+      unit: "% of a core",
+      beside: alone(bare.cpuPercent),
+      maxRatio: 2.75,
+    },
+    await memoryFigure("… memory", megabytes, 4.15),
+    {
+      what: "… delivery latency, p50",
+      measured: quantile(latencies, 0.5)!,
+      unit: "ms",
+      beside: alone(Number(stdout)),
+      maxRatio: 12.5,
+    },
+    {
+      what: "… arrived",
+      measured: (100 * latencies.length) / sent.length,
+      limit: 100,
+      unit: "% of events",
+      atLeast: true,
+    },
   ]);
 } finally {
   await nats.close();

@@ -1,17 +1,45 @@
 import { appendFileSync, readFileSync } from "node:fs";
 
-export interface Figure {
+/** The same figure for an alternative tool, or for the bare minimum, measured in the same run. */
+export interface Reference {
   readonly what: string;
   readonly measured: number;
-  /** The most that is allowed; with `atLeast`, the least. Without it, the figure is only reported. */
-  readonly limit?: number;
-  /** What we aim for, at most. Unlike the limit, missing it is no failure. */
-  readonly goal?: number | undefined;
-  readonly unit: string;
-  readonly atLeast?: boolean;
-  /** The same figure for an alternative tool, or for the bare minimum; measured alternately in the same run. */
-  readonly beside?: { readonly what: string; readonly measured: number } | undefined;
 }
+
+interface Measurement extends Reference {
+  readonly unit: string;
+  readonly beside?: Reference;
+}
+
+interface Reported extends Measurement {
+  readonly maxRatio?: never;
+  readonly limit?: never;
+}
+
+/** Time, CPU and memory depend on the machine, so their limit is a multiple of a reference. */
+interface Relative extends Measurement {
+  readonly beside: Reference;
+  readonly maxRatio: number;
+  readonly limit?: never;
+}
+
+/** Only counts, shares of a known truth and the sizes of a run's files may have a fixed limit. */
+interface Absolute extends Measurement {
+  readonly unit:
+    | "gates"
+    | "journals"
+    | "outages"
+    | "pods"
+    | "requests"
+    | `% of ${"cells" | "events" | "requests" | "searches" | "the lower bound"}`
+    | "MB on disk";
+  /** The most that is allowed; with `atLeast`, the least. */
+  readonly limit: number;
+  readonly atLeast?: boolean;
+  readonly maxRatio?: never;
+}
+
+export type Figure = Reported | Relative | Absolute;
 
 /** For `npm run bench`: names the file that {@link printFigures} appends to. */
 export const tableVariable = "FIREDRILL_BENCH_TABLE";
@@ -32,26 +60,28 @@ export function readFigures(file: string): Figure[] {
   );
 }
 
-export function isMet({ measured, limit, atLeast = false }: Figure): boolean {
-  if (limit === undefined) return true;
-  return atLeast ? measured >= limit : measured <= limit;
+/** A limit is missed if its reference could not be measured. */
+export function isMet(figure: Figure): boolean {
+  const { measured } = figure;
+  if (figure.limit !== undefined) return figure.atLeast ? measured >= figure.limit : measured <= figure.limit;
+  if (figure.maxRatio === undefined) return true;
+  const reference = figure.beside.measured;
+  return Number.isFinite(reference) && reference > 0 && measured <= figure.maxRatio * reference;
+}
+
+function limitText(figure: Figure): string {
+  if (figure.limit !== undefined) return `${figure.atLeast ? "at least" : "at most"} ${figure.limit}`;
+  return figure.maxRatio === undefined ? "" : `at most ${Number(figure.maxRatio.toPrecision(3))} times`;
 }
 
 export function tableOf(figures: readonly Figure[]): string {
   const rows = figures.map((figure) => {
-    const { what, measured, limit, goal, unit, atLeast = false, beside } = figure;
+    const { what, measured, unit, beside } = figure;
     const peer = beside
       ? [`${beside.what} ${rounded(beside.measured)}`, `${rounded(measured / beside.measured)} times`]
       : ["", ""];
-    return [
-      what,
-      `${rounded(measured)} ${unit}`,
-      ...peer,
-      ...(limit === undefined
-        ? ["", ""]
-        : [`${atLeast ? "at least" : "at most"} ${Number(limit.toPrecision(5))}`, isMet(figure) ? "met" : "MISSED"]),
-      goal === undefined ? "" : `goal ${Number(goal.toPrecision(5))}: ${measured <= goal ? "reached" : "not reached"}`,
-    ];
+    const limit = limitText(figure);
+    return [what, `${rounded(measured)} ${unit}`, ...peer, limit, limit && (isMet(figure) ? "met" : "MISSED")];
   });
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]!.length))) ?? [];
   return rows

@@ -11,7 +11,7 @@ import { printFigures, type Figure } from "./figures.ts";
 import { calibrate } from "./forecast/calibration.ts";
 import { planCost } from "./forecast/plan.ts";
 import { figuresOf, newTally, tallyText } from "./forecast/tally.ts";
-import { byTurns, main, node, scratch } from "./measure.ts";
+import { byTurns, fetchPods, main, memoryFigure, node, scratch } from "./measure.ts";
 
 const size = { nodes: 500, deployments: 1_000, podsOfEach: 10 };
 const platforms = 50;
@@ -41,13 +41,17 @@ async function cost(): Promise<Figure[]> {
     await fillCluster(server.store, size);
     const file = join(scratch, "forecast.json");
     const words = ["--kubeconfig", server.kubeconfig, "--context", "local", "--out", "none", "--save", file];
-    const of = await byTurns(3, { forecast: () => node([main, "forecast", ...words]) });
+    const of = await byTurns<"forecast" | "kubectl", "seconds" | "megabytes">(3, {
+      forecast: () => node([main, "forecast", ...words]),
+      kubectl: () => fetchPods(server.kubeconfig),
+    });
     const { pods, unread } = JSON.parse(readFileSync(file, "utf8")) as { pods: unknown[]; unread: object };
     if (pods.length !== size.deployments * size.podsOfEach || Object.keys(unread).length > 0)
       throw new Error(`the forecast read ${pods.length} pods, and not ${JSON.stringify(unread)}`);
+    const beside = { what: "kubectl get --raw", measured: of("kubectl", "seconds") };
     return [
-      { what: "10,000 pods on 500 nodes", measured: of("forecast", "seconds"), limit: 8, unit: "s" },
-      { what: "… memory", measured: of("forecast", "megabytes"), limit: 300, unit: "MB" },
+      { what: "10,000 pods on 500 nodes", measured: of("forecast", "seconds"), unit: "s", beside, maxRatio: 2.5 },
+      await memoryFigure("… memory", of("forecast", "megabytes"), 6.25),
     ];
   } finally {
     await server.close();

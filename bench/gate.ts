@@ -75,7 +75,7 @@ try {
       what: "overhead between two runs, on average",
       measured: sum(between) / between.length,
       unit: "s",
-      limit: 3,
+      maxRatio: 0.45,
       beside,
     },
     { what: "… at most", measured: Math.max(...between), unit: "s" },

@@ -61,12 +61,12 @@ const figure = (what: string, measured: number, maxRatio: number, emptySeconds: 
   what,
   measured,
   unit: "s",
-  limit: maxRatio * emptySeconds,
+  maxRatio,
   beside: { what: "no runs", measured: emptySeconds },
 });
 const alone = of("history alone", "seconds");
 printFigures([
-  { ...figure("history with 2,000 runs, one of them new", of("history", "seconds"), 3.8, alone), goal: 1 },
+  figure("history with 2,000 runs, one of them new", of("history", "seconds"), 3.8, alone),
   figure("history, with none of them cached", uncached.seconds, 100, alone),
   figure("… its first screen", shown("full", "seconds"), 3, shown("empty", "seconds")),
   figure("plan with 2,000 runs, one of them new", of("plan", "seconds"), 3.3, of("plan alone", "seconds")),

@@ -51,7 +51,7 @@ async function measure({ child, ended }: ReturnType<typeof start>) {
   const before = answered;
   const { cpuPercent } = await costOf(child.pid!, seconds);
   const perSecond = (answered - before) / seconds;
-  // Only ours prints how late it sent.
+  // Only ours and the bare sockets print how late they sent.
   return { cpuPercent, perSecond, cpuMicros: (cpuPercent * 1e4) / perSecond, lateMs: Number((await ended).stdout) };
 }
 
@@ -75,6 +75,10 @@ function k6(rate: number, params = "") {
 
 type Candidate = ReturnType<typeof sender>;
 
+function answeredShare(perSecond: number, rate: number): Figure {
+  return { what: "… answered", measured: (100 * perSecond) / rate, unit: "% of requests", limit: 99, atLeast: true };
+}
+
 /** By CPU time per answered request, so that a sender gains nothing by falling behind. */
 async function beside(what: string, ours: Candidate, name: string, peer: Candidate, share: number): Promise<Figure[]> {
   const of = await byTurns(Number(only.rounds), { ours, peer }, { warmUp: false });
@@ -83,10 +87,10 @@ async function beside(what: string, ours: Candidate, name: string, peer: Candida
       what: `${what}, CPU`,
       measured: of("ours", "cpuMicros"),
       unit: "µs each",
-      limit: Number((share * of("peer", "cpuMicros")).toFixed(1)),
+      maxRatio: share,
       beside: { what: `${name} (sent ${of("peer", "perSecond").toFixed(0)}/s)`, measured: of("peer", "cpuMicros") },
     },
-    { what: "… answered", measured: of("ours", "perSecond"), unit: "/s", limit: 4_950, atLeast: true },
+    answeredShare(of("ours", "perSecond"), 5_000),
   ];
 }
 
@@ -104,25 +108,38 @@ function against(checkout: string): Promise<Figure[]> {
   return beside("5,000 plain requests a second", ours, checkout, peer, 1);
 }
 
-async function compare(rate: number, rounds: number, limit: number): Promise<Figure[]> {
+async function compare(rate: number, rounds: number, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {
   const own = (name: string): Candidate => sender(root, name, rate);
   const candidates = { ours: own("firedrill"), k6: k6(rate), autocannon: own("autocannon"), sockets: own("sockets") };
   const of = await byTurns(rounds, candidates, { warmUp: false });
   const what = `${rate.toLocaleString("en")} requests a second`;
+  const cpuBeside = (peer: keyof typeof candidates) => ({
+    what: `${what}, CPU`,
+    measured: of("ours", "cpuPercent"),
+    unit: "% of a core",
+    beside: { what: `${peer} (sent ${of(peer, "perSecond").toFixed(0)}/s)`, measured: of(peer, "cpuPercent") },
+  });
   return [
-    ...(["k6", "autocannon", "sockets"] as const).map((peer) => ({
-      what: `${what}, CPU`,
-      measured: of("ours", "cpuPercent"),
-      unit: "% of a core",
-      limit,
-      beside: { what: `${peer} (sent ${of(peer, "perSecond").toFixed(0)}/s)`, measured: of(peer, "cpuPercent") },
-    })),
-    { what: "… answered", measured: of("ours", "perSecond"), unit: "/s", limit: 0.99 * rate, atLeast: true },
-    { what: "… 99% sent within", measured: of("ours", "lateMs"), unit: "ms of their time", limit: 10 },
+    { ...cpuBeside("autocannon"), maxRatio: maxRatios.cpu },
+    cpuBeside("k6"),
+    cpuBeside("sockets"),
+    answeredShare(of("ours", "perSecond"), rate),
+    {
+      what: "… 99% sent within",
+      measured: of("ours", "lateMs"),
+      unit: "ms of their time",
+      beside: { what: "sockets", measured: of("sockets", "lateMs") },
+      maxRatio: maxRatios.lateness,
+    },
   ];
 }
 
 if (only.against !== undefined) printFigures(await against(only.against));
 else if (only.token) printFigures(await withToken());
-else printFigures([...(await compare(5_000, 2, 25)), ...(await withToken()), ...(await compare(20_000, 1, 75))]);
+else
+  printFigures([
+    ...(await compare(5_000, 2, { cpu: 1.25, lateness: 1 })),
+    ...(await withToken()),
+    ...(await compare(20_000, 1, { cpu: 1.6, lateness: 3 })),
+  ]);
 server.close();

@@ -1,22 +1,39 @@
-/** How long each kind of lab takes to come up, and its memory. The Kubernetes programs should already be installed. */
+/**
+ * How long each kind of lab takes to come up, and its memory, beside nine plain etcd processes. The Kubernetes programs
+ * should already be installed.
+ */
+import { footprint } from "../lab/host/footprint.ts";
 import { labFootprint } from "../lab/index.ts";
+import { startLocalEtcd } from "../test/e2e/local-etcd.ts";
 import { printFigures } from "./figures.ts";
-import { main, scratch, start } from "./measure.ts";
+import { byTurns, main, scratch, start } from "./measure.ts";
 
 const name = `bench-${process.pid}`;
 const lab = (...args: readonly string[]) =>
   start(process.execPath, [main, "lab", ...args, "--lab", name], { cwd: scratch }).ended;
 
-for (const { args, seconds, megabytes } of [
-  { args: ["up"], seconds: 15, megabytes: 700 },
-  { args: ["up", "--kubernetes"], seconds: 25, megabytes: 2_200 },
-  { args: ["up", "--specimen"], seconds: 40, megabytes: 3_000 },
+async function plainEtcd() {
+  const [before, startMs] = [footprint(process.pid, 0), performance.now()];
+  const { close } = await startLocalEtcd(9);
+  const seconds = (performance.now() - startMs) / 1e3;
+  const megabytes = (footprint(process.pid, 0).totalBytes - before.totalBytes) / 1e6;
+  await close();
+  return { seconds, megabytes };
+}
+
+const of = await byTurns(5, { plainEtcd });
+const beside = (key: "seconds" | "megabytes") => ({ what: "nine plain etcd", measured: of("plainEtcd", key) });
+
+for (const { args, timeRatio, memoryRatio } of [
+  { args: ["up"], timeRatio: 10.5, memoryRatio: 5.6 },
+  { args: ["up", "--kubernetes"], timeRatio: 17.5, memoryRatio: 17.5 },
+  { args: ["up", "--specimen"], timeRatio: 28, memoryRatio: 24 },
 ]) {
   const up = await lab(...args);
   const { totalBytes } = await labFootprint(name);
   await lab("down");
   printFigures([
-    { what: args.join(" "), measured: up.seconds, limit: seconds, unit: "s" },
-    { what: "… memory", measured: totalBytes / 1e6, limit: megabytes, unit: "MB" },
+    { what: args.join(" "), measured: up.seconds, unit: "s", beside: beside("seconds"), maxRatio: timeRatio },
+    { what: "… memory", measured: totalBytes / 1e6, unit: "MB", beside: beside("megabytes"), maxRatio: memoryRatio },
   ]);
 }

@@ -1,14 +1,14 @@
 /**
- * `npm run bench [-- name…]`: runs the benchmarks, all of them by default, and prints their figures at the end. The name
- * `goals` stands for the ten that have one. Fails when a limit is missed, or a benchmark crashes, as they do when an
- * answer is wrong. Other words go to the benchmark before them: `npm run bench -- forecast cost`.
+ * `npm run bench [-- name…]`: runs the benchmarks, all of them by default, and prints their figures at the end. Fails
+ * when a limit is missed, or a benchmark crashes, as they do when an answer is wrong. Other words go to the benchmark
+ * before them: `npm run bench -- forecast cost`.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { isMet, readFigures, tableOf, tableVariable, type Figure } from "./figures.ts";
 import { scratchFile } from "./measure.ts";
 
-const goals = [
+const names = [
   "clone",
   "validate",
   "history",
@@ -19,9 +19,6 @@ const goals = [
   "error-bar",
   "etcd-writes",
   "ssh",
-];
-const names = [
-  ...goals,
   "http",
   "events",
   "observers",
@@ -36,16 +33,16 @@ const names = [
   "lab",
   "aws",
 ];
-const takesWords = ["gate", "busy-gate", "forecast", "error-bar", "aws"];
+const takesWords = ["gate", "busy-gate", "forecast", "error-bar", "observers", "aws"];
 
-const words = process.argv.slice(2).flatMap((word) => (word === "goals" ? goals : [word]));
+const words = process.argv.slice(2);
 const asked: [name: string, ...words: string[]][] = [];
 for (const word of words.length > 0 ? words : names) {
   const last = asked.at(-1);
   if (names.includes(word)) asked.push([word]);
   else if (last && takesWords.includes(last[0])) last.push(word);
   else {
-    process.stderr.write(`there is no benchmark ${word}; choose from goals, ${names.join(", ")}\n`);
+    process.stderr.write(`there is no benchmark ${word}; choose from ${names.join(", ")}\n`);
     process.exit(2);
   }
 }
@@ -65,8 +62,7 @@ for (const [name, ...rest] of asked) {
   // Otherwise it has reported the limit that it missed.
   if (status !== 0 && own.every(isMet)) crashed.push(name);
 }
-const { goal = [], other = [] } = Object.groupBy(figures, (one) => (one.goal === undefined ? "other" : "goal"));
-if (asked.length > 1) process.stdout.write(`\n== other figures\n${tableOf(other)}\n== goals\n${tableOf(goal)}`);
+if (asked.length > 1) process.stdout.write(`\n== all figures\n${tableOf(figures)}`);
 const missed = figures.filter((figure) => !isMet(figure)).length;
 process.stdout.write(`\n${missed > 0 ? `limits missed: ${missed}` : "no limit was missed"}\n`);
 if (crashed.length > 0) process.stdout.write(`crashed: ${crashed.join(", ")}\n`);

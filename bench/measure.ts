@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { median } from "../runner/history/statistics.ts";
+import type { Figure } from "./figures.ts";
 
 export const root = join(import.meta.dirname, "..");
 export const main = join(root, "cli/main.js");
@@ -64,6 +65,18 @@ export async function node(args: readonly string[], { code = 0, says = "" } = {}
     .ended;
   if (!stdout.includes(says)) throw new Error(`${args.join(" ")} did not print ${says}, but ${stdout.slice(0, 2_000)}`);
   return { seconds, cpuSeconds: Number(/^CPU: (\d+)$/m.exec(stderr)?.[1]) / 1e6, megabytes: peakMegabytes(stderr) };
+}
+
+/** Peak memory, beside that of a Node process that does nothing. */
+export async function memoryFigure(what: string, megabytes: number, maxRatio: number): Promise<Figure> {
+  const beside = { what: "node -e 0", measured: (await node(["-e", "0"])).megabytes };
+  return { what, measured: megabytes, unit: "MB", beside, maxRatio };
+}
+
+/** Fetches all pods with `kubectl`, without parsing them. Its memory isn't measured. */
+export async function fetchPods(kubeconfig: string): Promise<Omit<Taken, "cpuSeconds">> {
+  const fetches = 'kubectl --kubeconfig "$0" get --raw /api/v1/pods > /dev/null';
+  return { seconds: (await start("sh", ["-c", fetches, kubeconfig]).ended).seconds, megabytes: Number.NaN };
 }
 
 /**

@@ -5,7 +5,7 @@ import { setPriority } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parse } from "yaml";
-import { printFigures } from "./figures.ts";
+import { printFigures, type Reference } from "./figures.ts";
 import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
 
 /** With the lab, its network and the server, this fills two cores. */
@@ -35,6 +35,16 @@ function setNice(pid: number, nice: number): void {
   setPriority(pid, nice);
   // Where Linux shares the cores among sessions, a process's own priority only counts within its session.
   if (existsSync(`/proc/${pid}/autogroup`)) writeFileSync(`/proc/${pid}/autogroup`, String(nice));
+}
+
+/** What waking up costs on this machine, which is most of what an observer does at rest. */
+async function bareTimer(): Promise<Reference> {
+  const { child, ended } = start(process.execPath, [
+    "-e",
+    "setInterval(() => {}, 1); setTimeout(process.exit, 13_000)",
+  ]);
+  const [{ cpuPercent }] = await Promise.all([sleep(2_000).then(() => costOf(child.pid!, 10)), ended]);
+  return { what: "a bare timer of 1 ms", measured: cpuPercent };
 }
 
 await lab("up", "--kubernetes");
@@ -83,29 +93,32 @@ try {
     const tenths = Array.from({ length: 100 }, (_, index) => counts.get(last - 10 - index) ?? 0);
     const found = {
       cpuPercent: costs.reduce((sum, { cpuPercent }) => sum + cpuPercent, 0),
-      arrived: tenths.reduce((sum, count) => sum + count, 0) / 10,
+      arrivedPercent: (10 * tenths.reduce((sum, count) => sum + count, 0)) / perSecond,
       offPercent: (10 * tenths.reduce((sum, count) => sum + Math.abs(count - perSecond / 10), 0)) / perSecond,
     };
     if (perSecond === rate)
-      process.stdout.write(`from ${pods}: ${found.arrived}/s, deviation ${found.offPercent.toFixed(1)}%\n`);
+      process.stdout.write(
+        `from ${pods}: ${found.arrivedPercent.toFixed(1)}% arrived, deviation ${found.offPercent.toFixed(1)}%\n`,
+      );
     return found;
   };
   const { cpuPercent } = await measure(12, 12);
+  const timer = await bareTimer();
   const of = await byTurns(3, { one: () => measure(1, rate), four: () => measure(4, rate) }, { warmUp: false });
-  const beside = (key: "arrived" | "offPercent") => ({
+  const beside = (key: "arrivedPercent" | "offPercent") => ({
     measured: of("four", key),
     beside: { what: "from one", measured: of("one", key) },
   });
   printFigures([
-    { what: "12 observers at rest, CPU", measured: cpuPercent, unit: "% of a core", limit: 50 },
+    { what: "12 observers at rest, CPU", measured: cpuPercent, unit: "% of a core", beside: timer, maxRatio: 10 },
     {
-      what: `${rate} requests a second from four`,
-      ...beside("arrived"),
-      unit: "/s",
-      limit: 0.9 * rate,
+      what: `${rate} requests a second from four: arrived`,
+      ...beside("arrivedPercent"),
+      unit: "% of requests",
+      limit: 90,
       atLeast: true,
     },
-    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", limit: 25 },
+    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", maxRatio: 1.25 },
   ]);
 } finally {
   await lab("down");

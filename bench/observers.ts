@@ -1,9 +1,10 @@
 /**
  * An hour of 1,000 observers with 1,000 requests a second each, of which a third are cut off for 12 s: merged into a
- * journal on disk and judged, by one process. What they hand over is made up, with real histograms.
+ * journal on disk and judged, by one process, beside only parsing that journal. What they hand over is made up, with
+ * real histograms. `observers <count>` runs another number of them, but the limits are for 1,000.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createMask, seeded } from "../runner/core/index.ts";
@@ -14,8 +15,11 @@ import { judgeRun, latencyEncoder } from "../runner/judging/index.ts";
 import { drill, JournalBuilder } from "../test/runner/journal-builder.ts";
 import { simulatedClock } from "../test/runner/simulated-clock.ts";
 import { printFigures } from "./figures.ts";
+import { byTurns, memoryFigure } from "./measure.ts";
 
-const [observers, everyMs, hourMs, faultMs, cutMs] = [1_000, 10_000, 3_600_000, 60_000, 12_000];
+const observers = Number(process.argv[2] ?? 1_000);
+const cutOff = Math.ceil(observers / 3);
+const [everyMs, hourMs, faultMs, cutMs] = [10_000, 3_600_000, 60_000, 12_000];
 const { next } = seeded(1);
 const encoder = latencyEncoder();
 const histogramsOf = (requests: number): string[] =>
@@ -42,6 +46,13 @@ function windowOf(from: number, observer: number): RawObservation {
     {},
     { to, ok: everyMs - failed, failed: { refused: failed }, bad: [...bad], ...good },
   ];
+}
+
+function parseCost(journal: string): { cpuSeconds: number } {
+  const before = process.threadCpuUsage();
+  for (const line of readFileSync(journal, "utf8").trimEnd().split("\n")) JSON.parse(line);
+  const { user, system } = process.threadCpuUsage(before);
+  return { cpuSeconds: (user + system) / 1e6 };
 }
 
 const folder = mkdtempSync(join(tmpdir(), "firedrill-observers-"));
@@ -92,26 +103,29 @@ try {
   const { user, system } = process.cpuUsage(before);
 
   const [outage, ...others] = run.observers!.outages;
-  assert.deepEqual([outage!.by.length, Math.round(outage!.lengthMs / 100), others], [334, cutMs / 100, []]);
+  assert.deepEqual([outage!.by.length, Math.round(outage!.lengthMs / 100), others], [cutOff, cutMs / 100, []]);
   assert.deepEqual(
     run.slos.map(({ verdict }) => verdict),
     ["held", "held", "held"],
   );
   const { good, bad } = run.probes[0]!.streams[0]!;
-  assert.deepEqual([good + bad, bad], [observers * hourMs, 334 * cutMs]);
+  assert.deepEqual([good + bad, bad], [observers * hourMs, cutOff * cutMs]);
   const megabytes = statSync(join(folder, journalFileName)).size / 1e6;
   const seconds = [mergedMs - beganMs, performance.now() - mergedMs].map((ms) => (ms / 1_000).toFixed(1));
   process.stdout.write(
     `merging ${seconds[0]} s, judging ${seconds[1]} s; the journal has ${megabytes.toFixed(0)} MB\n`,
   );
+  const memory = await memoryFigure("… memory", process.resourceUsage().maxRSS / 1_000, 10.4);
+  const of = await byTurns(3, { parse: async () => parseCost(join(folder, journalFileName)) });
   printFigures([
-    { what: "1,000 observers for an hour: CPU", measured: (user + system) / 1e6, limit: 60, unit: "s" },
     {
-      what: "1,000 observers for an hour: memory",
-      measured: process.resourceUsage().maxRSS / 1_000,
-      limit: 500,
-      unit: "MB",
+      what: `${observers.toLocaleString("en")} observers for an hour: CPU`,
+      measured: (user + system) / 1e6,
+      unit: "s",
+      beside: { what: "JSON.parse alone", measured: of("parse", "cpuSeconds") },
+      maxRatio: 45,
     },
+    memory,
   ]);
 } finally {
   rmSync(folder, { recursive: true });

@@ -5,7 +5,7 @@
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { environmentOf, fillCluster, podKills } from "./cluster.ts";
 import { printFigures } from "./figures.ts";
-import { buildPackage, byTurns, drillIn, node, probing, start } from "./measure.ts";
+import { buildPackage, byTurns, drillIn, fetchPods, memoryFigure, node, probing } from "./measure.ts";
 
 const { built } = buildPackage();
 const server = await startLocalApiServer();
@@ -13,21 +13,16 @@ try {
   await fillCluster(server.store);
   const environment = await environmentOf(server);
   const drill = drillIn(environment, podKills);
-  const fetches = 'kubectl --kubeconfig "$0" get --raw /api/v1/pods > /dev/null';
   const of = await byTurns<"plan" | "kubectl", "seconds" | "megabytes">(3, {
     plan: () => node([built, "plan", ...drill, "--seed", "1"]),
-    kubectl: async () => ({
-      seconds: (await start("sh", ["-c", fetches, server.kubeconfig]).ended).seconds,
-      megabytes: 0,
-    }),
+    kubectl: () => fetchPods(server.kubeconfig),
   });
   const watching = await probing(environment, podKills.probes.pods, 5);
   const beside = { what: "kubectl get --raw", measured: of("kubectl", "seconds") };
-  const limit = Math.ceil(2.5 * beside.measured);
   printFigures([
-    { what: "10,000 pods on 1,000 nodes", measured: of("plan", "seconds"), unit: "s", goal: 1, limit, beside },
-    { what: "… memory", measured: of("plan", "megabytes"), unit: "MB", goal: 120, limit: 200 },
-    { what: "a run with pods-ready over all of them, memory", measured: watching.megabytes, unit: "MB", limit: 300 },
+    { what: "10,000 pods on 1,000 nodes", measured: of("plan", "seconds"), unit: "s", beside, maxRatio: 2.5 },
+    await memoryFigure("… memory", of("plan", "megabytes"), 4.15),
+    await memoryFigure("a run with pods-ready over all of them, memory", watching.megabytes, 6.25),
   ]);
 } finally {
   await server.close();

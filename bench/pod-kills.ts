@@ -52,8 +52,7 @@ try {
       what: "3,000 pods, 50 killed: the longest time not looking",
       measured: median(spans.map(({ ours }) => ours)),
       unit: "ms",
-      goal: 50,
-      limit: 250,
+      maxRatio: 17.5,
       beside: { what: "an idle process", measured: median(spans.map((one) => one.idle)) },
     },
   ]);

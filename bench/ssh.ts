@@ -19,10 +19,10 @@ try {
   const { stdout } = await lab("exec", "--", process.execPath, inside, await labEnvironmentFile(name));
   const rounds = JSON.parse(stdout) as Reached[];
   const of = (key: keyof Reached): number => median(rounds.map((one) => one[key]));
-  const beside = { what: "one command on each", measured: of("commandMs") };
+  const beside = { what: "one command on each of ten", measured: of("commandMs") };
   printFigures([
-    { what: "a fault applied to ten machines", measured: of("forceMs"), unit: "ms", goal: 200, limit: 600, beside },
-    { what: "… to one", measured: of("oneForceMs"), unit: "ms", limit: 300 },
+    { what: "a fault applied to ten machines", measured: of("forceMs"), unit: "ms", beside, maxRatio: 50 },
+    { what: "… to one", measured: of("oneForceMs"), unit: "ms", beside, maxRatio: 25 },
   ]);
 } finally {
   await lab("down");

@@ -34,9 +34,7 @@ try {
     }),
   });
   const beside = { what: "listing them", measured: of("list", "ms") };
-  printFigures([
-    { what: "500 workloads", measured: of("plan", "ms"), unit: "ms", limit: Math.floor(2 * beside.measured), beside },
-  ]);
+  printFigures([{ what: "500 workloads", measured: of("plan", "ms"), unit: "ms", beside, maxRatio: 2 }]);
 } finally {
   await world.close();
   await server.close();

@@ -7,7 +7,7 @@ import { hashedLines } from "../runner/journal/journal-file.ts";
 import { journalFileName } from "../runner/journal/read-journal.ts";
 import { journalOfWrites, type SampleWrite } from "../test/runner/judging/sample-writes.ts";
 import { printFigures } from "./figures.ts";
-import { byTurns, node, root, scratch, scratchFile } from "./measure.ts";
+import { byTurns, memoryFigure, node, root, scratch, scratchFile } from "./measure.ts";
 
 const rng = seeded(3);
 // 2,000 a second, answered out of order. Those of 7 s are lost, then none is answered for 15 s, and a few are doubled.
@@ -68,11 +68,10 @@ printFigures([
     what: "a million writes: CPU",
     measured: of("judge", "seconds"),
     unit: "s",
-    goal: 3 * parseSeconds,
-    limit: 3 * parseSeconds,
+    maxRatio: 3,
     beside: { what: "JSON.parse alone", measured: parseSeconds },
   },
-  { what: "… memory, with all reports", measured: of("judge", "megabytes"), unit: "MB", limit: 300 },
-  { what: "… the journal", measured: statSync(journal).size / 1e6, unit: "MB", limit: 80 },
-  { what: "… report.html", measured: statSync(join(scratch, "report.html")).size / 1e6, unit: "MB", limit: 2 },
+  await memoryFigure("… memory, with all reports", of("judge", "megabytes"), 6.25),
+  { what: "… the journal", measured: statSync(journal).size / 1e6, unit: "MB on disk", limit: 80 },
+  { what: "… report.html", measured: statSync(join(scratch, "report.html")).size / 1e6, unit: "MB on disk", limit: 2 },
 ]);

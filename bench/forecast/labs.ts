@@ -21,8 +21,11 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
   const took: number[] = [];
   // Different from last time.
   const firstSeed = Math.floor(Date.now() / 1_000);
+  let upSeconds: number;
   try {
+    const beganMs = performance.now();
     await expectExit(0, "lab", "up", "--lab", lab, "--specimen");
+    upSeconds = (performance.now() - beganMs) / 1e3;
     for (let time = 0; time < times; time += 1) {
       const startMs = performance.now();
       await calibrateLab(lab, folder, firstSeed + time, tally);
@@ -39,7 +42,8 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
     {
       what: "a lab forecast, broken three times and restored, the slowest",
       measured: Math.max(...took),
-      limit: 60,
+      beside: { what: "starting that lab", measured: upSeconds },
+      maxRatio: 2,
       unit: "s",
     },
   ];

@@ -35,16 +35,14 @@ export async function planCost(): Promise<Figure[]> {
     ),
     whole: forecast(scratchFile("snapshot.json", large.snapshot), plan),
   });
-  const ratio = (time: "cpuSeconds" | "seconds"): number =>
-    (of("whole", time) - of("startUp", time)) / (of("parse", time) - of("read", time));
+  const compared = (time: "cpuSeconds" | "seconds") => ({
+    measured: of("whole", time) - of("startUp", time),
+    unit: "s",
+    beside: { what: "JSON.parse alone", measured: of("parse", time) - of("read", time) },
+  });
   return [
-    {
-      what: "a plan of 5,000 changes beyond start-up, against its JSON.parse",
-      measured: ratio("seconds"),
-      limit: 5,
-      unit: "×",
-    },
-    { what: "… in CPU time, with V8's background threads", measured: ratio("cpuSeconds"), goal: 5, unit: "×" },
+    { what: "a plan of 5,000 changes, beyond start-up", ...compared("seconds"), maxRatio: 5 },
+    { what: "… in CPU time, with V8's background threads", ...compared("cpuSeconds") },
   ];
 }
 

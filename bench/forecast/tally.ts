@@ -58,7 +58,7 @@ export function figuresOf(tally: Tally, where: string): Figure[] {
         what: `cells that say ${claim} and were right, of ${all} ${where}`,
         measured: (100 * right) / all,
         limit: limits[claim],
-        unit: "%",
+        unit: "% of cells",
         atLeast: true,
       };
     });

@@ -1,7 +1,11 @@
-/** Sends requests over Node's sockets, evenly spaced, and does nothing else: the bare minimum. */
+/**
+ * Sends requests over Node's sockets, evenly spaced, and does nothing else: the bare minimum. Prints the p99 of how late
+ * they were sent, in milliseconds.
+ */
 import { connect, type Socket } from "node:net";
 
 const [url, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
+const rate = Number(perSecond);
 const { host, hostname, port } = new URL(url);
 const request = `GET / HTTP/1.1\r\nhost: ${host}\r\n\r\n`;
 const buffer = Buffer.allocUnsafeSlow(65_536);
@@ -9,6 +13,8 @@ const idle: Socket[] = [];
 const startMs = performance.now();
 const everyMs = 2;
 const tooLateSeconds = 0.05;
+const warmSeconds = 3;
+const lateMs: number[] = [];
 let sent = 0;
 
 function open(): Socket {
@@ -21,12 +27,21 @@ function open(): Socket {
 }
 
 function tick(): void {
-  const due = ((performance.now() - startMs) * Number(perSecond)) / 1_000;
+  const due = ((performance.now() - startMs) * rate) / 1_000;
   // Like a probe, skip requests that are too late.
-  sent = Math.max(sent, due - Number(perSecond) * tooLateSeconds);
-  for (; sent < due; sent += 1) (idle.pop() ?? open()).write(request, "latin1");
+  sent = Math.max(sent, due - rate * tooLateSeconds);
+  for (; sent < due; sent += 1) {
+    (idle.pop() ?? open()).write(request, "latin1");
+    if (sent > warmSeconds * rate) lateMs.push(((due - sent) * 1_000) / rate);
+  }
   setTimeout(tick, everyMs);
 }
 
 tick();
-setTimeout(() => process.exit(), Number(seconds) * 1e3);
+setTimeout(
+  () => {
+    const p99 = Float64Array.from(lateMs).sort()[Math.floor(0.99 * lateMs.length)];
+    process.stdout.write(String(p99), () => process.exit());
+  },
+  Number(seconds) * 1e3,
+);
