@@ -44,7 +44,7 @@ try {
       measured: cpuPercent,
       unit: "% of a core",
       beside: alone(bare.cpuPercent),
-      maxRatio: 2.75,
+      maxRatio: 1.6,
     },
     await memoryFigure("… memory", megabytes, 4.15),
     {
@@ -52,7 +52,7 @@ try {
       measured: quantile(latencies, 0.5)!,
       unit: "ms",
       beside: alone(Number(stdout)),
-      maxRatio: 12.5,
+      maxRatio: 6,
     },
     {
       what: "… arrived",
