@@ -1,13 +1,10 @@
-import type { CallOptions } from "@grpc/grpc-js";
-import type { IHashKVResponse } from "etcd3";
 import { ExpectedError, shortName, type Clock, type EtcdAlarm, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { DnsClient } from "../network.ts";
 import { etcdDialler } from "./connection.ts";
 import type { EtcdSelf } from "./data.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
-import type { LibraryClient } from "./library.ts";
-import { encodePut } from "./session.ts";
+import { decodeHashKv, encodeHashKv, encodePut } from "./session.ts";
 import { EtcdLink, type Knocks } from "./link.ts";
 import { endOfPrefix } from "./prefix.ts";
 import { storeBelow, type EtcdStore } from "./store.ts";
@@ -197,10 +194,7 @@ function memberOf(link: EtcdLink, name: string, clock: Clock): EtcdMemberClient 
       const { kvs } = await link.ask(timeoutMs, (client, options) => client.kv.range(request, options));
       return kvs.map((pair) => pair.key.toString());
     },
-    async hash(revision, timeoutMs) {
-      const answer = await link.ask(timeoutMs, (client, options) => hashKv(client, revision, options));
-      return { hash: String(answer.hash), compactRevision: String(answer.compact_revision) };
-    },
+    hash: async (revision, timeoutMs) => decodeHashKv(await link.hashKv(encodeHashKv(revision), timeoutMs)),
     async deletePrefix(prefix, timeoutMs) {
       const key = Buffer.from(prefix);
       await link.ask(timeoutMs, (client, options) =>
@@ -230,14 +224,6 @@ function memberOf(link: EtcdLink, name: string, clock: Clock): EtcdMemberClient 
     takesConnections: (timeoutMs) => link.isOpen(timeoutMs),
     store: (prefix) => storeBelow({ prefix, link, clock }),
   };
-}
-
-/** The library's own `hashKV` asks for a method that its gRPC client doesn't have under that name. */
-function hashKv(client: LibraryClient, revision: number, options: CallOptions): Promise<IHashKVResponse> {
-  const { client: pool } = client.maintenance as unknown as {
-    client: { exec(...args: unknown[]): Promise<IHashKVResponse> };
-  };
-  return pool.exec("Maintenance", "HashKV", { revision }, options);
 }
 
 /** etcd's 64-bit ids as `etcdctl` prints them; the library gives them as decimal text. */

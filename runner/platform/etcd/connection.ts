@@ -5,7 +5,7 @@ import { readPem, whyTlsFails, whyUnusable } from "../tls.ts";
 import type { EtcdSelf } from "./data.ts";
 import { anyCluster, failureOf, isCluster, otherCluster, TlsFailure, type EtcdFailure } from "./failure.ts";
 import { decodeStatus, openGrpcSession, type TlsFiles } from "./session.ts";
-import { loadLibrary, withToken, type EtcdCall } from "./library.ts";
+import type { EtcdCall } from "./library.ts";
 import { endOfPrefix } from "./prefix.ts";
 
 type EtcdEnvironment = NonNullable<Environment["etcd"]>;
@@ -15,7 +15,7 @@ type EtcdEnvironment = NonNullable<Environment["etcd"]>;
  * a member of another cluster answers: one that lost its data may come back as a separate cluster, with the same
  * address and member id.
  *
- * All calls go through `etcd3`, which connects on first use, except Put and Status: see session.ts.
+ * All calls go through `etcd3`, which connects on first use, except Put, Status and HashKV: see session.ts.
  */
 export interface EtcdConnection {
   /** Resolves when the member responds at all, even just to demand a token: issuing one needs a quorum. */
@@ -23,6 +23,8 @@ export interface EtcdConnection {
   status(timeoutMs: number): Promise<EtcdSelf>;
   /** Takes a `PutRequest`, and returns the `PutResponse`. */
   put(request: Buffer, timeoutMs: number): Promise<Buffer>;
+  /** Takes a `HashKVRequest`, and returns the `HashKVResponse`. */
+  hashKv(request: Buffer, timeoutMs: number): Promise<Buffer>;
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T>;
   /** See {@link Tokens.loginMs}. */
   loginMs(): number;
@@ -53,7 +55,7 @@ export async function etcdDialler(
     if (tls?.key) mask.add(tls.key.toString(), { of: "etcd.tls.key" });
     return tls;
   };
-  const [libraryAt] = await Promise.all([loadLibrary(), readFiles()]);
+  const [{ libraryAt, withToken }] = await Promise.all([import("./library.ts"), readFiles()]);
   const login: Login = {};
   /** Members that have answered before, and so use the protocol that their endpoint says. */
   const greeted = new Set<string>();
@@ -144,6 +146,8 @@ export async function etcdDialler(
       // Most versions answer without a token, even while no token can be issued.
       status: (timeoutMs) => tokens.whereWanted(timeoutMs, status),
       put: (request, timeoutMs) => toOurs(timeoutMs, (leftMs, token) => session.ask(paths.put, request, leftMs, token)),
+      hashKv: (request, timeoutMs) =>
+        toOurs(timeoutMs, (leftMs, token) => session.ask(paths.hashKv, request, leftMs, token)),
       ask: (timeoutMs, work) =>
         toOurs(timeoutMs, (leftMs, token) => library.call(leftMs, token === undefined ? {} : withToken(token), work)),
       loginMs: () => tokens.loginMs(),
@@ -158,7 +162,11 @@ export async function etcdDialler(
 
 /** For the extra connection that diagnoses a TLS failure. */
 const lookTimeoutMs = 1000;
-const paths = { status: "/etcdserverpb.Maintenance/Status", put: "/etcdserverpb.KV/Put" } as const;
+const paths = {
+  status: "/etcdserverpb.Maintenance/Status",
+  put: "/etcdserverpb.KV/Put",
+  hashKv: "/etcdserverpb.Maintenance/HashKV",
+} as const;
 const nothing = Buffer.alloc(0);
 
 export async function readTls({ tls }: Pick<EtcdEnvironment, "tls">): Promise<TlsFiles | undefined> {

@@ -1,18 +1,24 @@
 import { checkServerIdentity } from "node:tls";
-import type { ChannelCredentials } from "@grpc/grpc-js";
-import type { Etcd3, IOptions } from "etcd3";
+import {
+  Channel,
+  credentials,
+  InterceptingCall,
+  type CallOptions,
+  type ChannelCredentials,
+  type Interceptor,
+} from "@grpc/grpc-js";
+import { Etcd3, type IDuplexStream, type IOptions, type IWatchRequest, type IWatchResponse } from "etcd3";
 import type { Clock } from "../../core/index.ts";
 import { nameOf, portOf } from "../network.ts";
-import { failureOf } from "./failure.ts";
+import { EtcdFailure, failureOf } from "./failure.ts";
 import type { TlsFiles } from "./session.ts";
 
-type CallOptions = NonNullable<Parameters<Etcd3["kv"]["put"]>[1]>;
-type Interceptor = NonNullable<CallOptions["interceptors"]>[number];
-
-/** The library's raw calls, without Put and Status, which only session.ts makes. */
-export interface LibraryClient extends Pick<Etcd3, "auth" | "cluster" | "leaseClient" | "watchClient"> {
+/** The library's raw calls, without those that only session.ts makes. */
+interface LibraryClient extends Pick<Etcd3, "auth" | "cluster" | "leaseClient"> {
   readonly kv: Omit<Etcd3["kv"], "put">;
-  readonly maintenance: Omit<Etcd3["maintenance"], "status">;
+  readonly maintenance: Omit<Etcd3["maintenance"], "status" | "hashKV">;
+  /** A bare stream: the library's watchers resume by themselves. */
+  watch(options: CallOptions): Promise<IDuplexStream<IWatchRequest, IWatchResponse>>;
 }
 
 /** A call on the library's client; it must pass the options on. */
@@ -38,7 +44,7 @@ class Failed {
 }
 
 /** @throws EtcdFailure if the result is a wrapped failure */
-export function taken<T>(result: T | Failed): T {
+function taken<T>(result: T | Failed): T {
   if (result instanceof Failed) throw failureOf(result.error);
   return result;
 }
@@ -79,17 +85,11 @@ let dials = 0;
 const noName = "etcd";
 
 /** The library has no option to check a certificate against an IP address, which is needed if the endpoint is one. */
-function expectAddress(
-  client: Etcd3,
-  credentials: Modules["credentials"],
-  address: string,
-  tls: TlsFiles | undefined,
-): void {
-  const { pool } = client as unknown as { pool: { hosts: { channelCredentials: ChannelCredentials }[] } };
-  const checked = credentials.createSsl(tls?.ca, tls?.key, tls?.cert, {
-    checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate),
+function channelCredentials({ endpoint, address, tls }: LibraryInput): ChannelCredentials {
+  if (endpoint.protocol !== "https:") return credentials.createInsecure();
+  return credentials.createSsl(tls?.ca, tls?.key, tls?.cert, {
+    checkServerIdentity: (_name, certificate) => checkServerIdentity(nameOf(endpoint) ?? address, certificate),
   });
-  for (const host of pool.hosts) host.channelCredentials = checked;
 }
 
 interface LibraryInput {
@@ -100,38 +100,53 @@ interface LibraryInput {
   readonly userAgent: string;
 }
 
-type Modules = Pick<typeof import("etcd3"), "Etcd3"> & Pick<typeof import("@grpc/grpc-js"), "credentials">;
-
-export async function loadLibrary(): Promise<(input: LibraryInput) => Library> {
-  const [{ Etcd3 }, { credentials }] = await Promise.all([import("etcd3"), import("@grpc/grpc-js")]);
-  return (input) => libraryAt({ Etcd3, credentials }, input);
+/** All clients that are made from the same result share one connection. */
+function clientOptions(input: LibraryInput): IOptions {
+  const { endpoint, address, tls, userAgent } = input;
+  const host = address.includes(":") ? `[${address}]` : address;
+  const checked = channelCredentials(input);
+  return {
+    hosts: `${endpoint.protocol}//${host}:${portOf(endpoint)}`,
+    ...(tls && endpoint.protocol === "https:" ? { credentials: credentialsOf(tls) } : {}),
+    faultHandling: { host: () => handOver as never, global: passThrough as never },
+    grpcOptions: {
+      ...channelOptions,
+      // The name that the member's certificate must have, since we dial an IP address.
+      "grpc.ssl_target_name_override": nameOf(endpoint) ?? noName,
+      "grpc.default_authority": endpoint.host,
+      "grpc.primary_user_agent": userAgent,
+      // Connections are shared between channels of equal options: a new dial must not get the old, hung connection.
+      "firedrill.dial": (dials += 1),
+      channelFactoryOverride: (target: string, _theirs: ChannelCredentials, options: object) =>
+        new Channel(target, checked, options),
+    },
+  };
 }
 
-function libraryAt(
-  { Etcd3: Client, credentials }: Modules,
-  { endpoint, address, tls, clock, userAgent }: LibraryInput,
-): Library {
-  let made: Etcd3 | undefined;
-  const name = nameOf(endpoint);
-  const isSecure = endpoint.protocol === "https:";
-  const make = (): Etcd3 => {
-    const host = address.includes(":") ? `[${address}]` : address;
-    const client = new Client({
-      hosts: `${endpoint.protocol}//${host}:${portOf(endpoint)}`,
-      ...(tls && isSecure ? { credentials: credentialsOf(tls) } : {}),
-      faultHandling: { host: () => handOver as never, global: passThrough as never },
-      grpcOptions: {
-        ...channelOptions,
-        // The name that the member's certificate must have, since we dial an IP address.
-        "grpc.ssl_target_name_override": name ?? noName,
-        "grpc.default_authority": endpoint.host,
-        "grpc.primary_user_agent": userAgent,
-        // Connections are shared between channels of equal options: a new dial must not get the old, hung connection.
-        "firedrill.dial": (dials += 1),
-      },
-    });
-    if (name === undefined && isSecure) expectAddress(client, credentials, address, tls);
-    return client;
+/** Connects on the first call. */
+export function libraryAt(input: LibraryInput): Library {
+  const { clock } = input;
+  const clients = new Set<Etcd3>();
+  let made: LibraryClient | undefined;
+  let isClosed = false;
+  const make = (): LibraryClient => {
+    const options = clientOptions(input);
+    const open = (): Etcd3 => {
+      if (isClosed) throw new EtcdFailure("lost", "connection lost");
+      const client = new Etcd3(options);
+      clients.add(client);
+      return client;
+    };
+    const { auth, cluster, kv, leaseClient, maintenance } = open();
+    // When a watch fails, its client closes the channels of all its calls, so each watch gets a client of its own.
+    const watch: LibraryClient["watch"] = async (callOptions) => {
+      const client = open();
+      return taken(await client.watchClient.watch(callOptions)).on("status", () => {
+        clients.delete(client);
+        client.close();
+      });
+    };
+    return { auth, cluster, kv, leaseClient, maintenance, watch };
   };
   return {
     async call(timeoutMs, extra, work) {
@@ -143,21 +158,22 @@ function libraryAt(
       }
       return taken(result);
     },
-    close: () => made?.close(),
+    close() {
+      isClosed = true;
+      for (const client of clients) client.close();
+    },
   };
 }
 
 /** The library would fetch tokens over channels of its own, which know nothing of the certificate's name. */
 export function withToken(token: string): CallOptions {
-  const addToken: Interceptor = (options, nextCall) => {
-    const call = nextCall(options) as ReturnType<Interceptor>;
-    const start = call.start.bind(call);
-    call.start = (metadata, listener) => {
-      metadata.set("token", token);
-      start(metadata, listener);
-    };
-    return call;
-  };
+  const addToken: Interceptor = (options, nextCall) =>
+    new InterceptingCall(nextCall(options), {
+      start(metadata, listener, next) {
+        metadata.set("token", token);
+        next(metadata, listener);
+      },
+    });
   return { interceptors: [addToken] };
 }
 

@@ -71,6 +71,11 @@ export class EtcdLink {
     return this.#ask(timeoutMs, (connection, leftMs) => connection.put(request, leftMs));
   }
 
+  hashKv(request: Buffer, timeoutMs: number): Promise<Buffer> {
+    this.forgetIfLost();
+    return this.#ask(timeoutMs, (connection, leftMs) => connection.hashKv(request, leftMs));
+  }
+
   /** Anything else that the library can ask. @throws EtcdFailure */
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T> {
     this.forgetIfLost();

@@ -23,9 +23,9 @@ interface GrpcSessionInput {
 }
 
 /**
- * One HTTP/2 connection, for Put and Status alone. Probes make these two calls hundreds of times a second, and `etcd3`
+ * One HTTP/2 connection, for Put and Status. Probes make these two calls hundreds of times a second, and `etcd3`
  * takes twice the CPU time for them. It also redials silently, where a probe has to notice that the connection broke;
- * this never redials.
+ * this never redials. It carries HashKV too, since `etcd3`'s `hashKV` calls a method that its gRPC client lacks.
  */
 interface GrpcSession {
   /**
@@ -153,7 +153,7 @@ function unescape(text: string): string {
   );
 }
 
-// The messages of Put and Status, as protocol buffers according to etcd's `rpc.proto`.
+// The messages of these calls, as protocol buffers according to etcd's `rpc.proto`.
 const kindVarint = 0;
 const kindFixed64 = 1;
 const kindBytes = 2;
@@ -169,6 +169,17 @@ export function encodePut(key: Buffer, value: Buffer, lease?: string): Buffer {
 /** The revision in `PutResponse { ResponseHeader header = 1; … }`. */
 export function revisionOfPut(message: Buffer): number {
   return Number(numberOf(fieldsOf(bytesOf(fieldsOf(message), 1)), 3));
+}
+
+/** `HashKVRequest { int64 revision = 1; }` */
+export function encodeHashKv(revision: number): Buffer {
+  return Buffer.concat([tag(1, kindVarint), varint(BigInt.asUintN(64, BigInt(revision)))]);
+}
+
+/** `HashKVResponse { … uint32 hash = 2; int64 compact_revision = 3; }`, in decimal. */
+export function decodeHashKv(message: Buffer): { hash: string; compactRevision: string } {
+  const fields = fieldsOf(message);
+  return { hash: String(numberOf(fields, 2)), compactRevision: String(BigInt.asIntN(64, numberOf(fields, 3))) };
 }
 
 function tag(field: number, kind: number): Buffer {

@@ -1,8 +1,7 @@
-import type { IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp, IWatchResponse } from "etcd3";
+import type { IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp } from "etcd3";
 import type { Clock } from "../../core/index.ts";
 import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
-import { taken, type LibraryClient } from "./library.ts";
 import type { EtcdLink } from "./link.ts";
 import { endOfPrefix } from "./prefix.ts";
 import { encodePut, revisionOfPut } from "./session.ts";
@@ -191,14 +190,6 @@ function comparisonOf([key, target, relation, operand]: Compare, at: (key: strin
   return { key: at(key), target: targetNames[target], result: relationNames[relation], [operandNames[target]]: value };
 }
 
-interface WatchCall {
-  on(event: "data", listener: (answer: IWatchResponse) => void): void;
-  on(event: "error", listener: (error: Error) => void): void;
-  on(event: "end", listener: () => void): void;
-  write(request: object): void;
-  cancel(): void;
-}
-
 /** Waits for the first response: opening a stream proves nothing about the member. */
 function watchBelow(
   { prefix, link, clock }: StoreInput,
@@ -208,7 +199,7 @@ function watchBelow(
 ): Promise<() => void> {
   const key = Buffer.from(prefix);
   return link.ask(timeoutMs, async (client, { deadline: _deadline, ...options }) => {
-    const call = await openWatch(client, options);
+    const call = await client.watch(options);
     const { promise: opened, resolve, reject } = Promise.withResolvers<void>();
     let isOpen = false;
     let over = false;
@@ -252,20 +243,4 @@ function eventOf(
   const name = key.toString().slice(prefix.length);
   if (String(type) === "Delete") return ["delete", name, Number(mod_revision)];
   return ["put", name, value.toString(), Number(mod_revision), Number(create_revision), Number(version)];
-}
-
-/**
- * The library's own watchers resume by themselves, and when one fails it closes the connection that all other calls
- * use.
- */
-async function openWatch(client: LibraryClient, options: object): Promise<WatchCall> {
-  type Connected = (resources: {
-    client: { watch(metadata: unknown, options: object): WatchCall };
-    metadata: unknown;
-  }) => WatchCall;
-  const { client: pool } = client.watchClient as unknown as {
-    client: { withConnection(service: string, use: Connected): Promise<WatchCall> };
-  };
-  // On a closed connection, the result is a wrapped failure instead of the call.
-  return taken(await pool.withConnection("Watch", ({ client: service, metadata }) => service.watch(metadata, options)));
 }
