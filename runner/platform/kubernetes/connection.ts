@@ -255,7 +255,7 @@ export async function openKubernetes(
           signal.throwIfAborted();
           // The answer comes from the kubelet, which knows nothing of the id.
           const headers = { ...login, "User-Agent": userAgent, [auditHeader]: audit.id };
-          const client = execClient(cluster, { headers, tls });
+          const client = execClient(cluster, { ...tls, headers });
           return runInContainer(client, { ...target, call, context: environment.context, mask }, signal);
         }),
       );

@@ -2,15 +2,15 @@
  * What `@kubernetes/client-node` does for us. Importing it blocks the event loop for up to a second, so this file is
  * only ever imported on demand, and by a run before its probes start.
  */
+import type { RequestOptions } from "node:https";
 import { Exec, KubeConfig, type Cluster, type User } from "@kubernetes/client-node";
-import type { Authentication } from "./authentication.ts";
 
 /** For one command: a KubeConfig keeps its first agent, and with it certificates that may have been renewed since. */
-export function execClient(cluster: Cluster, { headers, tls }: Authentication): Exec {
+export function execClient(cluster: Cluster, request: RequestOptions): Exec {
   const config = new KubeConfig();
   config.addAuthenticator({
     isAuthProvider: () => true,
-    applyAuthentication: async (_user, options) => void Object.assign(options, tls, { headers }),
+    applyAuthentication: async (_user, options) => void Object.assign(options, request),
   });
   config.loadFromClusterAndUser(cluster, { name: "firedrill" });
   return new Exec(config);
