@@ -120,8 +120,8 @@ function accepted(issue: z.core.$ZodRawIssue): string | undefined {
       return `give ${issue.inclusive === false ? "less than" : "at most"} ${issue.maximum}`;
     case "unrecognized_keys": {
       // The schema is only available here, so its keys are passed on in the message.
-      const { def } = issue.inst?._zod ?? {};
-      return def && "shape" in def ? Object.keys(def.shape as object).join(" ") : "";
+      const schema = issue.inst;
+      return schema && "shape" in schema ? Object.keys(schema.shape as object).join(" ") : "";
     }
     default:
       return undefined;
