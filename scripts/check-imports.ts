@@ -13,9 +13,10 @@ const folders = readdirSync(root, { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !entry.name.startsWith(".") && !madeByTools.includes(entry.name))
   .map((entry) => entry.name);
 
-const { dependencies } = JSON.parse(readFileSync(join(root, "bundled/package.json"), "utf8")) as {
-  dependencies: Record<string, string>;
-};
+const declared = (manifest: string, key: string): string[] =>
+  Object.keys((JSON.parse(readFileSync(join(root, manifest), "utf8")) as Record<string, object>)[key] ?? {});
+const dependencies = declared("bundled/package.json", "dependencies");
+const tools = declared("package.json", "devDependencies");
 const files = globSync(
   folders.map((folder) => `${folder}/**/*.{ts,js}`),
   { cwd: root, exclude: ["test/programs"] },
@@ -26,7 +27,7 @@ const files = globSync(
     return { path, source, imports: readImports(source), sentences: readSentences(source) };
   });
 
-const violations = [...checkImports(files, Object.keys(dependencies)), ...checkKindNames(files)];
+const violations = [...checkImports(files, dependencies, tools), ...checkKindNames(files)];
 for (const { file, line, message } of violations) console.error(`${file}:${line} ${message}`);
 if (files.length === 0) console.error(`no source files in ${root}`);
 

@@ -130,7 +130,7 @@ const KEPT: { packages: RegExp; place: string; why: string }[] = [
     why: "it is heavy, and loaded only where a run is sent",
   },
   {
-    packages: /^(@aws-sdk\/|@smithy\/|@kubernetes\/|etcd3$)/,
+    packages: /^(@aws-sdk\/|@smithy\/|@kubernetes\/|(etcd3|undici|socks)$)/,
     place: "runner/platform/",
     why: "a client there hides the SDK's retries, errors and weight from the rest",
   },
@@ -141,8 +141,28 @@ const KEPT: { packages: RegExp; place: string; why: string }[] = [
   },
 ];
 
-/** @param dependencies those of bundled/package.json, which the build bundles into the package */
-export function checkImports(files: SourceFile[], dependencies: string[]): Violation[] {
+/** The subpaths in use that their packages publish under `exports`. Any other file may move with the next release. */
+const ENTRY_POINTS = [
+  "@opentelemetry/otlp-exporter-base/node-http",
+  "@smithy/core/checksum",
+  "@smithy/core/config",
+  "firedrill/plugin",
+];
+
+/** The product's files that may load modules in ways that this check can't follow. */
+const LOADERS = [
+  "cli/commands.ts",
+  "runner/environment/module-files.ts",
+  "runner/kinds/kinds.ts",
+  "runner/kinds/plugins/import-plugin.ts",
+  "runner/platform/aws/ec2.ts",
+];
+
+/**
+ * @param dependencies those of bundled/package.json, which the build bundles into the package
+ * @param tools the `devDependencies` of package.json
+ */
+export function checkImports(files: SourceFile[], dependencies: string[], tools: string[]): Violation[] {
   const violations: Violation[] = [];
   for (const file of files) {
     if (topFolder(file.path) === "runner" && !ROOMS.includes(roomOf(file.path) ?? "")) {
@@ -158,7 +178,9 @@ export function checkImports(files: SourceFile[], dependencies: string[]): Viola
       roomOf(file.path) === "probes" &&
       file.imports.some(({ specifier }) => resolve(file.path, specifier) === PUBLIC_CONTRACT);
     for (const found of file.imports) {
-      const message = isPlugin ? judgePlugin(file.path, found) : judge(file.path, found, dependencies);
+      const message = isPlugin
+        ? judgePlugin(file.path, found)
+        : (judgeDepth(found) ?? judge(file.path, found, dependencies, tools));
       if (message !== undefined) violations.push({ file: file.path, line: found.line, message });
     }
   }
@@ -183,12 +205,33 @@ function judgePlugin(path: string, { specifier }: Import): string | undefined {
   return `a probe that uses ${PUBLIC_CONTRACT} may import only that and Node's modules, not ${specifier}: it proves that the public contract is enough`;
 }
 
-function judge(path: string, found: Import, dependencies: string[]): string | undefined {
+/** Undefined for our own files and Node's modules. */
+function packageOf(specifier: string): string | undefined {
+  return /^(?:@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/.exec(specifier)?.[0];
+}
+
+function judgeDepth({ specifier }: Import): string | undefined {
+  const isDeep = specifier.includes("/node_modules/") || (packageOf(specifier) ?? specifier) !== specifier;
+  if (!isDeep || ENTRY_POINTS.includes(specifier)) return undefined;
+  return `"${specifier}" is inside a package; import the package itself, or, if it publishes that entry point, list it in scripts/import-rules.ts`;
+}
+
+/** Statements only: tests have `import()` in the source text of their fixtures. */
+function judgeTool({ specifier, dynamic }: Import, declared: string[]): string | undefined {
+  const name = packageOf(specifier);
+  if (dynamic || name === undefined || name === "firedrill" || declared.includes(name)) return undefined;
+  return `"${name}" is not declared; add it to the devDependencies in package.json`;
+}
+
+function judge(path: string, found: Import, dependencies: string[], tools: string[]): string | undefined {
   const from = topFolder(path);
-  if (FREE.includes(from)) return undefined;
+  if (FREE.includes(from)) return judgeTool(found, [...dependencies, ...tools]);
   const rule = FOLDERS[from];
   if (!rule) return `${from}/ is a folder without a rule; add it to the table in scripts/import-rules.ts`;
 
+  const loader = found.names?.find((name) => ["createRequire", "register", "registerHooks"].includes(name));
+  if (found.specifier === "node:module" && loader && !LOADERS.includes(path))
+    return `${loader} hides from this check what is loaded; use import`;
   if (!found.specifier.startsWith(".")) return judgePackage(path, found.specifier, dependencies);
 
   const target = resolve(path, found.specifier);
@@ -251,10 +294,7 @@ function judgeRooms(path: string, target: string): string | undefined {
 
 function judgePackage(path: string, specifier: string, dependencies: string[]): string | undefined {
   if (specifier.startsWith("node:")) return undefined;
-  const name = specifier
-    .split("/")
-    .slice(0, specifier.startsWith("@") ? 2 : 1)
-    .join("/");
+  const name = packageOf(specifier) ?? specifier;
   if (!dependencies.includes(name)) {
     return `"${name}" is not among the dependencies in bundled/package.json, which the published package is made of (Node's own modules begin with "node:")`;
   }

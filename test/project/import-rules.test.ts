@@ -14,6 +14,7 @@ describe("the import-direction check", () => {
         sentences: readSentences(source),
       })),
       ["@aws-sdk/client-ec2", "@opentelemetry/api", "ws", "zod"],
+      ["mocha"],
     ).map(({ file, line, message }) => `${file}:${line} ${message}`);
 
   it("keeps tcp, dns and grpc to the public contract", () => {
@@ -166,6 +167,12 @@ describe("the import-direction check", () => {
       `import pad from 'left-pad';`,
       /"left-pad" is not among the dependencies/,
     ],
+    ["an inner file of a package", "scenarios/a.ts", `import a from 'zod/lib/a.js';`, /is inside a package/],
+    ["the same in a test", "test/a.ts", `import a from '@opentelemetry/api/a.js';`, /is inside a package/],
+    ["the same by its path", "test/a.ts", `import a from '../node_modules/zod/a.js';`, /is inside a package/],
+    ["an undeclared package in a test", "test/a.ts", `import pad from 'left-pad';`, /"left-pad" is not declared/],
+    ["a tool in the product", "cli/a.ts", `import Mocha from 'mocha';`, /"mocha" is not among the dependencies/],
+    ["a loader hook", "cli/a.ts", `import { registerHooks } from 'node:module';`, /registerHooks hides/],
     [
       "a Node module without its prefix",
       "runner/core/a.ts",
@@ -264,7 +271,7 @@ describe("the import-direction check", () => {
   it("exits with 1 and the reason for a checkout that breaks a rule", () => {
     const checkout = tempFolder();
 
-    put(checkout, "package.json", "{}");
+    for (const manifest of ["package.json", "bundled/package.json"]) put(checkout, manifest, "{}");
     put(
       checkout,
       "reports/html.ts",
