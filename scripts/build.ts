@@ -6,7 +6,7 @@
  * writes the types, the licences, a list of components, and `schema/`.
  */
 import { spawnSync } from "node:child_process";
-import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -71,6 +71,7 @@ const joining = {
   mainFields: ["module", "main"],
   preserveSymlinks: true,
   chunkNames: "shared/[name]-[hash]",
+  define: { __dirname: "import.meta.dirname" },
   metafile: true,
 } satisfies BuildOptions;
 
@@ -96,6 +97,8 @@ const { version, repository } = JSON.parse(readFileSync(join(root, "package.json
 const imports = { "#own/*.ts": "./*.js", "#own/*": "./*" };
 write("package.json", `${JSON.stringify({ version, repository, type: "module", imports }, null, 2)}\n`);
 writeFileSync(join(dist, "observer.cjs.gz"), gzipSync(observer.outputFiles[0]!.contents, { level: 9 }));
+// etcd3, which is in shared/, reads its protobuf definitions from `${__dirname}/../proto`.
+cpSync(join(root, "node_modules/etcd3/proto"), join(dist, "proto"), { recursive: true });
 // npm makes the command executable when it links it, not when an existing link gets a new build.
 chmodSync(join(dist, "cli/main.js"), 0o755);
 

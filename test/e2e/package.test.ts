@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { librariesOf } from "../../lab/world/mounts.ts";
 import { root, tempFolder, put, textAt } from "../scratch.ts";
 import { loadedFiles } from "./loaded-files.ts";
+import { startLocalEtcd } from "./local-etcd.ts";
 
 describe("the built package", function () {
   this.timeout(300_000);
@@ -177,6 +178,17 @@ describe("the built package", function () {
     const { status, stdout, stderr } = firedrill("validate");
     assert.equal(status, 0, stderr);
     assert.match(stdout, /etcd-zone-plus-one/);
+  });
+
+  it("reaches etcd, whose client reads its definitions from files", async () => {
+    const etcd = await startLocalEtcd(1);
+    try {
+      succeed(process.execPath, [join(installed, "dist/cli/main.js"), "init", "--etcd", etcd.endpoints[0]!], {
+        cwd: tempFolder(),
+      });
+    } finally {
+      await etcd.close();
+    }
   });
 
   describe("in its container image", () => {
