@@ -15,7 +15,7 @@ import { liveOutput } from "../live/output.ts";
 import type { OptionsOf } from "../options.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { recordsIn, withStores } from "../platform/locks.ts";
-import { closingText, reportOf } from "../report/judged-run.ts";
+import { fullText, reportOf } from "../report/judged-run.ts";
 import { platformWords } from "../terminal/arguments.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
@@ -66,7 +66,7 @@ async function onTerminal(
   }
   live.end();
   const ended = entries.some(({ type }) => type === "run.ended");
-  if (ended && !json) process.stdout.write(await closingText((await reportOf(folder)).run, process.stdout, [folder]));
+  if (ended && !json) process.stdout.write(await fullText((await reportOf(folder)).run, process.stdout, [folder]));
 }
 
 const lookEveryMs = 1_000;
