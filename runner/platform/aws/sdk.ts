@@ -93,7 +93,7 @@ export function serviceOn(client: Pick<SdkClient, "send" | "destroy">, aws: AwsE
 }
 
 /** From the name of its class, which the bundler numbers if two services have the same action. */
-export function actionIn(command: AwsCommand): string {
+export function actionIn(command: object): string {
   return command.constructor.name.replace(/Command\d*$/, "");
 }
 
