@@ -1,5 +1,4 @@
 import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
-import { trackedProbe } from "../scenarios/former-names.ts";
 import { defineFormat } from "./format.ts";
 import { trackedName } from "./words/slos.ts";
 import { visible } from "./words/untrusted.ts";
@@ -38,7 +37,7 @@ function families(run: JudgedRun): Family[] {
 function tracked(sample: Sample, { scenario }: JudgedRun): Sample {
   const { probe: name, stream } = sample.labels ?? {};
   if (name === undefined) return sample;
-  const probe = trackedProbe(scenario, name);
+  const probe = scenario.probes?.[name]?.formerly ?? name;
   return {
     ...sample,
     labels: { ...sample.labels, probe, ...(stream && { stream: stream.replace(name, () => probe) }) },

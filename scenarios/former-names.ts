@@ -1,7 +1,7 @@
 /** Runs are compared and approved under the original names of SLOs, probes and parameters, so a rename changes nothing. */
 import { asTracked, type Scenario } from "./schema.ts";
 
-export function trackedProbe({ probes }: Pick<Partial<Scenario>, "probes">, name: string): string {
+function trackedProbe({ probes }: Pick<Partial<Scenario>, "probes">, name: string): string {
   return probes?.[name]?.formerly ?? name;
 }
 

@@ -1,9 +1,7 @@
-import { existsSync } from "node:fs";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../runner/environment/index.ts";
 import type { OwnPlace } from "../../runner/platform/index.ts";
 import { dropStrayMarker, requireOwnLab, steppedInto } from "../inside.ts";
-import { usualEnvironmentFile } from "../options.ts";
 import { mask, warn } from "../terminal/output.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
@@ -32,19 +30,8 @@ export async function chooseEnvironment(
   return { environment, file };
 }
 
-/**
- * This folder's environment, if it has one. For its lock, a lab's doesn't count: that is among this machine's locks.
- * @throws ExpectedError if its file has a mistake, or may only be used when it is named
- */
-export async function defaultEnvironment(purpose?: Purpose): Promise<Environment | undefined> {
-  if (!existsSync(usualEnvironmentFile)) return undefined;
-  const chosen = (await chooseEnvironment({ env: usualEnvironmentFile }, purpose))!;
-  await (await import("../trust/may-run.ts")).requireMayRun(chosen);
-  return purpose === "lock" && chosen.environment.enter ? undefined : chosen.environment;
-}
-
 /** Stopping and undoing go ahead without secrets that they may not need, and plugins and names need none. */
-type Purpose = "lock" | "undo" | "watchdog" | "plugins" | "store" | "name";
+export type Purpose = "lock" | "undo" | "watchdog" | "plugins" | "store" | "name";
 
 const warned = new Set<string>();
 

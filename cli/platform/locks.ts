@@ -24,7 +24,8 @@ import { usualEnvironmentFile } from "../options.ts";
 import { userName } from "../run/who-runs.ts";
 import { warn } from "../terminal/output.ts";
 import { withWorld } from "./connect.ts";
-import { chooseEnvironment, defaultEnvironment } from "./environment-file.ts";
+import { defaultEnvironment } from "./default-environment.ts";
+import { chooseEnvironment } from "./environment-file.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
 /** Gives `work` the named environment's lock, or all locks of this machine if none is named. */

@@ -4,7 +4,8 @@ import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "../inside.ts";
 import { usualEnvironmentFile, type PlatformUse } from "../options.ts";
 import { comeFirst } from "../terminal/processes.ts";
-import { chooseEnvironment, defaultEnvironment } from "./environment-file.ts";
+import { defaultEnvironment } from "./default-environment.ts";
+import { chooseEnvironment } from "./environment-file.ts";
 
 /**
  * Sets `options.env` to the file to read, and enters the platform if it is a lab. Runs before anything else is loaded,

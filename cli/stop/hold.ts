@@ -9,7 +9,7 @@ import {
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { usualEnvironmentFile } from "../options.ts";
-import { defaultEnvironment } from "../platform/environment-file.ts";
+import { defaultEnvironment } from "../platform/default-environment.ts";
 import { heldLocks, holdsIn, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { sharedLockLine } from "../platform/shared-lock.ts";
 import { userAtHost } from "../run/who-runs.ts";

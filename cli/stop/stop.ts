@@ -25,7 +25,7 @@ import {
 } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
-import { defaultEnvironment } from "../platform/environment-file.ts";
+import { defaultEnvironment } from "../platform/default-environment.ts";
 import { ownRuns, withStores } from "../platform/locks.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
 import { userAtHost } from "../run/who-runs.ts";

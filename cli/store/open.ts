@@ -5,7 +5,8 @@ import { RunStore } from "../../runner/history/index.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { usualEnvironmentFile } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
-import { chooseEnvironment, defaultEnvironment } from "../platform/environment-file.ts";
+import { defaultEnvironment } from "../platform/default-environment.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
 
 export interface StoreOptions {
   readonly env?: string | undefined;

@@ -9,7 +9,7 @@ import { ExpectedError, messageOf, privateFolder, writeNamedFile } from "../../r
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { laidOut } from "../../scenarios/layout.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
-import { suiteSchema } from "../../scenarios/suite.ts";
+import { defaultHealthyWithinMs, suiteSchema } from "../../scenarios/suite.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import type { Platforms } from "../gate/platforms.ts";
 import { drillLoader, type LoadedDrill } from "../gate/suite.ts";
@@ -26,7 +26,7 @@ export async function loadCells(
   const kinds = await loadKinds();
   const suite = suiteSchema.parse(suiteOfSurvey(plan));
   const listed = new Map(suite.drills.map((drill) => [drill.id, drill]));
-  const chosen = { suite: { ...suite, drills: [] }, file: undefined };
+  const chosen = { suite: { ...suite, healthy: { within: defaultHealthyWithinMs }, drills: [] }, file: undefined };
   const load = await drillLoader(chosen, new Map([[undefined, async () => kinds]]), undefined, platforms);
   const drills: LoadedDrill[] = [];
   const cells = [...plan.cells];
