@@ -5,7 +5,14 @@ import type { Fault } from "../../runner/kinds/fault.ts";
 import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
 import { samplePlatform } from "../runner/sample-platform.ts";
-import { simulatedClock } from "../runner/simulated-clock.ts";
+import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
+
+/** The clock for a fault on a real machine. */
+export const realTime = (): SimulatedClock => ({
+  ...simulatedClock(),
+  ...realClock,
+  until: <T>(promise: Promise<T>) => promise,
+});
 
 /**
  * A fault on the test machine, with its real scripts and client.
@@ -21,6 +28,5 @@ export function faultHere(
   instances = samplePlatform().instances.slice(0, 1),
 ): UnderTest {
   const aws = new FakeAws(instances);
-  const clock = { ...simulatedClock(), ...realClock, until: <T>(promise: Promise<T>) => promise };
-  return underTest(fault, aws, { ...aws.world(), machines: async () => machines }, clock);
+  return underTest(fault, aws, { ...aws.world(), machines: async () => machines }, realTime());
 }
