@@ -7,7 +7,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
   this.timeout("3m");
   const cluster = clusterUnderTest();
 
-  it("frozen pods are reported down for as long as their clients get no answer", async () => {
+  it("frozen pods are reported down for at least as long as their clients get no answer", async () => {
     const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
     const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: "pod-kill" }, async () => {
       const running = startFiredrill(args);

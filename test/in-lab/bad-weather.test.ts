@@ -58,11 +58,14 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
   });
 
   it("wrong answers about whether a call succeeded are not trusted, and everything is restored", async () => {
+    const drill = run(writeSmallDrill(runs, { faults: [suspend, partition, isolate] }));
+    // Any earlier, and the run could end before it has changed anything.
+    await drill.says(/fault cut: cut eu-west-1b off/);
     await weather("api-wrong:20");
-    const { code, stdout, stderr } = await run(writeSmallDrill(runs, { faults: [suspend, partition, isolate] })).ended;
+    const { code, stdout, stderr } = await drill.ended;
     assert.ok([0, 1, 4, 5].includes(code), `${stdout}\n${stderr}`);
     // An injection may have failed because of it; whatever was injected is still undone.
-    if (code !== 4) allUndone();
+    allUndone();
     await weather("api-wrong", false);
     await expectAccount(lab, before);
   });
