@@ -61,7 +61,7 @@ const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kub
 const machines = inFolder(
   "e2e",
   `clock-skew disk-fill faults-by-every-way given-up-services network-slow own-kernel-ways pressure process-kill
-  service-stop`,
+  packet-delay service-stop`,
 );
 const workflows = inFolder("e2e", "ci-* contributing credentials during margin-runs package plugins tutorial");
 const servers = inFolder(
