@@ -6,7 +6,7 @@ import { expectBroken, runToVerdict } from "../e2e/run-to-verdict.ts";
 
 /** The simulation can't run the observers of zones-split. `test/in-cluster/observers.test.ts` shows that it can break. */
 const drills = ["pod-kill", "zones-split"];
-// Evictions, and an API server without etcd, may differ in the release that `npm run test:kubernetes` is given.
+// Evictions, and an API server without etcd, may differ in another release of Kubernetes.
 if (process.env["KUBEBUILDER_ASSETS"]) drills.push("node-drain", "control-plane-quorum-loss");
 
 describe("drills of Kubernetes, in the lab", function () {
