@@ -79,7 +79,7 @@ async function watch(context: ProbeContext): Promise<() => Promise<readonly Outa
   return async () => {
     await running.stop();
     await probe.close();
-    const scenario = { probes: { writes: { kind: "etcd-write", every: everyMs, timeout: timeoutMs } } };
+    const scenario = { probes: { writes: { kind: "etcd-write", every: everyMs, timeout: timeoutMs } }, slos: [] };
     const [judged] = probesOf(
       { scenario, environment: {} } as unknown as Parameters<typeof probesOf>[0],
       new Map([["writes", new Map([["writes", read]])]]),
