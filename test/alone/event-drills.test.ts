@@ -38,6 +38,9 @@ describe("drills of events, in the lab", function () {
     assert.ok(faults.every(({ open, error }) => !open && error === null));
   });
 
+  // The only real run of the probe consumer-lag.
+  it("backlog is held", () => runToVerdict(0, { lab: cluster.lab, runs: cluster.runs, drill: "backlog" }));
+
   it("poison-event is broken under consumer-retries-forever, for that reason", () =>
     expectBroken("poison-event", "consumer-retries-forever", cluster));
 });

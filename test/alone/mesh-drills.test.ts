@@ -19,6 +19,10 @@ describe("drills of the mesh, in the lab", function () {
     );
   });
 
+  // The only real runs of the probes turned-away and policy-unchanged.
+  for (const drill of ["flood-turned-away", "walled-machine-loss"])
+    it(`${drill} is held`, () => runToVerdict(0, { lab: cluster.lab, runs: cluster.runs, drill }));
+
   it("gateway-loss is broken under gateway-single-replica, for that reason", () =>
     expectBroken("gateway-loss", "gateway-single-replica", cluster));
 });
