@@ -46,10 +46,11 @@ if (all) {
       it(name, async () => {
         await bank.reset("asynchronous");
         const user = newUser(bank, environmentOf(bank));
-        const args = command(fileOf(user.home, question)).toSpliced(
+        const typed = command(fileOf(user.home, question));
+        const args = typed.toSpliced(
           1,
           0,
-          "--yes",
+          ...(typed[0] === "during" ? [] : ["--yes"]),
           "--env",
           "environments/default.yaml",
         );
