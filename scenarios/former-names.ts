@@ -1,5 +1,10 @@
 /** Runs are compared and approved under the original names of SLOs, probes and parameters, so a rename changes nothing. */
-import { asTracked, type Scenario } from "./schema.ts";
+import type { Scenario, Slo } from "./schema.ts";
+
+/** The SLO under the name that runs are compared by, which survives a rename. */
+export function asTracked({ formerly, ...slo }: Slo): Slo {
+  return { ...slo, name: formerly ?? slo.name };
+}
 
 function trackedProbe({ probes }: Pick<Partial<Scenario>, "probes">, name: string): string {
   return probes?.[name]?.formerly ?? name;

@@ -351,11 +351,6 @@ export type Slo = z.output<typeof sloSchema>;
 export type Limits = z.output<typeof limitsSchema>;
 export type Failure = z.output<typeof failureSchema>;
 
-/** The SLO under the name that runs are compared by, which survives a rename. */
-export function asTracked({ formerly, ...slo }: Slo): Slo {
-  return { ...slo, name: formerly ?? slo.name };
-}
-
 /** What the drill language needs to know about a kind of fault or probe. */
 export interface Kind {
   readonly schema: z.ZodObject;

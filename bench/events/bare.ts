@@ -16,7 +16,7 @@ const startMs = performance.now();
 let sent = 0;
 setInterval(() => {
   const due = ((performance.now() - startMs) * Number(perSecond)) / 1e3;
-  for (; sent < due; sent += 1) void client.publish("bare.events", String(performance.now()));
+  for (; sent < due; sent += 1) client.publish("bare.events", String(performance.now())).catch(console.error);
 }, 1);
 await sleep(Number(seconds) * 1e3);
 process.stdout.write(String(latencies.sort((a, b) => a - b)[latencies.length >> 1]), () => process.exit());

@@ -1,4 +1,5 @@
-import { asTracked, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import { asTracked } from "../../scenarios/former-names.ts";
+import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import type { Counterpart, Expectation, ExpectedTime, Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { maskDrillSecrets } from "../environment/index.ts";

@@ -12,7 +12,7 @@ import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import type { JudgedRun, Recovery } from "../../runner/judging/judged-run.ts";
 import { trackedDrill } from "../../scenarios/former-names.ts";
-import { asTracked } from "../../scenarios/schema.ts";
+import { asTracked } from "../../scenarios/former-names.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 
 const here = import.meta.dirname;

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Dispatcher } from "undici";
 import { pacedFetch } from "../../../../runner/platform/kubernetes/transport.ts";
+import { afterTest } from "../../../scratch.ts";
 import { listPods, startKubernetesServer } from "./server.ts";
 
 const source = (path: string): string => JSON.stringify(import.meta.resolve(`../../../../runner/${path}`));
@@ -30,9 +31,8 @@ describe("the Kubernetes client", () => {
       const { status } = await connection.exec(target).catch((error) => error);
       await connection.close();
       console.log(JSON.stringify({ byRequest, byExec: files, status }));`;
-    const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", script]).finally(() =>
-      server.close(),
-    );
+    afterTest(() => server.close());
+    const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", script]);
     assert.deepEqual(JSON.parse(stdout), { byRequest: [], byExec: [], status: 404 });
   }).timeout(120_000);
 
