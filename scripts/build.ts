@@ -34,13 +34,6 @@ const byPath = [
 ];
 /** The report page embeds their functions as Node has them in memory. */
 const forPages = ["reports/page/browser/*.ts", "reports/words/lengths.ts", "runner/core/durations.ts"];
-/** `check` uses no library. It is bundled by itself, as the chunks that it would share with other commands load zod. */
-const withoutCheck: Plugin = {
-  name: "without-check",
-  setup({ onResolve }) {
-    onResolve({ filter: /\/check-at-once\.ts$/ }, ({ path }) => ({ path: path.replace(/ts$/, "js"), external: true }));
-  },
-};
 /** Schemas are built at load time: without this, everything that imports core's index would pull in zod. */
 const onlyWhatIsUsed: Plugin = {
   name: "only-what-is-used",
@@ -76,10 +69,8 @@ const joining = {
 } satisfies BuildOptions;
 
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
-const plugins = [onlyWhatIsUsed, packages(root)];
-const [check, together, pages, observer] = await Promise.all([
-  build({ ...joining, plugins, entryPoints: ["cli/check/check-at-once.ts"] }),
-  build({ ...joining, plugins: [withoutCheck, ...plugins], entryPoints: all(byPath) }),
+const [together, pages, observer] = await Promise.all([
+  build({ ...joining, plugins: [onlyWhatIsUsed, packages(root)], entryPoints: all(byPath) }),
   build({ ...making, entryPoints: all(forPages) }),
   bundleObserver(root),
 ]);
@@ -89,7 +80,7 @@ const write = (place: string, text: string): void => {
   mkdirSync(dirname(join(dist, place)), { recursive: true });
   writeFileSync(join(dist, place), text);
 };
-for (const { path, text } of [...check.outputFiles, ...together.outputFiles]) write(relative(dist, path), text);
+for (const { path, text } of together.outputFiles) write(relative(dist, path), text);
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // Bundled code can be in any file, so the source names its own files as `#own/<path in the checkout>`.
@@ -137,7 +128,7 @@ if (nameless)
   throw new Error(
     `${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`,
   );
-const parts = packagesIn([check.metafile, together.metafile, observer.metafile]);
+const parts = packagesIn([together.metafile, observer.metafile]);
 write("LICENSES", licences(root, parts));
 write("sbom.cdx.json", softwareBill(root, parts));
 await writeSchemas(dirname(dist));
