@@ -30,23 +30,33 @@ async function startHttpProxy(knows: Readonly<Record<string, string>> = {}): Pro
   return listening(server, "http", destinations);
 }
 
-/** SOCKS 5 without a password, by address (RFC 1928): greeting, request, two answers. */
-async function startSocksProxy(): Promise<Proxy> {
+/** SOCKS 5 (RFC 1928). Given a password, it admits only the user jane with it (RFC 1929). */
+async function startSocksProxy(password?: string): Promise<Proxy> {
   const destinations: string[] = [];
+  const tunnel = (near: Socket): void =>
+    void near.once("data", (request: Buffer) => {
+      const host =
+        request[3] === 1 ? [...request.subarray(4, 8)].join(".") : request.subarray(5, 5 + request[4]!).toString();
+      const port = request.readUInt16BE(request.length - 2);
+      destinations.push(`${host}:${port}`);
+      const far = join(near, host, port);
+      far.once("connect", () => near.write(Buffer.from([5, 0, 0, 1, 0, 0, 0, 0, 0, 0])));
+    });
   const server = createServer((near) => {
     near.once("data", () => {
-      near.write(Buffer.from([5, 0]));
-      near.once("data", (request) => {
-        const host =
-          request[3] === 1 ? [...request.subarray(4, 8)].join(".") : request.subarray(5, 5 + request[4]!).toString();
-        const port = request.readUInt16BE(request.length - 2);
-        destinations.push(`${host}:${port}`);
-        const far = join(near, host, port);
-        far.once("connect", () => near.write(Buffer.from([5, 0, 0, 1, 0, 0, 0, 0, 0, 0])));
+      near.write(Buffer.from([5, password === undefined ? 0 : 2]));
+      if (password === undefined) return tunnel(near);
+      const expected = Buffer.from([1, 4, ...Buffer.from("jane"), password.length, ...Buffer.from(password)]);
+      near.once("data", (login: Buffer) => {
+        if (!login.equals(expected)) return void near.end(Buffer.from([1, 1]));
+        near.write(Buffer.from([1, 0]));
+        tunnel(near);
       });
     });
   });
-  return listening(server, "socks5", destinations);
+  const proxy = await listening(server, "socks5", destinations);
+  if (password === undefined) return proxy;
+  return { ...proxy, url: proxy.url.replace("//", `//jane:${encodeURIComponent(password)}@`) };
 }
 
 function join(near: Socket, host: string, port: number): Socket {
@@ -99,9 +109,24 @@ describe("an API server behind a proxy", () => {
     }
   });
 
+  it("says that a SOCKS proxy refused the password, without showing it", async () => {
+    const proxy = await startSocksProxy("right-canary");
+    const cluster = { "proxy-url": proxy.url.replace("right", "wrong") };
+    const { connection } = await connectTo(server.kubeconfigWith({ cluster }));
+    try {
+      await assert.rejects(connection.request({ verb: "list", resource: "namespaces", path: "/api/v1/namespaces" }), {
+        message: /^(?!.*canary).*Socks5 Authentication failed/s,
+      });
+    } finally {
+      await connection.close();
+      await proxy.close();
+    }
+  });
+
   for (const [name, start] of [
     ["an HTTP proxy", () => startHttpProxy()],
-    ["a SOCKS proxy", startSocksProxy],
+    ["a SOCKS proxy", () => startSocksProxy()],
+    ["a SOCKS proxy with a password", () => startSocksProxy("not@a:pass/word")],
   ] as const) {
     it(`is asked through ${name}, also for commands in containers and for its certificate`, async () => {
       const proxy = await start();

@@ -343,26 +343,32 @@ describe("a kubeconfig", () => {
     });
   });
 
-  it("impersonates another user with all its attributes", async () => {
-    let headers: Record<string, unknown> = {};
-    answer = () => (response) => {
-      ({ headers } = response.req);
-      response.writeHead(200).end('{"kind":"PodList"}');
-    };
-    await tokensShown(
-      await write({
-        token: "not-a-token",
-        as: "jane",
-        "as-uid": "7",
-        "as-groups": ["drills"],
-        "as-user-extra": { "example.com/why": ["a drill"] },
-      }),
-    );
-    assert.deepEqual(
-      ["user", "uid", "group", "extra-example.com%2fwhy"].map((name) => headers[`impersonate-${name}`]),
-      ["jane", "7", "drills", "a drill"],
-    );
-  });
+  for (const [how, login] of Object.entries({
+    "a token": { token: "not-a-token" },
+    "the gcp auth provider": { "auth-provider": { name: "gcp", config: { "access-token": "not-a-token" } } },
+    "the azure auth provider": { "auth-provider": { name: "azure", config: { "access-token": "not-a-token" } } },
+  }))
+    it(`impersonates another user with all its attributes, logged in by ${how}`, async () => {
+      let headers: Record<string, unknown> = {};
+      answer = () => (response) => {
+        ({ headers } = response.req);
+        response.writeHead(200).end('{"kind":"PodList"}');
+      };
+      const tokens = await tokensShown(
+        await write({
+          ...login,
+          as: "jane",
+          "as-uid": "7",
+          "as-groups": ["drills"],
+          "as-user-extra": { "example.com/why": ["a drill"] },
+        }),
+      );
+      assert.deepEqual(tokens, ["not-a-token"]);
+      assert.deepEqual(
+        ["user", "uid", "group", "extra-example.com%2fwhy"].map((name) => headers[`impersonate-${name}`]),
+        ["jane", "7", "drills", "a drill"],
+      );
+    });
 
   it("accepts a context without a user, and self-referencing YAML", async () => {
     const text = `base: &base { server: '${server.url}' }\nclusters: [{ name: c, cluster: { <<: *base, insecure-skip-tls-verify: true } }]\ncontexts: [{ name: lab, context: { cluster: c } }]\n`;
