@@ -16,6 +16,7 @@ function follow(example: string, hosts: Hosts): Promise<string> {
       "db-1.example.com": addresses.m1,
       "db-2.example.com": addresses.m2,
       "db-3.example.com": addresses.m3,
+      "db-{1,2,3}.example.com": `{${addresses.m1},${addresses.m2},${addresses.m3}}`,
       "db.example.com": addresses.app,
     },
   });
@@ -30,7 +31,8 @@ if (all) {
     });
 
     it("the database loses rows until its replication is synchronous", async () => {
-      const bank = await startDatabase("asynchronous");
+      // Debian 12 has Patroni 3.0.2, whose `etcd3` the page warns of.
+      const bank = await startDatabase("asynchronous", "etcd");
       await follow("database", bank);
       assert.deepEqual(await bank.psql("select tablename from pg_tables where schemaname = 'public'"), ["payments"]);
     });

@@ -1,5 +1,6 @@
 import { startHosts, type Hosts } from "./hosts.ts";
 import { addresses, members, paymentsUrl, postgresPassword, postgresUrl, type Member } from "./layout.ts";
+import type { Dcs } from "./services.ts";
 
 /** `nofailover` is asynchronous, and no replica may be promoted. */
 export type Mode = "asynchronous" | "synchronous" | "nofailover";
@@ -23,8 +24,8 @@ const patroni = (name: Member): string => `http://${addresses[name]}:8008`;
 const acknowledgedLog = "/var/log/acknowledged.ndjson";
 
 /** The hosts with Patroni and PostgreSQL, and HAProxy and the payments API on a fourth. */
-export async function startDatabase(firstMode: Mode = "asynchronous"): Promise<Database> {
-  const hosts = await startHosts({ postgres: true });
+export async function startDatabase(firstMode: Mode = "asynchronous", dcs: Dcs = "etcd3"): Promise<Database> {
+  const hosts = await startHosts({ postgres: true, dcs });
   const primary = async (): Promise<Member> => {
     const query = psql("select inet_server_addr() where not pg_is_in_recovery()", "postgres");
     const address = await hosts.until("laptop", `(${query}) | grep .`);

@@ -10,7 +10,7 @@ import { makeSshKeys } from "../../e2e/ssh-keys.ts";
 import { afterTest, put } from "../../scratch.ts";
 import { writeBootScripts } from "./boot.ts";
 import { addresses, etcdEndpoints, members, type Host } from "./layout.ts";
-import { appFiles, memberFiles } from "./services.ts";
+import { appFiles, memberFiles, type Dcs } from "./services.ts";
 
 export interface Hosts {
   /** Has the scripts `on HOST COMMAND…` and, for the laptop, `power on|off|is-off HOST`. */
@@ -29,14 +29,17 @@ export interface Hosts {
 const path = "/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Three hosts with systemd, sshd and a healthy etcd. They are stopped after the test, or when this process dies. */
-export async function startHosts({ postgres = false } = {}): Promise<Hosts> {
+export async function startHosts({
+  postgres = false,
+  dcs = "etcd3",
+}: { postgres?: boolean; dcs?: Dcs } = {}): Promise<Hosts> {
   assert.equal(process.getuid?.(), 0, "the hosts need root on Linux");
   const folder = mkdtempSync(join(tmpdir(), "firedrill-hosts-"));
   const hosts: readonly Host[] = postgres ? [...members, "app"] : members;
   const configure = (host: Host, files: Record<string, string>): void => {
     for (const [name, text] of Object.entries(files)) put(join(folder, host), name, text);
   };
-  for (const name of members) configure(name, memberFiles(name, postgres));
+  for (const name of members) configure(name, memberFiles(name, postgres, dcs));
   if (postgres) configure("app", appFiles());
   mkdirSync(join(folder, "ssh"));
   const sshConfig = makeSshKeys(join(folder, "ssh"), ["KexAlgorithms curve25519-sha256"]);

@@ -7,6 +7,9 @@ import { addresses, members, postgresPassword, postgresUrl, type Member } from "
 
 type Files = Record<string, string>;
 
+/** Patroni's names for versions 2 and 3 of etcd's API. */
+export type Dcs = "etcd" | "etcd3";
+
 const service = (name: string, command: string, more = ""): Files => ({
   [`${name}.service`]: `[Unit]
 StartLimitIntervalSec=0
@@ -25,19 +28,19 @@ const targets = (services: readonly string[]): Files => ({
   "sysinit.target": "[Unit]\nDefaultDependencies=no\n",
 });
 
-export function memberFiles(name: Member, hasPostgres: boolean): Files {
+export function memberFiles(name: Member, hasPostgres: boolean, dcs: Dcs): Files {
   return {
     ...targets(["ssh", "etcd", ...(hasPostgres ? ["patroni"] : [])]),
     ...service("ssh", `${sshServer("/var/ssh").join(" ")} -D -e`, "KillMode=process"),
     ...service("etcd", "/usr/bin/etcd", "EnvironmentFile=/var/config/etcd.env"),
-    "etcd.env": etcdSettings(name),
+    "etcd.env": etcdSettings(name, dcs),
     ...(hasPostgres && {
       ...service(
         "patroni",
         "/usr/bin/patroni /var/config/patroni.yaml",
         "User=postgres\nStateDirectory=postgresql\nRuntimeDirectory=postgresql\nRuntimeDirectoryPreserve=yes\nKillMode=process",
       ),
-      "patroni.yaml": stringify(patroniSettings(name), { version: "1.1" }),
+      "patroni.yaml": stringify(patroniSettings(name, dcs), { version: "1.1" }),
     }),
   };
 }
@@ -65,7 +68,7 @@ ${members.map((name) => `  server ${name} ${addresses[name]}:5432\n`).join("")}`
   };
 }
 
-function etcdSettings(name: Member): string {
+function etcdSettings(name: Member, dcs: Dcs): string {
   const address = addresses[name];
   return `ETCD_NAME=${name}
 ETCD_DATA_DIR=/var/lib/etcd
@@ -76,17 +79,18 @@ ETCD_INITIAL_ADVERTISE_PEER_URLS=http://${address}:2380
 ETCD_INITIAL_CLUSTER=${members.map((member) => `${member}=http://${addresses[member]}:2380`).join()}
 ETCD_INITIAL_CLUSTER_STATE=new
 ETCD_PRE_VOTE=true
+ETCD_ENABLE_V2=${dcs === "etcd"}
 `;
 }
 
-function patroniSettings(name: Member): object {
+function patroniSettings(name: Member, dcs: Dcs): object {
   const address = addresses[name];
   const version = Math.max(...readdirSync("/usr/lib/postgresql").map(Number));
   return {
     scope: "bank",
     name,
     restapi: { listen: `${address}:8008`, connect_address: `${address}:8008` },
-    etcd3: { hosts: ["127.0.0.1:2379"], use_proxies: true },
+    [dcs]: { hosts: ["127.0.0.1:2379"], use_proxies: true },
     bootstrap: {
       dcs: {
         // A primary that is cut off steps down after 2.5 times retry_timeout, which has to be well before ttl.
