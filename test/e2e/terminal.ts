@@ -20,10 +20,11 @@ export function onTerminal(...args: string[]): OnTerminal {
 }
 
 /** Uses util-linux's `script` for the terminal. */
-export function commandOnTerminal(words: readonly string[]): OnTerminal {
+export function commandOnTerminal(words: readonly string[], env = process.env): OnTerminal {
   const child = spawn("script", ["-qec", words.map(quoted).join(" "), "/dev/null"], {
     stdio: ["pipe", "pipe", "pipe"],
     cwd: root,
+    env,
   });
   let shown = "";
   let from = 0;

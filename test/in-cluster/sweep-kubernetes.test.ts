@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { accountOf, expectAccount } from "../e2e/account.ts";
 import { clusterOf, expectCluster } from "../e2e/cluster-state.ts";
 import { expectExit, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
+import { killOverlappingRun } from "../e2e/overlapping-run.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { put } from "../scratch.ts";
 
@@ -19,9 +20,8 @@ describe("recover --sweep of a cluster, in the lab", () => {
   });
   afterEach(() => runs.remove());
 
-  /** Kills a run once its last fault is injected, and deletes its folder. */
-  const lost = async (name: string, faults: readonly string[], last: string): Promise<void> => {
-    const path = put(
+  const writeDrill = (name: string, faults: readonly string[]): string =>
+    put(
       runs.drills(),
       `${name}.yaml`,
       `name: ${name}
@@ -37,6 +37,9 @@ limits: { zones: 0, instances: 0, etcdMembersDown: 9, nodes: 1, podsOfWorkload: 
 recovery: { timeout: 60s, stableFor: 1s }
 `,
     );
+  /** Kills a run once its last fault is injected, and deletes its folder. */
+  const lost = async (name: string, faults: readonly string[], last: string): Promise<void> => {
+    const path = writeDrill(name, faults);
     const out = join(runs.path, name);
     const run = startFiredrill(["run", path, "--lab", lab, "--out", out, "--no-watchdog"]);
     await run.says(new RegExp(`fault ${last}: injected`));
@@ -49,21 +52,19 @@ recovery: { timeout: 60s, stableFor: 1s }
   it("restores the nodes, counts, policies and processes that two dead runs left", async () => {
     const before = await clusterOf(lab);
     const account = await accountOf(lab);
-    await lost(
-      "one",
-      [
-        `id: more, kind: deployment-scale, to: 7, ${web} }`,
-        "id: drain, kind: node-drain, within: 2s, after: more, select: { pick: 1 }",
-      ],
-      "drain",
-    );
-    await lost(
-      "two",
-      [
-        `id: hang, kind: container-signal, ${web}, zone: eu-west-1a, pick: 1 }`,
-        `id: cut, kind: network-deny, after: hang, ${web}, zone: eu-west-1b, pick: 1 }`,
-      ],
-      "cut",
+    const drill = writeDrill("two", [
+      `id: hang, kind: container-signal, ${web}, zone: eu-west-1a, pick: 1 }`,
+      `id: cut, kind: network-deny, after: hang, ${web}, zone: eu-west-1b, pick: 1 }`,
+    ]);
+    await killOverlappingRun({ lab, runs, drill, lastFault: "cut" }, () =>
+      lost(
+        "one",
+        [
+          `id: more, kind: deployment-scale, to: 7, ${web} }`,
+          "id: drain, kind: node-drain, within: 2s, after: more, select: { pick: 1 }",
+        ],
+        "drain",
+      ),
     );
     const sweep = () => expectExit(0, "recover", "--sweep", "--lab", lab, "--out", runs.path);
     const { stdout } = await sweep();

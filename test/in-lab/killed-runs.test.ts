@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
-import { readdirSync, renameSync, rmSync } from "node:fs";
+import { readdirSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { labSabotage } from "../../lab/index.ts";
 import { readJournal } from "../../runner/journal/read-journal.ts";
 import { accountOf, expectAccount } from "../e2e/account.ts";
-import { expectExit, type RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
+import { expectExit, main, type RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
+import { expectInside } from "../e2e/inside-lab.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
+import { killOverlappingRun } from "../e2e/overlapping-run.ts";
 import { writeQuickDrill, writeSmallDrill } from "../e2e/small-drill.ts";
 
 const suspend = "id: stop, kind: asg-suspend, processes: [Launch], select: { role: etcd, zone: eu-west-1a }";
@@ -107,38 +109,30 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
   }
 
   it("is recovered in turn with another killed run", async () => {
-    const lost: string[] = [];
-    for (const [name, faults, at] of [
-      ["first", [isolate], /fault alone: injected/],
-      ["second", [suspend], /fault stop: injected/],
-    ] as const) {
-      // Separate run folders, as on two machines: in one folder the first would block the second.
-      const out = join(runs.path, name);
-      const run = startFiredrill([
-        "run",
-        writeSmallDrill(runs, { faults }),
-        "--lab",
-        lab,
-        "--out",
-        out,
-        "--no-watchdog",
-      ]);
-      await run.says(at);
-      run.child.kill("SIGKILL");
-      await run.ended;
-      const id = readdirSync(out).at(-1);
-      await expectExit(0, "locks", "--lab", lab, "--break", id!);
-      renameSync(join(out, id!), join(runs.path, id!));
-      rmSync(out, { recursive: true });
-      lost.push(id!);
-    }
+    const drill = writeSmallDrill(runs, { faults: [isolate] });
+    const overlapping = await killOverlappingRun({ lab, runs, drill, lastFault: "alone" }, async () => {
+      await killed(writeSmallDrill(runs, { faults: [suspend] }), /fault stop: injected/, () => isInJournal("stop"));
+      await expectExit(0, "locks", "--lab", lab, "--break", basename(runs.newest()));
+    });
+    const older = basename(overlapping.folder);
+    renameSync(overlapping.folder, join(runs.path, older));
     const first = await again(0, "recover");
     assert.match(first.stdout, /^undone: fault stop: .*\nundone: probe writes: .*\n$/);
     assert.match(
       first.stderr,
-      new RegExp(`^run ${lost[0]} did not undo fault alone; recover with: firedrill recover ${lost[0]} --out `, "m"),
+      new RegExp(`^run ${older} did not undo fault alone; recover with: firedrill recover ${older} --out `, "m"),
     );
-    const second = await again(0, "recover");
+    const second = await expectInside(
+      lab,
+      process.execPath,
+      main,
+      "recover",
+      "--env",
+      overlapping.env,
+      "--yes",
+      "--out",
+      runs.path,
+    );
     assert.match(second.stdout, /^undone: fault alone: .*\nundone: probe writes: .*\n$/);
     assert.doesNotMatch(second.stderr, /did not undo fault/);
     await expectAccount(lab, before);

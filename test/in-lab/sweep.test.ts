@@ -6,6 +6,7 @@ import { labSabotage } from "../../lab/index.ts";
 import { accountOf, expectAccount } from "../e2e/account.ts";
 import { expectExit, type RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
+import { killOverlappingRun } from "../e2e/overlapping-run.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 
@@ -92,8 +93,10 @@ describe("recover --sweep, in the lab", () => {
   });
 
   it("undoes two dead runs at once", async () => {
-    await lost([partition], /fault cut: injected/);
-    await lost([suspend], /fault hold: injected/);
+    await killOverlappingRun(
+      { lab, runs, drill: writeSmallDrill(runs, { faults: [suspend] }), lastFault: "hold" },
+      () => lost([partition], /fault cut: injected/),
+    );
     const { stdout } = await sweep(0, "--json");
     const lines = stdout
       .trim()
