@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { basename } from "node:path";
 import { parse, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
@@ -46,6 +47,8 @@ describe("a fault on machines of the lab", function () {
     await running.says(/process \d+ is stopped/);
     running.child.kill("SIGKILL");
     await running.ended;
+    // A sweep that finds nothing of the lock's dead holder waits five minutes for late tags on AWS.
+    await expectExit(0, "locks", "--env", file, "--break", basename(runs.newest()));
     // The sweep finds it as long as it is in force, and nothing once the machine has restored it.
     const { stdout } = await expectExit(0, "recover", "--sweep", "--env", file);
     assert.match(stdout, /etcd resumed|restored by the machine itself|nothing in environment/);
