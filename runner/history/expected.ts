@@ -54,13 +54,16 @@ function fromRuns(slo: Slo, runs: readonly RunSummary[]): Learned | undefined {
   };
 }
 
+/** Runs from before and after a fix differ so much that their interval can span days, which predicts nothing. */
+const widestFactor = 100;
+
 function timesOf(told: readonly SummedSlo[]): ExpectedTime[] {
   const names = new Set(told.flatMap(({ times }) => times.map(({ of }) => of)));
   return [...names].flatMap((of) => {
     const lengths = told.flatMap(({ times }) => times.filter((time) => time.of === of).map(({ ms }) => ms));
     // A recovery that once never ended may do so again: no duration is expected then.
     const next = lengths.every(Number.isFinite) ? nextValue(lengths) : undefined;
-    return next ? [{ of, ...next }] : [];
+    return next && next.maxMs <= widestFactor * Math.max(alikeMs, ...lengths) ? [{ of, ...next }] : [];
   });
 }
 

@@ -65,6 +65,23 @@ describe("a drill's expected result", () => {
     assert.deepEqual(of(repeats(6, 1), { plan }), fromPlan);
   });
 
+  it("has no duration if a fix made the runs too different to predict one", () => {
+    const runs = [15_000, 0, 0].map((ms, index) =>
+      summed(index + 1, {
+        slos: [
+          {
+            name: "writes are back",
+            verdict: ms > 0 ? "broken" : "held",
+            measured: "",
+            used: ms / 5_000,
+            times: [{ of: "longest outage", limitMs: 5_000, ms, plusMs: 0, minusMs: 0 }],
+          },
+        ],
+      }),
+    );
+    assert.deepEqual(of(runs)[0], { slo: "writes are back", runs: 3, held: 2, says: "held in 2 of 3 runs here" });
+  });
+
   it("is open if runs disagree, and has no duration if one never recovered", () => {
     const broken = summed(7, {
       slos: [
