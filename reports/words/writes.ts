@@ -65,8 +65,10 @@ function whenLost({ stretches }: WriteFacts, run: RunFacts): string {
   if (longest.count === 1) return `: it was sent ${offset(fromMs)}`;
   const slackMs = Math.max(bestMs - (toMs - fromMs), bestMs / 20);
   const isAtFault = (ms: number): boolean => ms >= fault.at.min - slackMs && ms <= fault.at.max + slackMs;
-  const lasted = roughTime(bestMs);
-  const those = `${longest.count < longest.of ? "some of " : ""}those of ${length.max === Infinity ? "at least " : ""}`;
+  const isLowerBound = length.max === Infinity;
+  if (isLowerBound && length.min <= 0) return `: the last was sent ${offset(toMs)}`;
+  const lasted = isLowerBound ? roughTime(length.min, "down") : roughTime(bestMs);
+  const those = `${longest.count < longest.of ? "some of " : ""}those of ${isLowerBound ? "at least " : ""}`;
   if (isAtFault(fromMs) && toMs > fault.at.max) return `: ${those}the ${lasted} after ${called}`;
   if (isAtFault(toMs) && fromMs < fault.at.min) return `: ${those}the ${lasted} before ${called}`;
   if (fromMs <= fault.at.max && toMs >= fault.at.min) return `: ${those}the ${lasted} around ${called}`;

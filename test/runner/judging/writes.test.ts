@@ -52,7 +52,7 @@ describe("lost and doubled writes", () => {
       "some of those of the 8.2 s after",
     ],
     ["a loss as long as the limit", between(0, 5_000), "broken held inconclusive", "the 5 s after"],
-    ["a loss from the first write on", between(-9_000, -4_000), "broken held inconclusive", "at least the 1 s"],
+    ["a loss from the first write on", between(-9_000, -4_000), "broken held inconclusive", "at least the 790 ms"],
     ["an unanswered one is not there", between(0, 200, failed), "held held held", "None of 174"],
     ["an unanswered one is there", between(0, 200, { outcome: "unanswered" }), "held held held", "None of 174"],
     [
