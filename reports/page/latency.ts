@@ -72,9 +72,10 @@ export function percentileStairs(
 ): string {
   const halfMs = usualGapMs(slices) / 2;
   return stairs(
-    slices.map(({ atMs, ...summary }) => ({
-      fromMs: atMs - halfMs,
-      toMs: atMs + halfMs,
+    slices.map(({ atMs, ...summary }, index) => ({
+      // Slices can be closer than usual, and overlapping steps would draw a line backwards.
+      fromMs: Math.max(atMs - halfMs, (atMs + (slices[index - 1]?.atMs ?? -Infinity)) / 2),
+      toMs: Math.min(atMs + halfMs, (atMs + (slices[index + 1]?.atMs ?? Infinity)) / 2),
       y: y(Math.max(summary[curve] ?? 0, fastestMs)),
     })),
     axis,
