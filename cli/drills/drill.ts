@@ -10,6 +10,7 @@ import { givenDuration, type NamedPlatform } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
 import { declarationsOf, missingParameters, underCurrentNames, type Declarations } from "../../scenarios/parameters.ts";
 import { settingTexts } from "../../scenarios/values.ts";
+import { kindOf } from "./file-kind.ts";
 
 interface ChosenDrill {
   readonly scenario: Scenario;
@@ -57,6 +58,11 @@ export async function chooseDrill(
   environment?: Environment,
 ): Promise<ChosenDrill> {
   const read = await findVariant(source, { variantFor: environment, ...options });
+  const kind = await kindOf(read.text);
+  if (kind === "suite" || kind === "game day")
+    throw new ExpectedError(
+      `${read.file} is a ${kind}; name one of its drills, or use firedrill ${kind === "suite" ? "gate" : "gameday"}`,
+    );
   const chosen = await drillFor(read, source, kinds, options, environment);
   hideDrillSecrets(chosen.scenario, mask);
   return chosen;

@@ -7,10 +7,9 @@ import { catalogue } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
 import { drillIn, findVariant, pluginsOnDemand, type KindsFor } from "./drill.ts";
+import { kindOf, type Kind } from "./file-kind.ts";
 import { print, warn } from "../terminal/output.ts";
 import { isFolder } from "../terminal/arguments.ts";
-
-type Kind = "drill" | "suite" | "game day" | "environment";
 
 interface Options {
   readonly set: readonly string[];
@@ -81,21 +80,6 @@ function isEnvironment(text: string): boolean {
   const { value } = readYaml(text, { quiet: true, limitBytes: environmentLimitBytes });
   if (!isMapping(value) || "title" in value || "why" in value) return false;
   return Object.keys(value).some((key) => key !== "name" && Object.hasOwn(environmentSchema.shape, key));
-}
-
-async function kindOf(text: string): Promise<Kind | undefined> {
-  // A line that begins like this is a top-level key: no parsing is needed to see that.
-  if (/^(faults|probes|slos):/m.test(text)) return "drill";
-  const { value } = readYaml(text, { quiet: true, limitBytes: environmentLimitBytes });
-  if (!isMapping(value)) return undefined;
-  if (["faults", "probes", "slos"].some((key) => key in value)) return "drill";
-  if (!("drills" in value) && !("schedule" in value)) return undefined;
-  const [{ gamedaySchema }, { suiteSchema }] = await Promise.all([
-    import("../../scenarios/gameday.ts"),
-    import("../../scenarios/suite.ts"),
-  ]);
-  const ofGameday = Object.keys(gamedaySchema.shape).filter((key) => !(key in suiteSchema.shape));
-  return ofGameday.some((key) => key in value) ? "game day" : "suite";
 }
 
 /** Recursive; ignores YAML files that aren't drills, suites or game days. */

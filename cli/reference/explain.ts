@@ -2,6 +2,7 @@ import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { nearest, suggestOne } from "../../scenarios/nearest.ts";
 import { kindsIn } from "../drills/known-kinds.ts";
+import { manualPath } from "../terminal/manual.ts";
 import { explanationsOf } from "./explanation.ts";
 import type { SchemaKind } from "./command.ts";
 
@@ -27,7 +28,7 @@ export async function explainCommand(
   const pages = explanationsOf(kinds, name, columns);
   if (pages.length === 0) {
     const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files]);
-    const all = `see firedrill list faults and firedrill list probes, or name a kind of file: ${files.join(", ")}`;
+    const all = `see firedrill list faults and firedrill list probes, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;
     throw new ExpectedError(
       `there is no fault or probe "${name}"; ${near === undefined ? all : `did you mean ${near}?`}`,
     );

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { loadFormats, type Format } from "../../reports/format.ts";
@@ -8,6 +8,7 @@ import { journalFileName } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { isGateFolder } from "../gate/record.ts";
 import { surveyFile } from "../survey/record.ts";
+import { isFolder } from "../terminal/arguments.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 import { fullText, reportOf, styleFor, writeReports } from "./judged-run.ts";
 import { warn } from "../terminal/output.ts";
@@ -19,7 +20,9 @@ import { suggestOne } from "../../scenarios/nearest.ts";
  * Judges a run again and rewrites its reports. A damaged or newer journal gets a warning, and is judged as far as
  * possible. Returns the verdict's exit code.
  */
-export async function reportCommand(run: string, { format, out, env }: OptionsOf<typeof report>): Promise<number> {
+export async function reportCommand(given: string, { format, out, env }: OptionsOf<typeof report>): Promise<number> {
+  // Runs and gates end by printing the paths of these files.
+  const run = /^(report|gate)\.\w+$/.test(basename(given)) && !isFolder(given) ? dirname(given) : given;
   // The history shows runs by name.
   const folder =
     [run, join(runs.default, run)].find((path) => existsSync(path)) ??

@@ -1,15 +1,9 @@
-import { fileURLToPath } from "node:url";
 import { exitCodes } from "../../runner/core/index.ts";
 import { ownLab } from "../platform/environment-file.ts";
+import { manualPath } from "../terminal/manual.ts";
 import { warn } from "../terminal/output.ts";
-import { installation } from "../version.js";
 
-/** The installed copy matches this version, and needs no network. The package keeps `docs` beside `dist`. */
-function pointer(): string {
-  const top = installation().from === "package" ? "../.." : "..";
-  const page = new URL(`${top}/docs/troubleshooting.md`, import.meta.resolve("#own/cli/version.js"));
-  return `What to do: see ${fileURLToPath(page)}`;
-}
+const pointer = (): string => `What to do: see ${manualPath("troubleshooting")}`;
 
 /** Says where to read on, if a command was refused or inconclusive. */
 export function pointToTroubleshooting(exitCode: number): void {

@@ -141,6 +141,12 @@ describe("the command line", () => {
       /there is no drill or file "etcd-member-los"; did you mean etcd-member-loss\?/,
     ],
     [
+      "a suite in place of a drill",
+      () => ["plan", file("suite.yaml", "name: web\ndrills: [pod-kill]")],
+      /^\S+ is a suite; name one of its drills, or use firedrill gate\n$/,
+    ],
+    ["a term in place of a kind", () => ["explain", "guard"], /other terms are in \S+\/docs\/glossary\.md$/m],
+    [
       "a kind that is mistyped",
       () => ["explain", "pod-kil"],
       /there is no fault or probe "pod-kil"; did you mean pod-kill\?/,

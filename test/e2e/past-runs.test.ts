@@ -52,6 +52,7 @@ describe("past runs on the command line", () => {
     const series = join(runs, "series.csv");
     await answers(0, "report", join(runs, run), "--format", "csv", "--out", series);
     assert.match(readFileSync(series, "utf8"), /^time,t_s,.*\r\n2026-11-27T07:/);
+    await answers(0, "report", join(runs, run, "report.html"), "--format", "json");
     const { stdout } = await answers(0, "report", join(runs, run), "--format", "openmetrics");
     assert.match(stdout, /firedrill_run_verdict\{drill="node-loss",.*verdict="held"\} 1\n[^]*# EOF\n$/);
     // Prometheus' own parser accepts it.
