@@ -128,7 +128,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
     ? `${approval.lacks.join("; ")}. You may be one of the two; each types`
     : "a second person has to approve it";
   const approvalLine = approval.by === undefined ? `${needed}: ${approval.command}` : `approved by ${approval.by}`;
-  const next = `plan           ${hash}: to run this and nothing else, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
+  const next = `plan           to run this and nothing else, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
   process.stdout.write(
     options.json
       ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
@@ -326,7 +326,7 @@ function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings
 
 function reachOf({ instances, ...blastRadius }: BlastRadius): string {
   return [
-    count(instances, "instance"),
+    ...(instances === 0 && blastRadius.pods ? [] : [count(instances, "instance")]),
     ...(["node", "pod", "database", "cache", "task"] as const).flatMap((kind) => {
       const hit = blastRadius[`${kind}s`];
       return hit === undefined ? [] : [count(hit, kind)];

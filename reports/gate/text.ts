@@ -64,7 +64,7 @@ function table(result: GateResult, style: Style): string[] {
     ];
   });
   const [head, ...lines] = tableLines(
-    { heads: ["drill", "runs", "took", "why"], rows, spare: [[3, ""]] },
+    { heads: ["drill", "runs", "took", rows.some((row) => row[3]) ? "why" : ""], rows, spare: [[3, ""]] },
     style.columns,
   );
   return rows.length === 0 ? [] : [...head!.map(style.faint), ...lines.flat()];

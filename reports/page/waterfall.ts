@@ -41,7 +41,7 @@ function recoveryTable(run: JudgedRun, recovery: Recovery, id: string, axis: Axi
     stepRow(run, recovery, step, lastSeenMs(recovery.steps.slice(0, index)), axis),
   );
   return html`<table class="recovery" role="table" data-from="${axis.fromMs}" data-to="${axis.toMs}">
-<caption role="caption"><b><a href="#${id}">${name(recoveryName(recovery))}</a></b> <span class="faint">${name(recovery.zone)}, fault ${name(recovery.fault)}</span>
+<caption role="caption"><b><a href="#${id}">${name(recoveryName(recovery))}</a></b> <span class="faint">${recovery.zone ? html`${name(recovery.zone)}, ` : ""}fault ${name(recovery.fault)}</span>
 <span class="whole">${came === null ? html`<b class="bad">${unseenWay(recovery)}</b>` : html`<b>${came}</b>`}</span>
 ${slowest !== null && html`<span class="critical">most of it: ${name(slowest)}</span>`}</caption>
 ${tableHead([["step"], [scale(axis), "chart"], ["at", "num"], ["took", "num"]])}

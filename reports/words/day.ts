@@ -12,7 +12,7 @@ import type {
 import { count } from "../../runner/core/counts.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
 import type { VerdictValue } from "../../runner/judging/index.ts";
-import { aside, because, clauses } from "./sentences.ts";
+import { aside, because, clauses, interruption } from "./sentences.ts";
 import { utcOf } from "./times.ts";
 import { exitMeaning } from "./verdicts.ts";
 
@@ -44,7 +44,7 @@ export function dayEnd({ day }: JudgedDay): string | null {
     case "stopped":
       return `The day was ended early: ${day.outcomeReason}`;
     case "interrupted":
-      return `The day was interrupted: ${day.outcomeReason}`;
+      return `The day was ${interruption(day.outcomeReason)}`;
     case "failed":
       return `The day could not go on: ${day.outcomeReason}`;
     case null:

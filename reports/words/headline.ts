@@ -9,7 +9,7 @@ import { causeInWords } from "./findings.ts";
 import { longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
-import { aside, because, calledOf, clauses, sentence, was } from "./sentences.ts";
+import { aside, because, calledOf, clauses, interruption, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
 import { sparedInWords } from "./spared.ts";
 import { abandonedSizes, lastingChanges } from "./targets.ts";
@@ -144,13 +144,11 @@ function storyOf(run: RunFacts): string[] {
       const lead =
         outcome === "aborted"
           ? "Aborted"
-          : outcome === "interrupted"
-            ? "Interrupted"
-            : ending?.code === "halted" || ending?.code === "no-single-holder"
-              ? "Stopped early"
-              : "The run failed";
+          : ending?.code === "halted" || ending?.code === "no-single-holder"
+            ? "Stopped early"
+            : "The run failed";
       const how = [
-        `${lead}${because(gist)}`,
+        outcome === "interrupted" ? interruption(gist) : `${lead}${because(gist)}`,
         ...(details ? [`at that point ${details}`] : []),
         ...(outcome === "failed" ? [] : [leftBehind(run, basis)]),
       ];

@@ -73,3 +73,8 @@ export function targetsByZone(targets: readonly Named[]): string {
 export function firstLabel(hostName: string): string {
   return hostName.split(".", 1)[0]!;
 }
+
+/** Such as `interrupted: the disk is full`. The reason that is recorded for a signal already starts with that word. */
+export function interruption(why: string | undefined): string {
+  return why?.startsWith("interrupted by ") ? why : `interrupted${because(why)}`;
+}

@@ -39,7 +39,7 @@ export function trafficRefusals(
   const tooFast =
     perSecond > traffic.maxRate
       ? [
-          `${who} would send ${formatRate(perSecond)} together, but traffic.maxRate of environment ${name} is ${formatRate(traffic.maxRate)}; ${lessOr}`,
+          `${who} would send ${formatRate(perSecond)}${demands.length > 1 ? " together" : ""}, but traffic.maxRate of environment ${name} is ${formatRate(traffic.maxRate)}; ${lessOr}`,
         ]
       : [];
   return [...notListed, ...tooFast, ...tooMany(who, perSecond, traffic.maxRequests, name, takesMs)];

@@ -101,7 +101,7 @@ describe("firedrill gameday", () => {
     assert.equal(code, 130, stdout);
     assert.match(
       stdout,
-      /The day was interrupted: interrupted by Ctrl-C[\s\S]*To resume it: firedrill gameday run --resume \S+-gameday-/,
+      /The day was interrupted by Ctrl-C[\s\S]*To resume it: firedrill gameday run --resume \S+-gameday-/,
     );
     assert.match(report(), /\| 1 \| not run \| /);
 

@@ -129,7 +129,7 @@ describe("a game day, in the lab", () => {
         ["not run", null],
       ],
     );
-    assert.match(textAt(folder, "report.md"), /The day was interrupted: interrupted by Ctrl-C/);
+    assert.match(textAt(folder, "report.md"), /The day was interrupted by Ctrl-C/);
   });
 
   it("ends when a drill's process is killed, names recover, and can be resumed afterwards", async () => {

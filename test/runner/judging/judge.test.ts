@@ -100,6 +100,7 @@ describe("the verdict on a run", () => {
 
   const ends: [Outcome, string, value: string, exitCode: number, headline: RegExp][] = [
     ["aborted", "writes was bad for 60 s", "inconclusive", 5, /^Aborted: writes was bad for 60 s\. .+\.$/],
+    ["interrupted", "interrupted by SIGINT", "inconclusive", 130, /^Interrupted by SIGINT\. .+\.$/],
     ["interrupted", "SIGINT", "inconclusive", 130, /^Interrupted: SIGINT\. .+\.$/],
     [
       "failed",

@@ -120,7 +120,7 @@ describe("a drill that sends requests", () => {
     );
     assert.match(
       refusals.join("\n"),
-      /^load shop would send requests to shop-next:8080, which is not among .*\nload shop would send 390\/s together, but traffic\.maxRate .*100\/s/,
+      /^load shop would send requests to shop-next:8080, which is not among .*\nload shop would send 390\/s, but traffic\.maxRate .*100\/s/,
     );
   });
 
