@@ -88,6 +88,7 @@ const clusterNodes = inFolder(
 );
 const hostsDatabase = inFolder("hosts", "failover postgres-* roles examples");
 
+const podDrills = inFolder("kubelets", "pod-drills");
 const meshDrills = inFolder("kubelets", "mesh-drills");
 const traffic = inFolder("kubelets", "dependency-failure lost-proxy mesh-stand-in routes services shared-observers");
 const surveyCauses = inFolder("kubelets", "survey-causes");
@@ -188,8 +189,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   "hosts-etcd": oneStep("etcd and services, on those hosts", restOf("hosts", hostsDatabase)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
-    restOf("kubelets", inCi, meshDrills, traffic, surveyCauses, survey, users),
+    restOf("kubelets", inCi, podDrills, meshDrills, traffic, surveyCauses, survey, users),
   ),
+  "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
   "kubelets-traffic": oneStep("Services, routes, dependencies and observers", traffic),
   "kubelets-linkerd": meshShard("linkerd"),
