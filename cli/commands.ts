@@ -92,6 +92,7 @@ Usage: firedrill <command> [options]
 
 ${lists.join("\n")}
 ${all ? "Version: firedrill --version [--json]" : "More commands: firedrill help --all"}    Options: firedrill <command> --help
+Manual: firedrill help tutorial, help troubleshooting or help glossary
 
 Examples:
   firedrill survey                   # try it, in a lab on this machine

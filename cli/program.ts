@@ -20,7 +20,12 @@ export async function runProgram(args: readonly string[]): Promise<number> {
   const named = first === "help" ? second : first;
   let work: Work;
   try {
-    if (named !== undefined && named !== "help" && !commands.some(({ name }) => name === named)) throw unknown(named);
+    if (named !== undefined && named !== "help" && !commands.some(({ name }) => name === named)) {
+      const page = first === "help" ? (await import("./terminal/manual.ts")).manualPage(named) : undefined;
+      if (page === undefined) throw unknown(named);
+      await new Promise((written) => void process.stdout.on("error", written).write(page, written));
+      return 0;
+    }
     const program = makeProgram((chosen) => void (work = chosen), named === undefined ? [] : [named]);
     program.helpInformation = () => firstScreen({ all: args.includes("--all") });
     program.parse(args, { from: "user" });

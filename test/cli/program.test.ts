@@ -23,6 +23,14 @@ describe("the help", () => {
     assert.deepEqual(missing, ["watchdog", ...Object.keys(renamed)]);
   });
 
+  it("prints the pages of the manual that it names, and no other file", async () => {
+    const pages = firstScreen({ all: false }).match(/(?<=help )[a-z]+/g)!;
+    assert.equal(pages.length, 3);
+    for (const page of pages)
+      assert.ok((await firedrill("help", page)).stdout.startsWith(textAt(root, `docs/${page}.md`)), page);
+    assert.equal((await firedrill("help", "../README")).code, 2);
+  });
+
   it("has examples that can be typed as they are", () => {
     const examples = [...firstScreen({ all: false }).matchAll(/^ {2}firedrill (.+?) +#/gm)];
     let understood = 0;
