@@ -3,14 +3,8 @@ import { sparedByZone, zonesInWords } from "../../reports/words/spared.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { markFindingInWords } from "../../reports/words/marks.ts";
 import { expectationText } from "../../reports/words/expectations.ts";
-import {
-  count,
-  exitCodes,
-  randomSeed,
-  realClock,
-  type BlastRadius,
-  type PlannedFault,
-} from "../../runner/core/index.ts";
+import { reachOf } from "../../reports/words/verdicts.ts";
+import { exitCodes, randomSeed, realClock, type PlannedFault } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import type { ProbeTrial } from "../../runner/execution/index.ts";
 import { requireSigning } from "../../runner/journal/index.ts";
@@ -322,16 +316,6 @@ function factLines(what: string, says: string, columns: number | undefined): str
 
 function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings" | "unverified">): string[] {
   return [...warnings, ...unverified.map(({ says, fix }) => `TLS is not verified: ${says}; ${fix}`)];
-}
-
-function reachOf({ instances, ...blastRadius }: BlastRadius): string {
-  return [
-    ...(instances === 0 && blastRadius.pods ? [] : [count(instances, "instance")]),
-    ...(["node", "pod", "database", "cache", "task"] as const).flatMap((kind) => {
-      const hit = blastRadius[`${kind}s`];
-      return hit === undefined ? [] : [count(hit, kind)];
-    }),
-  ].join(", ");
 }
 
 function verification(by: string | undefined, unobservable: string | undefined): string[] {

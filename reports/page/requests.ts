@@ -274,7 +274,7 @@ function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests):
   const limits = asked.map(({ ms, text, part, during }): Limit => ({ y: y(ms), text, part, during }));
   return laneRow(view, {
     name: html`${name} latency`,
-    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key p999">p99.9</span>, shade: share`,
+    detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key p999">p99.9</span>, shading: requests`,
     label: `${name} latency: ${latenciesInWords(view, shown)}${asked.map(({ text }) => `; limit ${text}`).join("")}`,
     heightPx: heatBox.heightPx,
     drawing: [

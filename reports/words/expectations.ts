@@ -31,7 +31,8 @@ export function surpriseOf(
   expected: Expectation,
   how: NonNullable<SloFacts["unexpected"]>,
 ): string {
-  if (how.code === "verdict") return `unexpectedly ${slo.verdict}; expected: ${expectationText(expected)}`;
+  if (how.code === "verdict")
+    return `unexpectedly ${slo.verdict}; ${expected.runs === 0 ? "expected" : "before"}: ${expectationText(expected)}`;
   return `${measured}, ${how.code} than expected: ${expected.runs === 0 ? expected.says : expectedTime(expected.times!.find(({ of }) => of === how.of)!)}`;
 }
 

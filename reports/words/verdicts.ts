@@ -228,17 +228,20 @@ export function runLine({ run, environment }: JudgedRun, code: (name: string) =>
   return `Drill ${code(run.drill)} in ${code(environment.name)}, run ${code(run.id)}, seed ${run.seed}`;
 }
 
-export function blastInWords(plan: NonNullable<JudgedRun["plan"]>): string {
-  const { blastRadius, quorum } = plan;
-  const { instances, etcdMembersDown } = blastRadius;
-  const reach = [
-    count(instances, "instance"),
+export function reachOf({ instances, ...blastRadius }: NonNullable<JudgedRun["plan"]>["blastRadius"]): string {
+  return [
+    ...(instances === 0 && blastRadius.pods ? [] : [count(instances, "instance")]),
     ...(["node", "pod", "database", "cache", "task"] as const).flatMap((kind) => {
       const hit = blastRadius[`${kind}s`];
       return hit === undefined ? [] : [count(hit, kind)];
     }),
-  ];
-  const blast = `Planned blast radius: ${[reach.join(", "), ...zonesInWords(plan)].join("; ")}; etcd members down at worst: ${etcdMembersDown}.`;
+  ].join(", ");
+}
+
+export function blastInWords(plan: NonNullable<JudgedRun["plan"]>): string {
+  const { blastRadius, quorum } = plan;
+  const { etcdMembersDown } = blastRadius;
+  const blast = `Planned blast radius: ${[reachOf(blastRadius), ...zonesInWords(plan)].join("; ")}; etcd members down at worst: ${etcdMembersDown}.`;
   if (!quorum) return blast;
   const { voters, down, taken, needed, holds } = quorum;
   return `${blast} Quorum: ${voters} voters − ${down} down − ${taken} taken = ${voters - down - taken}, needed ${needed}: ${holds ? "holds" : "is lost"}.`;

@@ -193,7 +193,7 @@ describe("a run's expected result", () => {
   });
 
   it("is a surprise if the verdict differs, or a duration is out of range", () => {
-    assert.equal(judged(six, "1s").surprise, "unexpectedly broken; expected: held in all 6 runs here");
+    assert.equal(judged(six, "1s").surprise, "unexpectedly broken; before: held in all 6 runs here");
     assert.equal(
       judged({ ...six, times: [{ of: "longest outage", minMs: 100, maxMs: 900 }] }).surprise,
       "1.24 s ± 0.03 s, longer than expected: longest outage 100 ms to 900 ms",
