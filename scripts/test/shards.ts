@@ -90,7 +90,8 @@ const hostsDatabase = inFolder("hosts", "failover postgres-* roles examples");
 
 const podDrills = inFolder("kubelets", "pod-drills");
 const meshDrills = inFolder("kubelets", "mesh-drills");
-const traffic = inFolder("kubelets", "dependency-failure lost-proxy mesh-stand-in routes services shared-observers");
+const dependencies = inFolder("kubelets", "dependency-failure lost-proxy");
+const traffic = inFolder("kubelets", "mesh-stand-in routes services shared-observers");
 const surveyCauses = inFolder("kubelets", "survey-causes");
 const survey = inFolder("kubelets", "survey-cells survey-command survey-dependencies change-manifests forecast");
 const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
@@ -189,11 +190,12 @@ export const shards: Readonly<Record<string, Shard>> = {
   "hosts-etcd": oneStep("etcd and services, on those hosts", restOf("hosts", hostsDatabase)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
-    restOf("kubelets", inCi, podDrills, meshDrills, traffic, surveyCauses, survey, users),
+    restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, surveyCauses, survey, users),
   ),
   "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
-  "kubelets-traffic": oneStep("Services, routes, dependencies and observers", traffic),
+  "kubelets-cut-off": oneStep("pods that lose a dependency or their proxy", dependencies),
+  "kubelets-traffic": oneStep("Services, routes and observers", traffic),
   "kubelets-linkerd": meshShard("linkerd"),
   "kubelets-istio": meshShard("istio"),
   "kubelets-ambient": meshShard("istio-ambient"),
