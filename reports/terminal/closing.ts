@@ -41,8 +41,8 @@ export function closingSummary(run: JudgedRun, folder: string, style: Style = pl
     paragraphs([
       title(run, style),
       ...Object.entries(sections).map(([name, section]) => {
-        const most = sizes[name as Section];
-        return most === undefined ? [] : section({ ...run, notes }, style, most);
+        const max = sizes[name as Section];
+        return max === undefined ? [] : section({ ...run, notes }, style, max);
       }),
       ending,
       [
@@ -55,8 +55,8 @@ export function closingSummary(run: JudgedRun, folder: string, style: Style = pl
 
   const sizes: Sizes = {};
   for (const [name, wanted] of priorities(run)) {
-    for (let most = Math.min(wanted, maxRows); most > (sizes[name] ?? 0); most -= 1)
-      if (rowsOf(render({ ...sizes, [name]: most }), style) <= maxRows) sizes[name] = most;
+    for (let max = Math.min(wanted, maxRows); max > (sizes[name] ?? 0); max -= 1)
+      if (rowsOf(render({ ...sizes, [name]: max }), style) <= maxRows) sizes[name] = max;
   }
   return render(sizes);
 }

@@ -1,4 +1,4 @@
-/** The parts of a run's result in a terminal. Each returns its lines, and lists at most `most` items. */
+/** The parts of a run's result in a terminal. Each returns its lines, and lists at most `max` items. */
 import { count, listed } from "../../runner/core/counts.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
 import type { Style } from "../format.ts";
@@ -34,7 +34,7 @@ import { clockOf, moment, nothing } from "../words/times.ts";
 import { visible } from "../words/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
 
-const mostOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
+const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
 
 const widest = 60;
 
@@ -75,9 +75,9 @@ export function provenance(run: JudgedRun, style: Style): string[] {
   return sentences([clockOf(run), ...facts], style, 0).map(style.faint);
 }
 
-function work(run: JudgedRun, style: Style, most: number): string[] {
+function work(run: JudgedRun, style: Style, max: number): string[] {
   if (!run.measured) return [];
-  const { shown, more } = cut(outagesByStep(run), most);
+  const { shown, more } = cut(outagesByStep(run), max);
   const rows = shown.map(({ atMs, stream, lasted, after }) => [
     moment(atMs),
     visible(stream),
@@ -92,9 +92,9 @@ function work(run: JudgedRun, style: Style, most: number): string[] {
   ];
 }
 
-function faults(run: JudgedRun, style: Style, most: number): string[] {
+function faults(run: JudgedRun, style: Style, max: number): string[] {
   if (run.faults.length === 0 || run.measured) return [];
-  const { shown, more } = cut(run.faults, most);
+  const { shown, more } = cut(run.faults, max);
   const rows = shown.map((fault) => [
     fault.injectedMs === null ? "not done" : moment(fault.injectedMs),
     visible(fault.id),
@@ -127,9 +127,9 @@ function faultState(fault: JudgedFault): string {
   return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
 }
 
-function recoveries(run: JudgedRun, style: Style, most: number): string[] {
+function recoveries(run: JudgedRun, style: Style, max: number): string[] {
   if (run.waterfall.length === 0) return [];
-  const { shown, more } = cut(run.waterfall, most);
+  const { shown, more } = cut(run.waterfall, max);
   const rows = shown.map((recovery) => {
     const slowest = criticalPath(recovery);
     const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
@@ -151,16 +151,16 @@ function recoveries(run: JudgedRun, style: Style, most: number): string[] {
 }
 
 function writes(run: JudgedRun, style: Style): string[] {
-  const lines = writesInLines(run, mostOf.ids).flatMap((line) =>
+  const lines = writesInLines(run, maxOf.ids).flatMap((line) =>
     sentenceLines(visible(line), style.columns && style.columns - 2),
   );
   return lines.length > 0 ? [style.strong(writesTitle), ...lines.map((line) => `  ${line}`)] : [];
 }
 
-function capacity(run: JudgedRun, style: Style, most: number): string[] {
+function capacity(run: JudgedRun, style: Style, max: number): string[] {
   const table = capacityTable(run);
   if (!table) return [];
-  const { shown, more } = cut(table.rows, most);
+  const { shown, more } = cut(table.rows, max);
   const rows = shown.map(({ cells }) => cells.map(visible));
   const spare = [
     [5, ""],
@@ -176,10 +176,10 @@ function capacity(run: JudgedRun, style: Style, most: number): string[] {
   ];
 }
 
-function requests(run: JudgedRun, style: Style, most: number): string[] {
+function requests(run: JudgedRun, style: Style, max: number): string[] {
   const rows = [...requestRows(run), ...loadRows(run)];
   if (rows.length === 0) return [];
-  const { shown, more } = cut(rows, most);
+  const { shown, more } = cut(rows, max);
   return [
     style.strong("Requests"),
     ...indentedTable(
@@ -196,13 +196,13 @@ function requests(run: JudgedRun, style: Style, most: number): string[] {
       widest,
     ),
     ...rest(more, "stream"),
-    ...shadows(run, style, most),
+    ...shadows(run, style, max),
   ];
 }
 
 /** Shows only the first difference; the other formats have the rest. */
-function shadows(run: JudgedRun, style: Style, most: number): string[] {
-  const { shown, more } = cut(shadowsInWords(run), most);
+function shadows(run: JudgedRun, style: Style, max: number): string[] {
+  const { shown, more } = cut(shadowsInWords(run), max);
   return [
     ...shown.flatMap(({ sentence, differences }) => [
       ...sentences([sentence], style),
@@ -212,34 +212,34 @@ function shadows(run: JudgedRun, style: Style, most: number): string[] {
   ];
 }
 
-function notes(run: JudgedRun, style: Style, most: number): string[] {
+function notes(run: JudgedRun, style: Style, max: number): string[] {
   const all = notesBesides(run);
   if (all.length === 0) return [];
-  const { shown, more } = cut(all, Math.min(most, mostOf.notes));
+  const { shown, more } = cut(all, Math.min(max, maxOf.notes));
   const rows = shown.map((note) => [moment(note.atMs), visible(note.text)]);
   const lines = style.columns === undefined ? rows.map((row) => `  ${row.join("  ")}`) : indented(rows, style);
   return [style.strong("Notes"), ...lines, ...rest(more, "note")];
 }
 
-function outputs(run: JudgedRun, style: Style, most: number): string[] {
+function outputs(run: JudgedRun, style: Style, max: number): string[] {
   const failures = outputsInWords(run).filter(({ explainsVerdict }) => explainsVerdict);
   const lines = failures
-    .slice(-Math.min(most, mostOf.outputs))
+    .slice(-Math.min(max, maxOf.outputs))
     .flatMap((one) => [
       `  ${visible(one.caption)}`,
-      ...one.lines.slice(-Math.min(most, mostOf.lines)).map((line) => style.faint(`    ${visible(line)}`)),
+      ...one.lines.slice(-Math.min(max, maxOf.lines)).map((line) => style.faint(`    ${visible(line)}`)),
     ]);
   return lines.length > 0 ? [style.strong(outputsTitle), ...lines] : [];
 }
 
-function consistency(run: JudgedRun, style: Style, most: number): string[] {
+function consistency(run: JudgedRun, style: Style, max: number): string[] {
   if (!run.consistency?.length) return [];
   const [first] = counterexamples(run);
   const lines = run.consistency.flatMap((one) => {
     const words = consistencyInWords(one);
     return [`${one.probe}: ${words.verdict}`, ...(words.cost === null ? [] : [words.cost])];
   });
-  const { shown, more } = cut(first ? operationLines(first.shown) : [], most);
+  const { shown, more } = cut(first ? operationLines(first.shown) : [], max);
   const counterexample = first
     ? [
         ...sentences([first.shown.says], style).map(style.broken),
@@ -269,11 +269,11 @@ export function stillBroken(run: JudgedRun, style: Style): string[] {
 }
 
 /** In the drill's order. Those that held are the first to be left out. */
-export function slos(run: JudgedRun, style: Style, most: number): string[] {
+export function slos(run: JudgedRun, style: Style, max: number): string[] {
   const worstFirst = ["broken", "inconclusive", "held"].flatMap((value) =>
     run.slos.filter((slo) => slo.verdict === value),
   );
-  const others = worstFirst.slice(most);
+  const others = worstFirst.slice(max);
   const shown = run.slos.filter((slo) => !others.includes(slo));
   if (shown.length === 0) return [];
   const rows = shown.map((slo) => [
