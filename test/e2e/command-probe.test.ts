@@ -68,7 +68,8 @@ describe("commands as probes and responses", function () {
     const env = put(folder, "env.yaml", `name: commands\nlock: { file: lock }\n${commands}${environment}`);
     return [put(folder, "drill.yaml", text), "--env", env, "--out", runs.path];
   }
-  const run = (code: number, keys: object) => expectExit(code, "run", ...drill(keys), "--yes");
+  const run = (code: number, keys: object, ...flags: string[]) =>
+    expectExit(code, "run", ...drill(keys), "--yes", ...flags);
   const start = (keys: object) => startFiredrill(["run", ...drill(keys), "--yes"]);
 
   it("holds when a runbook ends the outage, and the smoke test passes once everything is undone", async () => {
@@ -86,11 +87,8 @@ describe("commands as probes and responses", function () {
 
   it("is broken by failing checks, with their masked output, and error bars that hold the true outage", async () => {
     const probes = { ping: probe("ping"), slow: probe("slow"), rows: once("failing"), other: once("unstartable") };
-    const { stdout } = await run(exitCodes.broken, {
-      probes,
-      faults: fault("down", "2s"),
-      slos: Object.keys(probes).map(passes),
-    });
+    const keys = { probes, faults: fault("down", "2s"), slos: Object.keys(probes).map(passes) };
+    const { stdout } = await run(exitCodes.broken, keys, "--verbose");
     const report = runs.report();
     assert.deepEqual(
       report.slos.map(({ verdict }) => verdict),

@@ -42,7 +42,7 @@ export function withoutHistories(drill: CatalogueDrill): CatalogueDrill {
 }
 
 /** Sets every parameter whose name has this ending. */
-export function withParameters(drill: CatalogueDrill, ending: `-${string}`, value: string): CatalogueDrill {
+export function withParameters(drill: CatalogueDrill, ending: string, value: string): CatalogueDrill {
   return {
     ...drill,
     parameters: Object.fromEntries(
@@ -57,6 +57,6 @@ export function withParameters(drill: CatalogueDrill, ending: `-${string}`, valu
 /** With an outage of a minute. */
 export const shortZoneLoss = withParameters(
   withParameters(withParameters(catalogue.get("aws-zone-loss")!, "-after", "1m"), "-within", "45s"),
-  "-again-within",
+  "recovers-within",
   "2m",
 );
