@@ -63,18 +63,21 @@ const machines = inFolder(
   `clock-skew disk-fill faults-by-every-way given-up-services network-slow own-kernel-ways pressure process-kill
   packet-delay service-stop`,
 );
-const workflows = inFolder("e2e", "ci-* contributing credentials during margin-runs package plugins tutorial");
+const workflows = inFolder(
+  "e2e",
+  "ci-* contributing credentials during gameday margin-runs package plugins survey-page tutorial watch",
+);
 const servers = inFolder(
   "e2e",
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
-  specimen-programs`,
+  specimen-programs large-account`,
 );
 /** `quick` runs samples of these. */
-const tables = inFolder(
-  "e2e",
-  `etcd-consistency etcd-credentials etcd-endpoints etcd-link etcd-probes etcd-processes fuzz lab-etcd-gateway
-  least-rights store store-contention team-runs`,
-);
+const sampledTables = inFolder("e2e", "etcd-consistency etcd-probes fuzz least-rights store store-contention");
+const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
+
+/** These need much CPU time, which the labs of `safety` leave unused. */
+const slowSimulations = inFolder("simulation", "matrix released-catalogue");
 
 /** `faults` and `safety` run these whole. */
 const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/killed-run");
@@ -130,8 +133,8 @@ export const shards: Readonly<Record<string, Shard>> = {
         { title: "Format, lint and imports", script: ["lint"] },
       ],
       [
-        { title: "End-to-end tests", files: restOf("e2e", machines, workflows, servers), jobs: 3 },
-        { title: "Drills in simulated time", files: restOf("simulation"), lowPriority: true },
+        { title: "End-to-end tests", files: restOf("e2e", machines, workflows, servers, tables), jobs: 3 },
+        { title: "Drills in simulated time", files: restOf("simulation", slowSimulations), lowPriority: true },
         { title: "100 random drills", script: ["simulate", "100"] },
       ],
     ],
@@ -139,11 +142,14 @@ export const shards: Readonly<Record<string, Shard>> = {
   unit: { ...oneStep("only the unit and contract tests of quick", unit, 4), sampled: true },
   faults: faultShard(),
   safety: {
-    ...oneStep(
-      "refusals, stop, the watchdog and killed runs, in labs",
-      testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}"),
-    ),
+    description: "refusals, stop, the watchdog, killed runs, and that nothing holds while a target is missing",
     sampled: true,
+    stages: [
+      [
+        { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
+        { title: "In simulated time", files: slowSimulations, lowPriority: true },
+      ],
+    ],
   },
   simulation: {
     description: "the whole fault matrix, and 1,000 random drills",
@@ -161,7 +167,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   "e2e-machines": oneStep("faults on processes, disks, clocks and packets", machines, 2),
   "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
   "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
-  "e2e-tables": oneStep("every row of the tables that quick samples", tables, 2),
+  "e2e-tables": oneStep("every row of long tables, such as each release of etcd", [...sampledTables, ...tables], 2),
   "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
   "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
   "lab-commands": oneStep(
