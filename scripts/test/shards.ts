@@ -76,7 +76,7 @@ const servers = inFolder(
 const sampledTables = inFolder("e2e", "etcd-consistency etcd-probes fuzz least-rights store store-contention");
 const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
 
-/** These need much CPU time, which the labs of `safety` leave unused. */
+/** Too slow for `quick`; CI runs them in `safety`. */
 const slowSimulations = inFolder("simulation", "matrix released-catalogue");
 
 /** `faults` and `safety` run these whole. */
@@ -145,10 +145,8 @@ export const shards: Readonly<Record<string, Shard>> = {
     description: "refusals, stop, the watchdog, killed runs, and that nothing holds while a target is missing",
     sampled: true,
     stages: [
-      [
-        { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
-        { title: "In simulated time", files: slowSimulations, lowPriority: true },
-      ],
+      { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
+      { title: "In simulated time", files: slowSimulations },
     ],
   },
   simulation: {
