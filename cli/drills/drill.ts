@@ -39,10 +39,11 @@ function variantOf({ etcd, aws, kubernetes, machines }: Environment): DrillVaria
 export async function findVariant(source: string, { set = [], variantFor }: DrillOptions): Promise<DrillFile> {
   if (variantFor) return findDrill(source, variantOf(variantFor));
   const read = await findDrill(source);
-  const takesAll = (one: DrillFile): boolean =>
-    set.length === 0 ||
-    Object.keys(underCurrentNames(declaredIn(one), parameters(set))).every((name) => declaredIn(one).has(name));
-  if (read.catalogueName === undefined || takesAll(read)) return read;
+  const takesAll = (one: DrillFile): boolean => {
+    const declared = declaredIn(one);
+    return Object.keys(underCurrentNames(declared, parameters(set))).every((name) => declared.has(name));
+  };
+  if (read.catalogueName === undefined || set.length === 0 || takesAll(read)) return read;
   return (await Promise.all(variants.map((variant) => findDrill(source, variant)))).find(takesAll) ?? read;
 }
 
