@@ -4,7 +4,7 @@
 //   npm run simulate -- 100000       that many seeds, from 0; the first failure is shrunk and shown step by step
 //   npm run simulate -- --seed 4711  one, reported in the same way
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test
-//   npm run simulate -- --mutants    which seed and which kept life show each mistake of test/simulation/mutants.ts
+//   npm run simulate -- --mutants    which seed shows each mistake of test/simulation/mutants.ts
 //   npm run simulate -- --mutants watchdog    only those with this in their name
 //   npm run simulate -- --team       only lives of several firedrills that share a store; also with a number, --seed or --mutants
 import { availableParallelism } from "node:os";
@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { loadKinds } from "../runner/kinds/kinds.ts";
 import { drawLife } from "../test/simulation/draw-life.ts";
-import { foundLives, keepLife } from "../test/simulation/found.ts";
+import { keepLife } from "../test/simulation/found.ts";
 import { violationsOf, type Violation } from "../test/simulation/invariants.ts";
 import type { DrawnLife } from "../test/simulation/life.ts";
 import { live } from "../test/simulation/live.ts";
@@ -49,7 +49,7 @@ const drills = {
   flags: "",
   worker: "worker.ts",
   mutants,
-  kept: foundLives().map(({ life }): Life => life),
+  examples: [] as readonly Life[],
   tell: tellOne,
 };
 type Suite = typeof drills;
@@ -58,7 +58,8 @@ const teams: Suite = {
   flags: "--team ",
   worker: "team/worker.ts",
   mutants: teamMutants,
-  kept: Object.values(examples),
+  // A team's lives are too slow to search the seeds for what an example shows.
+  examples: Object.values(examples),
   tell: tellTeam,
 };
 
@@ -152,8 +153,8 @@ function inWords({ of, says }: Violation): string {
 /**
  * Spreads the seeds over the processors.
  *
- * @param before lives and seeds that go first
- * @param hear gets each result; `stop` starts no more, `to the seeds` only those drawn from a seed
+ * @param before lives that go before the seeds
+ * @param hear gets each result; `stop` starts no more
  */
 async function spread(
   suite: Suite,
@@ -162,10 +163,11 @@ async function spread(
     many,
     mutant,
     before = [],
-  }: { first: number; many: number; mutant?: string; before?: readonly (Life | number)[] },
-  hear: (passed: Passed, one: Life | number) => "stop" | "to the seeds" | undefined,
+    threads = availableParallelism(),
+  }: { first: number; many: number; mutant?: string; before?: readonly Life[]; threads?: number },
+  hear: (passed: Passed) => "stop" | undefined,
 ): Promise<void> {
-  let waiting = [...before];
+  const waiting = [...before];
   let next = first;
   let isOver = false;
   const isDone = (): boolean => isOver || (waiting.length === 0 && next >= first + many);
@@ -173,21 +175,18 @@ async function spread(
     new Promise((resolve, reject) => {
       const worker = new Worker(new URL(`../test/simulation/${suite.worker}`, import.meta.url), { workerData: mutant });
       let begun = 0;
-      let now: Life | number;
       worker.on("error", reject);
       worker.on("message", (message: Passed | "ready") => {
-        const wanted = message === "ready" ? undefined : hear(message, now);
-        if (wanted === "stop") isOver = true;
-        if (wanted === "to the seeds") waiting = waiting.filter((one) => typeof one === "number");
+        if (message !== "ready" && hear(message) === "stop") isOver = true;
         if (isDone() || begun === livesPerThread) worker.terminate().then(() => resolve(), reject);
-        else worker.postMessage((now = waiting.shift() ?? next++));
+        else worker.postMessage(waiting.shift() ?? next++);
         begun += 1;
       });
     });
   const work = async (): Promise<void> => {
     while (!isDone()) await inOneThread();
   };
-  await Promise.all(Array.from({ length: Math.min(many + before.length, availableParallelism()) }, work));
+  await Promise.all(Array.from({ length: Math.min(many + before.length, threads) }, work));
 }
 
 async function liveAll(suite: Suite, first: number, many: number): Promise<boolean> {
@@ -233,30 +232,25 @@ function bar(share: number): string {
   return `${"█".repeat(filled)}${"░".repeat(width - filled)}`;
 }
 
-/** Whether each mistake is found; prints a row for each. */
+/** Whether each mistake is found; prints a row for each. One thread takes one mistake, so it is only planted once. */
 async function findAll(suite: Suite, part: string): Promise<boolean> {
-  const chosen = suite.mutants.filter(({ name }) => name.includes(part));
-  if (chosen.length === 0) return true;
-  const before = [...suite.kept, ...Array.from({ length: seedsForMutant }, (_, seed) => seed)];
+  const waiting = suite.mutants.filter(({ name }) => name.includes(part));
+  if (waiting.length === 0) return true;
   let isGood = true;
-  console.log("| mistake | first drawn seed | first kept life | through |\n|---|---|---|---|");
-  for (const { name: mutant } of chosen) {
-    const found = new Map<Life | number, Passed>();
-    const isFound = (type: "object" | "number"): boolean => [...found.keys()].some((one) => typeof one === type);
-    await spread(suite, { first: 0, many: 0, mutant, before }, (passed, one) => {
-      if (passed.violations.length > 0) found.set(one, passed);
-      // A team's lives are too slow to search the seeds for what an example has shown.
-      if (suite === teams && found.size > 0) return "stop";
-      return isFound("number") ? "stop" : isFound("object") ? "to the seeds" : undefined;
-    });
-    const [kept, drawn] = ["object", "number"].map((type) =>
-      found.get(before.find((one) => typeof one === type && found.has(one))!),
-    );
-    const through = (drawn ?? kept)?.violations[0]!.of;
-    isGood &&= suite === teams ? found.size > 0 : drawn !== undefined;
-    console.log(
-      `| ${mutant} | ${drawn?.seed ?? (suite === teams && kept ? "–" : `none of ${seedsForMutant}`)} | ${kept?.seed ?? "–"} | ${through === undefined ? "–" : `\`${through}\``} |`,
-    );
-  }
+  console.log("| mistake | first seed | through |\n|---|---|---|");
+  const work = async (): Promise<void> => {
+    for (let mutant = waiting.shift(); mutant; mutant = waiting.shift()) {
+      let found: Passed | undefined;
+      const search = { first: 0, many: seedsForMutant, mutant: mutant.name, before: suite.examples, threads: 1 };
+      await spread(suite, search, (passed) => {
+        if (passed.violations.length > 0) found = passed;
+        return found && "stop";
+      });
+      isGood &&= found !== undefined;
+      const through = found ? `\`${found.violations[0]!.of}\`` : "–";
+      console.log(`| ${mutant.name} | ${found?.seed ?? `none of ${seedsForMutant}`} | ${through} |`);
+    }
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, work));
   return isGood;
 }

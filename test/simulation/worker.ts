@@ -1,4 +1,5 @@
 import { parentPort, workerData } from "node:worker_threads";
+import "../../scripts/compile-cache.js";
 import type { Violation } from "./invariants.ts";
 import type { DrawnLife } from "./life.ts";
 import { mutants, plant } from "./mutants.ts";

@@ -1,4 +1,5 @@
 import { parentPort, workerData } from "node:worker_threads";
+import "../../../scripts/compile-cache.js";
 import { plant } from "../mutants.ts";
 import type { Passed } from "../worker.ts";
 import { drawTeamLife, type TeamLife } from "./life.ts";
