@@ -11,7 +11,7 @@ parameters:
   workload: { default: deployment/ledger, description: the consumer to stop }
   group: { default: ledger, description: the name of its consumer group }
   topic: { default: payments.made, description: the topic that events are published to }
-  told-in: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed }
+  output-topic: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed, formerly: told-in }
   event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of an event, with its id and key' }
   url: { default: 'http://api-gateway/payments', description: the URL that customers post payments to }
   payment: { default: '{"account":"acc_1","to":"acc_2","amountPence":1}', description: the body of a payment }
@@ -19,7 +19,7 @@ parameters:
   caught-up-within: { default: 2m, description: 'how long clearing the backlog may take, counted from when the consumers stopped' }
 
 probes:
-  events: { kind: events, topic: $topic, readFrom: $told-in, text: $event, rate: 20/s, every: 250ms, timeout: 5s, lostAfter: 20s }
+  events: { kind: events, topic: $topic, readFrom: $output-topic, text: $event, rate: 20/s, every: 250ms, timeout: 5s, lostAfter: 20s }
   backlog: { kind: consumer-lag, topic: $topic, groups: [$group], atMost: 100, every: 250ms, timeout: 2s }
   requests: { kind: http, url: $url, method: POST, body: $payment, headers: { content-type: application/json }, via: node-local, rate: 24/s, every: 250ms, timeout: 5s }
 

@@ -9,14 +9,14 @@ lab: specimen
 parameters:
   zone: { default: any, description: the zone whose nodes are lost }
   topic: { default: payments.made, description: the topic that events are published to }
-  told-in: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed }
+  output-topic: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed, formerly: told-in }
   event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of an event, with its id and key' }
   power-is-back: { default: 60s, description: 'how long launches are suspended; longer than events may be delayed' }
   flows-again-within: { default: 40s, description: how long events may be delayed }
   recovers-within: { default: 5m, description: how long the nodes may take to recover, formerly: whole-again-within }
 
 probes:
-  events: { kind: events, topic: $topic, readFrom: $told-in, text: $event, rate: 40/s, every: 250ms, timeout: 5s, overdueAfter: 10s, lostAfter: 30s }
+  events: { kind: events, topic: $topic, readFrom: $output-topic, text: $event, rate: 40/s, every: 250ms, timeout: 5s, overdueAfter: 10s, lostAfter: 30s }
   nodes: { kind: nodes-ready, every: 250ms, timeout: 2s }
 
 baseline: { for: 3s, within: 3m }

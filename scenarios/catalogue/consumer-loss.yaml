@@ -10,13 +10,13 @@ parameters:
   namespace: { default: bank, description: the consumer's namespace }
   workload: { default: deployment/ledger, description: the workload whose pod is killed }
   topic: { default: payments.made, description: the topic that events are published to }
-  told-in: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed }
+  output-topic: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed, formerly: told-in }
   event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of an event, with its id and key' }
   batch: { default: 100, description: the most events that a consumer holds at once }
   ready-again-within: { default: 2m, description: how long the replacement may take to be ready }
 
 probes:
-  events: { kind: events, topic: $topic, readFrom: $told-in, text: $event, rate: 80/s, every: 250ms, timeout: 5s, overdueAfter: 12s, lostAfter: 20s }
+  events: { kind: events, topic: $topic, readFrom: $output-topic, text: $event, rate: 80/s, every: 250ms, timeout: 5s, overdueAfter: 12s, lostAfter: 20s }
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
 
 baseline: { for: 3s, within: 3m }

@@ -10,12 +10,12 @@ parameters:
   namespace: { default: bank, description: the consumer's namespace }
   workload: { default: deployment/ledger, description: the consumer that can't process the event }
   topic: { default: payments.made, description: the topic that events are published to }
-  told-in: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed }
+  output-topic: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed, formerly: told-in }
   event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of a valid event, with its id and key' }
   held-up-for: { default: 5s, description: how long other events may be delayed }
 
 probes:
-  events: { kind: events, topic: $topic, readFrom: $told-in, text: $event, rate: 40/s, every: 250ms, timeout: 5s, overdueAfter: 5s, lostAfter: 10s }
+  events: { kind: events, topic: $topic, readFrom: $output-topic, text: $event, rate: 40/s, every: 250ms, timeout: 5s, overdueAfter: 5s, lostAfter: 10s }
 
 baseline: { for: 3s, within: 3m }
 

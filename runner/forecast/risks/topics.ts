@@ -64,7 +64,7 @@ function shownBy(
   fall: Exclude<Fall, { readonly kind: "down" }>,
 ): { proof?: Proof } {
   if (subject === undefined || !pod) return {};
-  const set = { topic: subject, "told-in": subject };
+  const set = { topic: subject, "output-topic": subject };
   if (fall.kind === "one-zone") return { proof: { drill: "broker-zone-loss", set: { zone: fall.name, ...set } } };
   return pod.workload === undefined
     ? {}

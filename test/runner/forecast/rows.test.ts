@@ -273,7 +273,7 @@ describe("the rows of topics", () => {
     );
     assert.deepEqual(risk.proof, {
       drill: "broker-loss",
-      set: { namespace: "shop", workload: "statefulset/nats", topic: "audit.made", "told-in": "audit.made" },
+      set: { namespace: "shop", workload: "statefulset/nats", topic: "audit.made", "output-topic": "audit.made" },
     });
   });
 
