@@ -50,8 +50,8 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
   return {
     onEntry(entry) {
       follow(progress, entry);
-      // In a drill, outages are expected; somebody watching the work of others wants to know at once.
-      if (progress.measures)
+      // After a fault, outages are expected. Before one, or during the work of others, they are news.
+      if (progress.measures || progress.firstFaultMs === undefined)
         for (const turn of tellOutages(entry)) out.write(`${entry.at}  ${visible(turnLine(turn))}\n`);
       const line = tellLine(entry, progress.firstFaultMs);
       if (line !== undefined) out.write(`${line}\n`);

@@ -227,6 +227,15 @@ describe("the live view", () => {
       assert.match(text, /instance terminated/);
   });
 
+  it("says on a pipe why the baseline is waiting", async () => {
+    let text = "";
+    const out = { write: (chunk: string) => void (text += chunk) } as unknown as NodeJS.WriteStream;
+    const live = await liveOutput(out, {});
+    live.onEntry(saved("etcd-zone-plus-one")[0]!);
+    live.onEntry(entry(10, "observations", { probe: "page", stream: "page", raw: [[0, 10, "b", "refused"]] }));
+    assert.match(text, /DOWN: page: refused\n$/);
+  });
+
   it("prints a line per notable event on a pipe", () => {
     const tell = lineTeller();
     const lines = story
