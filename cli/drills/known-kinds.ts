@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { environmentLimitBytes } from "../../runner/environment/index.ts";
+import { environmentLimitBytes, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { usualEnvironmentFile } from "../options.ts";
@@ -12,13 +12,18 @@ import type { NamedPlatform } from "../terminal/arguments.ts";
  * @throws ExpectedError if the user has neither named nor trusted an environment with plugins
  */
 export async function kindsIn(platform: NamedPlatform, by?: string): Promise<Kinds> {
+  return loadKinds(await environmentWithPlugins(platform, by));
+}
+
+/** The environment that {@link kindsIn} takes its plugins from, if any. */
+export async function environmentWithPlugins(platform: NamedPlatform, by?: string): Promise<Environment | undefined> {
   const isDefault = platform.env === undefined && platform.lab === undefined;
-  if (isDefault && !(await defaultMentionsPlugins())) return loadKinds();
+  if (isDefault && !(await defaultMentionsPlugins())) return undefined;
   const { requireEnvironment } = await import("../platform/environment-file.ts");
   const chosen = await requireEnvironment(isDefault ? { env: usualEnvironmentFile } : platform, "to use", "plugins");
   if (chosen.environment.plugins && (isDefault || by !== undefined))
     await (await import("../trust/may-run.ts")).requireMayRun({ ...chosen, by });
-  return loadKinds(chosen.environment);
+  return chosen.environment;
 }
 
 async function defaultMentionsPlugins(): Promise<boolean> {

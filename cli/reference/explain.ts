@@ -1,7 +1,7 @@
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { nearest, suggestOne } from "../../scenarios/nearest.ts";
-import { kindsIn } from "../drills/known-kinds.ts";
+import { environmentWithPlugins } from "../drills/known-kinds.ts";
 import { manualPath } from "../terminal/manual.ts";
 import { explanationsOf } from "./explanation.ts";
 import type { SchemaKind } from "./command.ts";
@@ -24,8 +24,10 @@ export async function explainCommand(
   }
   if (schema) throw new ExpectedError(`there is no JSON Schema of "${name}"; ${suggestOne(name, files)}`);
   const builtIn = await loadKinds();
-  const kinds = name in builtIn.faults || name in builtIn.probes ? builtIn : await kindsIn({ env });
-  const pages = explanationsOf(kinds, name, columns);
+  const isBuiltIn = name in builtIn.faults || name in builtIn.probes;
+  const environment = isBuiltIn ? undefined : await environmentWithPlugins({ env });
+  const kinds = await loadKinds(environment);
+  const pages = explanationsOf(kinds, name, columns, environment);
   if (pages.length === 0) {
     const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files]);
     const all = `see firedrill list faults and firedrill list probes, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;

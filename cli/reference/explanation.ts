@@ -1,4 +1,5 @@
 import { wrapped } from "../../reports/words/columns.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import {
   drillWithFault,
   drillWithProbe,
@@ -15,10 +16,10 @@ import { keysOf, type Key } from "../../scenarios/keys.ts";
 import { faultSchema, probeSchema } from "../../scenarios/schema.ts";
 
 /** Two pages if a fault and a probe share the name, none if neither has it. */
-export function explanationsOf(kinds: Kinds, name: string, columns: number): string[] {
+export function explanationsOf(kinds: Kinds, name: string, columns: number, environment?: Environment): string[] {
   return [
     ...(Object.hasOwn(kinds.faults, name) ? [page(faultPage(kinds, name), columns)] : []),
-    ...(Object.hasOwn(kinds.probes, name) ? [page(probePage(kinds, name), columns)] : []),
+    ...(Object.hasOwn(kinds.probes, name) ? [page(probePage(kinds, name, environment), columns)] : []),
   ];
 }
 
@@ -39,7 +40,7 @@ export function faultPage(kinds: Kinds, name: string): Page {
   };
 }
 
-export function probePage(kinds: Kinds, name: string): Page {
+export function probePage(kinds: Kinds, name: string, environment?: Environment): Page {
   const probe = kinds.probes[name]!;
   const { everyMs, timeoutMs } = probe.defaults;
   const defaults: Readonly<Record<string, string>> = {
@@ -49,7 +50,7 @@ export function probePage(kinds: Kinds, name: string): Page {
   const keys = keysOf(fileJsonSchema(probeSchema(probe), name))
     .filter((key) => key.name !== "kind")
     .map((key) => ({ ...key, default: defaults[key.name] ?? key.default }));
-  return { name, kind: probe, what: "probe", undo: undefined, keys, example: drillWithProbe(kinds, name) };
+  return { name, kind: probe, what: "probe", undo: undefined, keys, example: drillWithProbe(kinds, name, environment) };
 }
 
 export interface Page {

@@ -1,4 +1,5 @@
 import { stringify } from "yaml";
+import type { Environment } from "../environment/index.ts";
 import type { Fault } from "./fault.ts";
 import type { Kinds } from "./kinds.ts";
 import type { Probe } from "./probe.ts";
@@ -33,10 +34,10 @@ function drillWithResponse(kind: string, { example }: Fault): string {
     );
 }
 
-/** A complete drill, as text, that uses this probe's example. */
-export function drillWithProbe({ faults, probes }: Kinds, kind: string): string {
+/** A complete drill, as text, that uses this probe's example, with a fault that fits the environment. */
+export function drillWithProbe({ faults, probes }: Kinds, kind: string, environment?: Environment): string {
   const probe = probes[kind]!;
-  const fault = breaking(probe);
+  const fault = environment?.reach && !environment.kubernetes ? "process-kill" : breaking(probe);
   return drill(
     kind,
     { kind: fault, ...faults[fault]!.example },

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { explanationsOf } from "../../../cli/reference/explanation.ts";
+import { environmentSchema } from "../../../runner/environment/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { explainFile } from "../../../cli/reference/schema.ts";
 
@@ -55,6 +56,11 @@ describe("the explanation of a kind", () => {
       /^ {14}get, list, patch: pods\n {14}patch: pods\/resize\n {2}optional {4}create, get: pods\/exec$/m,
     );
     assert.match(explained("etcd-write"), /^Permissions .*\n {2}none$/m);
+  });
+
+  it("shows a probe with a fault on a process if the environment has no Kubernetes", () => {
+    const hosts = environmentSchema.parse({ name: "hosts", reach: { local: {} } });
+    assert.match(explanationsOf(kinds, "http", 80, hosts)[0]!, /kind: process-kill/);
   });
 
   it("covers both a fault and a probe of the same name, and nothing for an unknown name", () => {
