@@ -139,7 +139,11 @@ function throwing(parser: Parser): Parser {
         : [...parser.options.map(({ long }) => long!.slice(2)), "help"];
     const near = what && (nearest(word, known) ?? known.find((name) => word.length > 2 && name.startsWith(word)));
     const hint = near ? `did you mean ${what === "option" ? "--" : ""}${near}?` : `see ${pathOf(parser)} --help`;
-    throw new UsageError(`${error.message.replace(/^error: |\.$/g, "")}; ${hint}`);
+    const usage =
+      error.code === "commander.missingArgument"
+        ? `\n\nUsage: ${pathOf(parser)} ${parser.usage()}\n${parser.description()}`
+        : "";
+    throw new UsageError(`${error.message.replace(/^error: |\.$/g, "")}; ${hint}${usage}`);
   });
 }
 

@@ -153,8 +153,13 @@ async function run(
     notes,
     ...gateInWords(driven, conclude(driven, comparison), comparison),
   };
-  const record = folder === undefined ? [] : [writeRecord(folder, result, baselinePath), writePage(folder, result)];
-  output.end(result, [...record, ...(junit === undefined ? [] : [junit])]);
+  output.end(result, {
+    ...(folder !== undefined && {
+      Result: writeRecord(folder, result, baselinePath),
+      Report: writePage(folder, result),
+    }),
+    ...(junit !== undefined && { JUnit: junit }),
+  });
   if (junit !== undefined) writeNamedFile(junit, gateJunit(result));
   tellGitHub(result, process.env, options.json ? process.stderr : process.stdout);
   return result.exitCode;

@@ -9,9 +9,12 @@ import { tellCi } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import { styleFor } from "../report/judged-run.ts";
 
+/** The files that a gate wrote, by their labels. */
+type GateFiles = Readonly<Partial<Record<"Result" | "Report" | "JUnit", string>>>;
+
 interface GateOutput {
   onEvent(event: GateEvent): void;
-  end(result: GateResult, paths: readonly string[]): void;
+  end(result: GateResult, files: GateFiles): void;
 }
 
 export async function gateOutput(
@@ -35,9 +38,10 @@ function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOut
       // Progress only matters when somebody is watching.
       if (event.type === "begun" && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
     },
-    end(result, paths) {
+    end(result, files) {
       out.write(`\n${gateText(result, style)}`);
-      if (paths.length > 0) out.write(`\n${paths.map((path) => `${path}\n`).join("")}`);
+      const lines = Object.entries(files).map(([label, path]) => `${label}: ${path}\n`);
+      if (lines.length > 0) out.write(`\n${lines.join("")}`);
     },
   };
 }
@@ -91,7 +95,8 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
           });
       }
     },
-    end({ runs, retried, notRun, ...rest }, paths) {
+    end({ runs, retried, notRun, ...rest }, files) {
+      const paths = Object.values(files);
       print("gate.ended", { ...rest, runs: runs.length, retried: retried.length, notRun: notRun.length, paths });
     },
   };

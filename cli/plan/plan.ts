@@ -332,8 +332,11 @@ function faultLines(
   columns: number | undefined,
 ): string[] {
   const rows = targets.map(({ kind, name, id, zone, namespace, workload, node, etcdMember }) => {
+    // The id of a process that was found by its port is `<machine>/:<port>`.
     const what =
-      kind === "instance" || kind === "process" ? id : [namespace, workload].filter(Boolean).join(" ") || kind;
+      kind === "instance" || kind === "process"
+        ? id.replace("/:", ", port ")
+        : [namespace, workload].filter(Boolean).join(" ") || kind;
     return [
       name,
       what,

@@ -24,8 +24,11 @@ export function whatBroke(slo: SloFacts, run: RunFacts): string {
   const { measure, basis, causedBy, form } = slo;
   const { failed, still, label, probe } = watchedBy(slo.probe, run);
   const where = `${label}${partOf(slo)}`;
-  const why = (text: string | undefined): string =>
-    causedBy && causedBy.code !== "too-late" && causedBy.code !== "stuck" ? "" : aside(text);
+  const why = (text: string | undefined): string => {
+    if (causedBy && causedBy.code !== "too-late" && causedBy.code !== "stuck") return "";
+    // Alone, the word reads as if the guard had refused the drill.
+    return aside(text === "refused" && traitsOf(slo.probe, run).countsRequests ? "connection refused" : text);
+  };
   const timed = againstLimit(slo);
   const overLimit = timed
     ? `${above(timed.length, timed.limitMs)}${partOf(slo)}${basis.code === "longest-outage" ? why(basis.why) : ""}, and the limit is ${time(timed.limitMs)}`

@@ -151,6 +151,7 @@ describe("the command line", () => {
       () => ["explain", "pod-kil"],
       /there is no fault or probe "pod-kil"; did you mean pod-kill\?/,
     ],
+    ["a report of no run", () => ["report"], /Usage: firedrill report .*<run>\n.*given its folder/],
     ["a list of nothing", () => ["list"], /missing required argument 'faults\|probes\|drills'/],
     [
       "a seed that isn't a number",
