@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Server, ServerCredentials, status, type handleUnaryCall } from "@grpc/grpc-js";
 import { realClock } from "../../runner/core/index.ts";
 import { loadKinds, type ProbeContext } from "../../runner/kinds/index.ts";
+import type { observerKinds } from "../../runner/probes/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, listen, put, root, tempFolder } from "../scratch.ts";
 import { worldFor } from "../world.ts";
@@ -209,28 +210,34 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", function () {
     for (const host of [plain, secure, server]) assert.ok(stderr.includes(`to ${host}, which is not among`), stderr);
   });
 
-  it("all run in observers, with the host's certificates, and each observer counts towards traffic.maxRate", async () => {
+  it("run in observers like all other kinds that can, with the host's certificates, and each observer counts towards traffic.maxRate", async () => {
     const common = { observers: ["here", { machines: { names: ["m1"] } }], timeout: "5s" };
+    const everyKind = {
+      tcp: { kind: "tcp", address: secure, tls: true, ...common },
+      dns: { kind: "dns", name: "db.drill.test", server, ...common },
+      grpc: { kind: "grpc", address: secure, tls: true, ...common },
+      http: { kind: "http", url: `http://${plain}/version`, rate: "10/s", ...common },
+      "etcd-write": { kind: "etcd-write", every: "200ms", ...common },
+    } satisfies Record<keyof typeof observerKinds, object>;
     const drill = {
       name: "protocols",
       title: "Protocols",
       why: "To see them work.",
-      probes: {
-        port: { kind: "tcp", address: secure, tls: true, ...common },
-        name: { kind: "dns", name: "db.drill.test", server, ...common },
-        health: { kind: "grpc", address: secure, tls: true, ...common },
-      },
+      probes: everyKind,
       baseline: { for: "500ms", within: "30s" },
       faults: [],
       observe: "1s",
-      slos: ["port", "name", "health"].map((probe) => ({ name: probe, probe, longestOutage: "20s" })),
+      slos: Object.keys(everyKind).map((probe) => ({ name: probe, probe, longestOutage: "20s" })),
       recovery: { timeout: "30s", stableFor: "500ms" },
     };
     const file = put(folder, "drill.yaml", JSON.stringify(drill));
+    const answer = await fetch(`http://${plain}/v3/maintenance/status`, { method: "POST", body: "{}" });
+    const { header } = (await answer.json()) as { header: { cluster_id: string } };
     const sections = {
       machines: [{ name: "m1", address: "127.0.0.1" }],
       reach: { local: {} },
       observers: { node: process.execPath },
+      etcd: { endpoints: [`http://${plain}`], clusterId: BigInt(header.cluster_id).toString(16) },
       ...certificates("ca", "cert", "key"),
     };
     const { stdout } = await expectExit(0, "run", file, "--yes", "--json", ...environment(sections));
@@ -242,7 +249,7 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", function () {
       "--yes",
       ...environment({ ...sections, traffic: { ...traffic, maxRate: "20/s" } }),
     );
-    assert.match(refused.stderr, /would send 30\/s together/);
+    assert.match(refused.stderr, /would send 40\/s together/);
   });
 });
 
