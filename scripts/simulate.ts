@@ -153,7 +153,7 @@ function inWords({ of, says }: Violation): string {
 /**
  * Spreads the seeds over the processors.
  *
- * @param before lives that go before the seeds
+ * @param before lives or seeds that go first
  * @param hear gets each result; `stop` starts no more
  */
 async function spread(
@@ -164,7 +164,7 @@ async function spread(
     mutant,
     before = [],
     threads = availableParallelism(),
-  }: { first: number; many: number; mutant?: string; before?: readonly Life[]; threads?: number },
+  }: { first: number; many: number; mutant?: string; before?: readonly (Life | number)[]; threads?: number },
   hear: (passed: Passed) => "stop" | undefined,
 ): Promise<void> {
   const waiting = [...before];
@@ -237,11 +237,12 @@ async function findAll(suite: Suite, part: string): Promise<boolean> {
   const waiting = suite.mutants.filter(({ name }) => name.includes(part));
   if (waiting.length === 0) return true;
   let isGood = true;
-  console.log("| mistake | first seed | through |\n|---|---|---|");
+  console.log("| mistake | seed | through |\n|---|---|---|");
   const work = async (): Promise<void> => {
     for (let mutant = waiting.shift(); mutant; mutant = waiting.shift()) {
       let found: Passed | undefined;
-      const search = { first: 0, many: seedsForMutant, mutant: mutant.name, before: suite.examples, threads: 1 };
+      const before = mutant.seed === undefined ? suite.examples : [mutant.seed];
+      const search = { first: 0, many: seedsForMutant, mutant: mutant.name, before, threads: 1 };
       await spread(suite, search, (passed) => {
         if (passed.violations.length > 0) found = passed;
         return found && "stop";
