@@ -89,6 +89,7 @@ const clusterNodes = inFolder(
   "in-cluster",
   "cpu-throttle node-ways observers resource-limits restricted-* static-pods sweep-* witness",
 );
+const clusterSecrets = inFolder("in-cluster", "secrets audit-trail");
 const hostsDatabase = inFolder("hosts", "failover postgres-* roles examples");
 
 const podDrills = inFolder("kubelets", "pod-drills");
@@ -96,16 +97,22 @@ const meshDrills = inFolder("kubelets", "mesh-drills");
 const dependencies = inFolder("kubelets", "dependency-failure lost-proxy");
 const traffic = inFolder("kubelets", "mesh-stand-in routes services shared-observers");
 const surveyCauses = inFolder("kubelets", "survey-causes");
-const survey = inFolder("kubelets", "survey-cells survey-command survey-dependencies change-manifests forecast");
+const surveyNamespaces = inFolder("kubelets", "survey-namespaces");
+const survey = inFolder("kubelets", "survey-cells survey-command");
+const surveyChanges = inFolder("kubelets", "survey-dependencies change-manifests forecast");
+const surveys = [survey, surveyCauses, surveyNamespaces, surveyChanges];
 const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
 
 /** conda-forge's oldest release since 1.26. All other tests use its newest. */
 const oldKubernetes: Release = { version: "1.29.4", condaMegabytes: 73 };
 
-const meshShard = (mesh: string): Shard => ({
-  description: `the mesh drills, on a stand-in for ${mesh}`,
-  stages: [{ title: "Tests", files: meshDrills, only: [`on ${mesh},`] }],
+const someTests = (description: string, files: string[], partOfTitle: string): Shard => ({
+  description,
+  stages: [{ title: "Tests", files, only: [partOfTitle] }],
 });
+
+const meshShard = (mesh: string): Shard =>
+  someTests(`the mesh drills, on a stand-in for ${mesh}`, meshDrills, `on ${mesh},`);
 
 function faultShard(): Shard {
   const rows = Object.entries(faultCoverage);
@@ -175,9 +182,10 @@ export const shards: Readonly<Record<string, Shard>> = {
   "lab-drills": oneStep("catalogue drills beside a witness", restOf("alone")),
   "cluster-faults": oneStep("faults in the lab with Kubernetes", clusterFaults),
   "cluster-nodes": oneStep("nodes, limits and observers, in that lab", clusterNodes),
+  "cluster-secrets": oneStep("secrets in output, and audit logs, in that lab", clusterSecrets),
   "cluster-commands": oneStep(
     "the other tests in the lab with Kubernetes",
-    restOf("in-cluster", inCi, clusterFaults, clusterNodes),
+    restOf("in-cluster", inCi, clusterFaults, clusterNodes, clusterSecrets),
   ),
   "cluster-old": {
     description: `the client and drills on Kubernetes ${oldKubernetes.version}, where the others use ${usualRelease.version}`,
@@ -194,7 +202,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   "hosts-etcd": oneStep("etcd and services, on those hosts", restOf("hosts", hostsDatabase)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
-    restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, surveyCauses, survey, users),
+    restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, users, ...surveys),
   ),
   "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
@@ -203,8 +211,12 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-linkerd": meshShard("linkerd"),
   "kubelets-istio": meshShard("istio"),
   "kubelets-ambient": meshShard("istio-ambient"),
-  "kubelets-survey": oneStep("survey, and forecasts of changes", survey),
+  "kubelets-survey": oneStep("the survey's command and its cells", survey),
+  "kubelets-changes": oneStep("surveys of dependencies, and forecasts of changes", surveyChanges),
   "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
+  "kubelets-sound": someTests("surveys of sound workloads that look suspicious", surveyNamespaces, "accuses none"),
+  "kubelets-shop": someTests("a survey of a shop with 8 weaknesses", surveyNamespaces, "weaknesses of the shop"),
+  "kubelets-ferries": someTests("the same of a ferry company", surveyNamespaces, "weaknesses of the ferries"),
 };
 
 /** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out `unit`, a part of `quick`. */

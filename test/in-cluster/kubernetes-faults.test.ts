@@ -133,7 +133,7 @@ describe("faults of Kubernetes, in the lab", () => {
       seen()
         .map(({ took, says }) => `${took} ${says}`)
         .join(),
-      /^true .*(has exited|is gone)$/,
+      /^true .*(has exited|is gone)( \(1 restart so far\))?$/,
     );
     const { code, stdout, stderr } = await run(
       `id: end, kind: container-signal, at: 0s, signal: QUIT, ${web}, pick: 1 }`,

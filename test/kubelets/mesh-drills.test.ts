@@ -180,6 +180,8 @@ const rows: Row[] = [
     ...restart,
     when: "proxies keep stale endpoints",
     mesh: { failurePolicy: "Fail", reconnects: false },
+    // In ambient, a new pod that waited for its stale ztunnel would never replace an old one.
+    workload: { pod: { initContainers: [] } },
     exitCode: 5,
     check: lostRequests,
   },

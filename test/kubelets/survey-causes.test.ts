@@ -2,7 +2,6 @@ import { all } from "../e2e/sample.ts";
 import { useCluster } from "./cluster/index.ts";
 import { shop } from "./survey/first-namespace.ts";
 import { expectSurvey } from "./survey/harness.ts";
-import * as ferries from "./survey/second-namespace.ts";
 import { namespaceOf, zoneLabel, type TestService } from "./survey/services.ts";
 
 const nodeSelectorTerms = [{ matchExpressions: [{ key: zoneLabel, operator: "In", values: ["zone-a"] }] }];
@@ -53,10 +52,4 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
 
   for (const [what, failure, web] of variants)
     it(`for ${what}`, () => expectSurvey(namespaceOf({ web }), `--only=${failure}`));
-
-  it("for 8 of the 12 workloads of the first namespace, with their dependencies", () =>
-    expectSurvey(namespaceOf(shop), "--dependencies")).timeout("90m");
-
-  it("for 8 of the 12 workloads of the second namespace, with their dependencies", () =>
-    expectSurvey(ferries, "--dependencies")).timeout("90m");
 });

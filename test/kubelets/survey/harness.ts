@@ -25,6 +25,14 @@ export interface NamespaceDescription {
   objects(namespace: string): readonly object[];
   /** By the name of each workload. */
   readonly expected: Readonly<Record<string, ExpectedService>>;
+  /** The workloads to survey. Default: all. */
+  readonly only?: readonly string[];
+}
+
+/** The same namespace, in which only the sound workloads are surveyed, or only those with a weakness. */
+export function partOf({ objects, expected }: NamespaceDescription, part: "sound" | "weak"): NamespaceDescription {
+  const only = Object.keys(expected).filter((name) => (expected[name]!.cause === undefined) === (part === "sound"));
+  return { objects, expected, only };
 }
 
 /**
@@ -33,7 +41,10 @@ export interface NamespaceDescription {
  * @param args more for `firedrill survey`
  * @throws with all mismatches
  */
-export async function expectSurvey({ objects, expected }: NamespaceDescription, ...args: string[]): Promise<void> {
+export async function expectSurvey(
+  { objects, expected, only }: NamespaceDescription,
+  ...args: string[]
+): Promise<void> {
   const namespace = await createNamespace("survey", { labels: { drills: "allowed" } });
   await namespace.apply(...objects(namespace.name));
   const workloads = await namespace.kubectl("get", "deployments,statefulsets,daemonsets", "--output=name");
@@ -49,11 +60,15 @@ export async function expectSurvey({ objects, expected }: NamespaceDescription, 
   const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, namespace.name);
   const paths = Object.entries(expected).flatMap(([name, { path }]) => (path ? `--set=${name}.path=${path}` : []));
   const words = ["firedrill", "survey", "--namespace", namespace.name, "--out", out, ...paths, ...args];
+  words.push(...(only ?? []).map((name) => `--only=${name}`));
+  const surveyed = Object.entries(expected).filter(([name]) => only?.includes(name) ?? true);
   const { result, output } = await survey(user, out, words.map(quoted).join(" "));
   const mismatches = [
-    ...(result.exitCode === 1 ? [] : [`the survey's exit code is ${result.exitCode}`]),
+    ...(result.exitCode === exitCodeFor(surveyed.map(([, service]) => service))
+      ? []
+      : [`the survey's exit code is ${result.exitCode}`]),
     ...result.services.filter(({ id }) => !(id in expected)).map(({ id }) => `${id} is no workload`),
-    ...Object.entries(expected).flatMap(([name, service]) => [
+    ...surveyed.flatMap(([name, service]) => [
       ...causeMismatches(name, service, result),
       ...(args.includes("--dependencies") ? dependencyMismatches(name, service, result) : []),
     ]),
@@ -73,6 +88,11 @@ export async function expectSurvey({ objects, expected }: NamespaceDescription, 
   }
   mismatches.push(...[...unchecked].map((id) => `${id} was not fixed and checked`));
   assert.ok(mismatches.length === 0, `${mismatches.join("\n")}\n\n${output}`);
+}
+
+function exitCodeFor(services: readonly ExpectedService[]): number {
+  if (services.some(({ cause }) => cause !== undefined)) return 1;
+  return services.some(({ dependencies = {} }) => Object.values(dependencies).includes("not-exercised")) ? 4 : 0;
 }
 
 async function survey(user: User, out: string, line: string): Promise<{ result: SurveyResult; output: string }> {
