@@ -18,7 +18,7 @@ export function parseLine(line: string): unknown {
   const start = line.length < minLength ? undefined : head.exec(line)?.[0];
   if (start === undefined) return JSON.parse(line);
   const raw: unknown[] = [];
-  const bytes = Buffer.from(line.slice(start.length));
+  const bytes = bytesOf(line.slice(start.length));
   const cursor = { at: 0 };
   while (bytes[cursor.at++] === open) {
     const startMs = readNumber(bytes, cursor);
@@ -37,6 +37,15 @@ export function parseLine(line: string): unknown {
     return Object.assign(JSON.parse(start + end) as object, { raw });
   }
   return JSON.parse(line);
+}
+
+const reused = Buffer.allocUnsafe(1 << 16);
+
+/** Valid until the next call. Whatever lies beyond the text begins with a zero, at which every reader here stops. */
+function bytesOf(text: string): Uint8Array {
+  if (3 * text.length >= reused.length) return Buffer.from(text);
+  reused[reused.write(text)] = 0;
+  return reused;
 }
 
 /** Reads a plain decimal of at least 1, and the comma after it; NaN for anything else. */

@@ -87,21 +87,26 @@ function countReasons(observations: ObservationColumns): JudgedStream["reasons"]
 }
 
 function latencySlices(observations: ObservationColumns): JudgedStream["latency"] {
-  const size = observations.counts.good;
-  if (size === 0) return [];
-  const [starts, latencies] = [new Float64Array(size), new Float64Array(size)];
+  if (observations.counts.good === 0) return [];
   const range = observations.range();
-  for (let index = 0, at = 0; at < size; index++) {
-    if (range.valueAt(index) !== "good") continue;
-    starts[at] = range.start[index]!;
-    latencies[at++] = range.end[index]! - range.start[index]!;
-  }
-  const sliceMs = Math.max(1_000, Math.ceil((starts.at(-1)! - starts[0]!) / maxSlices / 1_000) * 1_000);
+  const { start, end, size } = range;
+  const isGood = (_startMs: number, at: number): boolean => range.valueAt(at) === "good";
+  const sliceMs = Math.max(
+    1_000,
+    Math.ceil((start.findLast(isGood)! - start.find(isGood)!) / maxSlices / 1_000) * 1_000,
+  );
+  // Each slice reuses the front of it: first touching fresh memory costs more than all the rest.
+  const latencies = new Float64Array(size);
   const slices = [];
-  for (let from = 0, to = 0; from < size; from = to) {
-    const index = Math.floor(starts[from]! / sliceMs);
-    while (to < size && Math.floor(starts[to]! / sliceMs) === index) to += 1;
-    const [p50, p99, max] = quantilesInPlace(latencies.subarray(from, to), [0.5, 0.99, 1]);
+  for (let at = 0; at < size;) {
+    const index = Math.floor(start[at]! / sliceMs);
+    let count = 0;
+    do {
+      if (range.valueAt(at) === "good") latencies[count++] = end[at]! - start[at]!;
+      at += 1;
+    } while (at < size && Math.floor(start[at]! / sliceMs) === index);
+    if (count === 0) continue;
+    const [p50, p99, max] = quantilesInPlace(latencies.subarray(0, count), [0.5, 0.99, 1]);
     slices.push({ atMs: (index + 0.5) * sliceMs, p50: rounded(p50!, 2), p99: rounded(p99!, 2), max: rounded(max!, 2) });
   }
   return slices;

@@ -147,8 +147,10 @@ export class ObservationColumns {
   }
 
   private grow(): void {
-    const larger = emptyColumns(2 * this.count);
-    for (const name of ["start", "end", "value", "why"] as const) larger[name].set(this.columns[name]);
+    // Pages that are never written take no memory, so a large step is cheap, and so is `why` while all is good.
+    const larger = emptyColumns(4 * this.count);
+    for (const name of ["start", "end", "value"] as const) larger[name].set(this.columns[name]);
+    if (this.reasons.length > 1) larger.why.set(this.columns.why);
     this.columns = larger;
   }
 

@@ -102,17 +102,19 @@ function joinerOf(
   byReason: boolean,
 ): { segments: Segment[]; add(fromMs: number, toMs: number, value: Segment["value"], why: string): void } {
   const segments: Segment[] = [];
+  let last: Segment | undefined;
   return {
     segments,
     add(fromMs, toMs, value, why) {
-      const before = segments.at(-1);
+      const before = last;
       // A slow check overlaps later ones, so only start times count.
       const follows = before !== undefined && fromMs - before.toMs <= 2.5 * everyMs;
-      if (follows) before.toMs = fromMs;
       if (follows && before.value === value && (!byReason || before.why === why)) before.toMs = Math.max(fromMs, toMs);
-      else segments.push({ fromMs, toMs, value, why });
-      const last = segments.at(-1)!;
-      last.toMs = Math.max(last.toMs, Math.min(toMs, fromMs + everyMs));
+      else {
+        if (follows) before.toMs = fromMs;
+        last = { fromMs, toMs, value, why };
+        segments.push(last);
+      }
     },
   };
 }
