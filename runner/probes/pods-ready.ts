@@ -82,9 +82,8 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const pods = await cluster.open({ collection: "pods", namespace, labelSelector: labelSelectorOf(labels) });
     const nodes = await cluster.open({ collection: "nodes" });
     const isOwned = await ownerMatcher(cluster, select);
-    const meant = [...pods.items.values()].filter(
-      (pod) => isAlive(pod) && isOwned(pod) && matches(pod, select, zonesOf(nodes.items.values())),
-    );
+    let zones = zonesOf(nodes.items.values());
+    const meant = [...pods.items.values()].filter((pod) => isAlive(pod) && isOwned(pod) && matches(pod, select, zones));
     const workloads = typeof spec.atLeast === "number" || isPlace(select) ? undefined : await follow(context, select);
     // Pods that are normally set apart count if there are no others.
     const onlyApart = meant.length > 0 && meant.every(({ apart }) => apart);
@@ -93,7 +92,6 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const most = workloads && mostOf(workloads, before);
     const first = most ? sum([...most().values()]) : 0;
     if (meant.length === 0 && first === 0 && typeof spec.atLeast !== "number") throw nothingMeant(select, name);
-    let zones = zonesOf(nodes.items.values());
     const end = nodes.onChange(() => (zones = zonesOf(nodes.items.values())));
     const tally = new PodTally({
       context,

@@ -113,7 +113,7 @@ export function replacedBy(pods: readonly Pod[]): string {
   return [
     ...(refs.length > 0
       ? [
-          `${refs.join(", ")} ${refs.length === 1 ? "creates" : "create"} ${pods.length - alone.length === 1 ? "a new one" : "new ones"}`,
+          `${listed(refs)} ${refs.length === 1 ? "creates" : "create"} ${pods.length - alone.length === 1 ? "a new one" : "new ones"}`,
         ]
       : []),
     ...(refs.some((ref) => ref.startsWith("job/")) ? ["a Job fails permanently once it exceeds its backoffLimit"] : []),
