@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { accessSync, chmodSync, constants, cpSync, globSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { librariesOf } from "../../lab/world/mounts.ts";
-import { root, tempFolder, put, textAt } from "../scratch.ts";
+import { afterTest, root, tempFolder, put, textAt } from "../scratch.ts";
+import { collect, expectEnded } from "./firedrill.ts";
 import { loadedFiles } from "./loaded-files.ts";
 import { startLocalEtcd } from "./local-etcd.ts";
+import { startMockKafka } from "./local-kafka.ts";
+import { makeStream, startLocalNats } from "./local-nats.ts";
 
 describe("the built package", function () {
   this.timeout(300_000);
@@ -190,6 +193,46 @@ describe("the built package", function () {
       await etcd.close();
     }
   });
+
+  it("can load each part that is only loaded on demand", () => {
+    const parts = globSync(join(installed, "dist/shared/*.js"));
+    assert.notEqual(parts.length, 0);
+    const loads = "for (const part of process.argv.slice(1)) await import(part)";
+    succeed(process.execPath, ["--input-type=module", "--eval", loads, ...parts]);
+  });
+
+  it("publishes and follows events on Kafka", async () => {
+    const kafka = await startMockKafka("drills.one");
+    afterTest(() => kafka.close());
+    await expectEventsHeld({ kafka: { brokers: kafka.brokers } });
+  });
+
+  it("publishes and follows events on NATS", async () => {
+    const nats = await startLocalNats(1);
+    afterTest(() => nats.close());
+    await makeStream(nats, "drills", 1);
+    await expectEventsHeld({ nats: { servers: nats.servers } });
+  });
+
+  async function expectEventsHeld(broker: object): Promise<void> {
+    const cwd = tempFolder();
+    const drill = {
+      name: "events",
+      title: "Events",
+      why: "To use the bundled client.",
+      probes: { events: { kind: "events", topic: "drills.one", rate: "20/s", timeout: "5s" } },
+      baseline: { for: "500ms", within: "30s" },
+      faults: [],
+      observe: "1s",
+      slos: [{ name: "events arrive", probe: "events", longestOutage: "20s" }],
+      recovery: { timeout: "30s", stableFor: "500ms" },
+    };
+    put(cwd, "drill.json", JSON.stringify(drill));
+    put(cwd, "env.json", JSON.stringify({ name: "bus", events: { ...broker, topics: ["drills.*"], maxRate: "20/s" } }));
+    const args = [join(installed, "dist/cli/main.js"), "run", "drill.json", "--env", "env.json", "--yes"];
+    const { ended } = collect(spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "pipe"] }));
+    expectEnded(0, args, await ended);
+  }
 
   describe("in its container image", () => {
     // As the image runs it; as root by dropping to its user.
