@@ -1,39 +1,4 @@
-import { registerHooks } from "node:module";
-
-/** A deliberate bug in the engine, which the simulation must find. */
-export interface Mutant {
-  readonly name: string;
-  /** The seed that exposed it last time. It is tried first, which saves the search unless lives are drawn differently. */
-  readonly seed?: number;
-  /** From the root of the checkout. */
-  readonly file: string;
-  /** Occurs there exactly once; white space and trailing commas don't matter. */
-  readonly code: string;
-  readonly instead: string;
-}
-
-/** Mistakes in merging what observers saw, which `observers.ts` must find. */
-export const mergingMutants: readonly Mutant[] = [
-  {
-    name: "an observer's clock is taken to be right",
-    file: "runner/execution/observers/follow.ts",
-    code: "input.take(batch, known.offset.errorMs);",
-    instead: "input.take(batch, 0);",
-  },
-  {
-    name: "an observer that stops is left out",
-    file: "runner/judging/observers.ts",
-    code: "if (wanted === undefined) return allowingForClocks(probe,",
-    instead:
-      "if (wanted === undefined) return allowingForClocks({ ...probe, streams: probe.streams.filter((one) => absencesOf(one, probe, windowOf(history)).length === 0) },",
-  },
-  {
-    name: "a batch that is handed over twice counts twice",
-    file: "runner/execution/observers/follow.ts",
-    code: "if (batch.n <= known.after) continue;",
-    instead: "",
-  },
-];
+import type { Mutant } from "./plant.ts";
 
 export const mutants: readonly Mutant[] = [
   {
@@ -80,14 +45,12 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an injection that failed is taken for one that has done nothing",
-    seed: 0,
     file: "runner/execution/injection.ts",
     code: "this.isOpen = Boolean(plan.undo);",
     instead: "",
   },
   {
     name: "an outage ends with the last bad answer, not with the first good one",
-    seed: 5,
     file: "runner/judging/outages.ts",
     code: "max: first.end } : null;",
     instead: "max: Math.max(lastBad, start.min) } : null;",
@@ -143,7 +106,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a run that did not come to its own end can be held",
-    seed: 0,
     file: "runner/judging/history.ts",
     code: 'let ended: EntryBodies["run.ended"] | null = null;',
     instead: 'let ended = { outcome: "finished", reason: "" };',
@@ -171,14 +133,12 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a drained node stays cordoned",
-    seed: 0,
     file: "runner/faults/node-drain.ts",
     code: "...(cordoned ? { spec: { unschedulable: null } } : {})",
     instead: "...{}",
   },
   {
     name: "a probe leaves its keys in etcd when the run is killed",
-    seed: 2,
     file: "runner/recovery/recover.ts",
     code: 'if (entry.type === "probe.leaves") left.set(',
     instead: 'if (entry.type === "probe.cleaned") left.set(',
@@ -206,7 +166,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the journal is not continued behind its last whole line",
-    seed: 2,
     file: "runner/journal/journal-file.ts",
     code: "let seq = (after?.seq ?? -1) + 1;",
     instead: "let seq = 0;",
@@ -235,7 +194,6 @@ export const mutants: readonly Mutant[] = [
   // These lie between a client's method and the service, so only lives with the real clients reveal them.
   {
     name: "an answer that is not whole is believed",
-    seed: 5,
     file: "runner/platform/aws/sdk.ts",
     code: 'requireWholeAnswer(actionOf(context), await next(args), headers["content-type"]?.includes("json"))',
     instead: "next(args)",
@@ -439,27 +397,3 @@ export const mutants: readonly Mutant[] = [
     instead: "nowMs - this.#lookedMs",
   },
 ];
-
-export function mutated(source: string, { name, file, code, instead }: Mutant): string {
-  const [before, after, ...more] = source.split(howeverFormatted(code));
-  if (before === undefined || after === undefined || more.length > 0)
-    throw new Error(`mutant "${name}": its code is not in ${file} exactly once: adapt test/simulation/mutants.ts`);
-  return `${before}${instead}${after}`;
-}
-
-function howeverFormatted(code: string): RegExp {
-  const characters = code.replaceAll(/\s|,(?=\s*[)\]}])/g, "").split("");
-  return new RegExp(
-    characters.map((each) => `${")]}".includes(each) ? ",?\\s*" : ""}${each.replace(/\W/, "\\$&")}`).join("\\s*"),
-  );
-}
-
-/** Modules that are imported from now on have the mutant in them. */
-export function plant(mutant: Mutant): void {
-  registerHooks({
-    load(url, context, nextLoad) {
-      const loaded = nextLoad(url, context);
-      return url.endsWith(`/${mutant.file}`) ? { ...loaded, source: mutated(String(loaded.source), mutant) } : loaded;
-    },
-  });
-}

@@ -1,6 +1,7 @@
 /** Plants one mistake, and reports the first untruth that it causes. */
 import { parentPort, workerData } from "node:worker_threads";
-import { mergingMutants, plant } from "./mutants.ts";
+import { mergingMutants } from "./merging-mutants.ts";
+import { plant } from "./plant.ts";
 
 plant(mergingMutants.find(({ name }) => name === workerData)!);
 const { untruthsOf } = await import("./observers.ts");

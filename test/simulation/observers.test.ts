@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { all } from "../e2e/sample.ts";
-import { mergingMutants } from "./mutants.ts";
+import { mergingMutants } from "./merging-mutants.ts";
 import { liveFleet, perSecond, untruthsOf, type Fate } from "./observers.ts";
 
 describe("observers in simulated time", function () {

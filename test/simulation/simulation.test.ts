@@ -10,7 +10,8 @@ import { watchHeld } from "./held.ts";
 import { Hits } from "./hits.ts";
 import { violationsOf } from "./invariants.ts";
 import { fair, live, type Lived } from "./live.ts";
-import { mutants, mutated } from "./mutants.ts";
+import { mutants } from "./mutants.ts";
+import { mutated } from "./plant.ts";
 import { somebodys, type DrawnPolicy } from "./policy.ts";
 import { Scene } from "./scene.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { mutated } from "./mutants.ts";
+import { mutated } from "./plant.ts";
 import { examples } from "./team/examples.ts";
 import { drawTeamLife } from "./team/life.ts";
 import { teamMutants } from "./team/mutants.ts";

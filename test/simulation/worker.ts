@@ -2,7 +2,8 @@ import { parentPort, workerData } from "node:worker_threads";
 import "../../scripts/compile-cache.js";
 import type { Violation } from "./invariants.ts";
 import type { DrawnLife } from "./life.ts";
-import { mutants, plant } from "./mutants.ts";
+import { mutants } from "./mutants.ts";
+import { plant } from "./plant.ts";
 
 export interface Passed {
   readonly seed: number;

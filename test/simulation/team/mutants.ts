@@ -1,4 +1,4 @@
-import type { Mutant } from "../mutants.ts";
+import type { Mutant } from "../plant.ts";
 
 /** Bugs that only show between machines. */
 export const teamMutants: readonly Mutant[] = [

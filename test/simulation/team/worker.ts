@@ -1,6 +1,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import "../../../scripts/compile-cache.js";
-import { plant } from "../mutants.ts";
+import { plant } from "../plant.ts";
 import type { Passed } from "../worker.ts";
 import { drawTeamLife, type TeamLife } from "./life.ts";
 import { teamMutants } from "./mutants.ts";
