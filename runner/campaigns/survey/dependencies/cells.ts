@@ -86,8 +86,8 @@ function probesFailMs(pod: V1Pod | undefined): number {
 /** An application may try a dependency for this long, and then start without it. */
 const startTimeoutMs = 5_000;
 const maxStartMs = 60_000;
-/** The kubelet delays a container's second restart by this, and doubles it each time. */
-const backOff = { firstMs: 10_000, maxMs: 300_000 };
+/** The kubelet delays a container's second restart by this, and doubles it each time, until it has run for a while. */
+const backOff = { firstMs: 10_000, maxMs: 300_000, resetAfterMs: 600_000 };
 
 /** How long a restarted pod may take to get ready; undefined without a readiness probe, which alone would show that. */
 export function startAllowanceMs(pods: readonly V1Pod[]): number | undefined {
@@ -103,14 +103,32 @@ export function startAllowanceMs(pods: readonly V1Pod[]): number | undefined {
   return Math.max(startMs(first!.spec, undefined), Math.min(...tookMs)) + startTimeoutMs;
 }
 
-/** @param earlier how many such cells of the service come before it */
+/**
+ * How often the pod that a start cell picks may have been restarted by then. Each cell picks the least restarted one.
+ *
+ * @param pods some of the replicas; the others are taken to be like the best of them
+ * @param earlier how many start cells of the service come before it
+ */
+export function restartsBefore(pods: readonly V1Pod[], replicas: number, earlier: number, wallMs: number): number {
+  const known = pods.map((pod) => {
+    const status = pod.status?.containerStatuses?.find(({ name }) => name === defaultContainerOf(pod));
+    const ranMs = wallMs - new Date(status?.state?.running?.startedAt ?? wallMs).getTime();
+    return ranMs > backOff.resetAfterMs ? 0 : (status?.restartCount ?? 0);
+  });
+  const counts = Array.from({ length: replicas }, (_, index) => known[index] ?? Math.min(...known));
+  // A liveness probe restarts the pod that the survey freezes.
+  const frozen = pods[0]?.spec?.containers.some(({ livenessProbe }) => livenessProbe) ? 1 : 0;
+  for (let restart = 0; restart < earlier + frozen; restart++) counts[counts.indexOf(Math.min(...counts))]! += 1;
+  return Math.min(...counts);
+}
+
+/** @param restarts see {@link restartsBefore} */
 export function startCell(
   { namespace, workload, replicas }: WorkloadService,
   dependency: Found,
   allowanceMs: number,
-  earlier: number,
+  restarts: number,
 ): DraftCell {
-  const restarts = Math.floor(earlier / replicas);
   const backOffMs = restarts === 0 ? 0 : Math.min(backOff.maxMs, 1.5 * backOff.firstMs * 2 ** (restarts - 1));
   const awayMs = backOffMs + Math.min(allowanceMs, maxStartMs) + 2 * marginMs;
   return {

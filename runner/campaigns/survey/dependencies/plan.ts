@@ -1,12 +1,12 @@
 /** Adds the cells of `--dependencies` to a survey's rows. */
 import { suggest } from "../../../../scenarios/nearest.ts";
-import { fewAtOnce } from "../../../core/index.ts";
+import { fewAtOnce, realClock, type Clock } from "../../../core/index.ts";
 import { resources, type V1Pod, type World } from "../../../platform/index.ts";
 import type { Platform } from "../planning/read.ts";
 import type { DraftCell, Row } from "../planning/row.ts";
 import { isExempt } from "../planning/settings.ts";
 import type { SkipReason, SurveyOptions, WorkloadService } from "../result.ts";
-import { lossCell, startAllowanceMs, startCell } from "./cells.ts";
+import { lossCell, restartsBefore, startAllowanceMs, startCell } from "./cells.ts";
 import { isAboutDependency, type DependencyCandidate, type DependencySearch, type UnreadSource } from "./dependency.ts";
 import type { Directory } from "./directory.ts";
 import { findDependencies, leadsTo, readDirectory, withListed, type Found } from "./find.ts";
@@ -19,7 +19,7 @@ export async function withDependencies<R extends Row>(
   rows: readonly R[],
   world: World,
   platform: Platform,
-  { only = [], includeOutages }: SurveyOptions,
+  { only = [], includeOutages, clock = realClock }: SurveyOptions & { readonly clock?: Clock },
 ): Promise<{ rows: R[]; search: DependencySearch }> {
   const { environment, samples } = platform;
   const workloads = rows.flatMap(({ service }) => (service.kind === "workload" ? service : []));
@@ -53,7 +53,10 @@ export async function withDependencies<R extends Row>(
     for (const [index, one] of found.entries()) {
       const loss = { ...lossCell(service, one, pods[0], environment), excluded: excluded ?? ifMissing(one, directory) };
       const isAllowed = isRead && !loss.excluded && loss.obstacle?.code !== "over-limits";
-      const start = isAllowed && allowanceMs && startCell(service, one, allowanceMs, index);
+      const start =
+        isAllowed &&
+        allowanceMs &&
+        startCell(service, one, allowanceMs, restartsBefore(pods, replicas, index, clock.wall()));
       const provider = providerOf(one);
       cells.push(loss, ...(start ? [start] : []));
       candidates.push({
