@@ -72,12 +72,13 @@ const servers = inFolder(
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
   specimen-programs large-account`,
 );
-/** `quick` runs samples of these. */
+/** `quick` and `safety` run samples of these. */
 const sampledTables = inFolder("e2e", "etcd-consistency etcd-probes fuzz least-rights store store-contention");
 const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
 
 /** Too slow for `quick`; CI runs them in `safety`. */
-const slowSimulations = inFolder("simulation", "matrix released-catalogue");
+const slowSimulations = inFolder("simulation", "catalogue matrix released-catalogue");
+const slowEndToEnd = inFolder("e2e", "hostile-pull-request schedule-processes store trust");
 
 /** `faults` and `safety` run these whole. */
 const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/killed-run");
@@ -140,7 +141,11 @@ export const shards: Readonly<Record<string, Shard>> = {
         { title: "Format, lint and imports", script: ["lint"] },
       ],
       [
-        { title: "End-to-end tests", files: restOf("e2e", machines, workflows, servers, tables), jobs: 3 },
+        {
+          title: "End-to-end tests",
+          files: restOf("e2e", machines, workflows, servers, tables, slowEndToEnd),
+          jobs: 3,
+        },
         { title: "Drills in simulated time", files: restOf("simulation", slowSimulations), lowPriority: true },
         { title: "100 random drills", script: ["simulate", "100"] },
       ],
@@ -149,11 +154,14 @@ export const shards: Readonly<Record<string, Shard>> = {
   unit: { ...oneStep("only the unit and contract tests of quick", unit, 4), sampled: true },
   faults: faultShard(),
   safety: {
-    description: "refusals, stop, the watchdog, killed runs, and that nothing holds while a target is missing",
+    description: "refusals, trust, shared locks, stop, killed runs, and the catalogue in simulated time",
     sampled: true,
     stages: [
       { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
-      { title: "In simulated time", files: slowSimulations },
+      [
+        { title: "In simulated time", files: slowSimulations, lowPriority: true },
+        { title: "End-to-end tests", files: slowEndToEnd, jobs: 2 },
+      ],
     ],
   },
   simulation: {
