@@ -29,16 +29,18 @@ describe("a drill in simulated time", () => {
       .filter(({ platform }) => platform.cluster)
       .slice(0, 2)
       .map((life) => ({ ...life, hasRealClients: true }));
-    const once = [];
-    const again = [];
+    const once: Lived[] = [];
+    const again: Lived[] = [];
     for (const life of [...drawn, ...real]) once.push(await live(life, kinds));
     for (const life of [...drawn, ...real]) again.push(await live(life, kinds));
     assert.ok(once.some(({ journal, life }) => life.platform.cluster && journal.includes('"type":"fault.injected"')));
     assert.ok(once.some(({ journal, life }) => life.hasRealClients && journal.includes('"type":"fault.injected"')));
-    assert.deepEqual(
-      once.map(({ finalJournal }) => finalJournal),
-      again.map(({ finalJournal }) => finalJournal),
-    );
+    // By line: a failed assertion shows only the start of a long string.
+    for (const [index, { finalJournal }] of once.entries()) {
+      const [lines, repeated] = [finalJournal.split("\n"), again[index]!.finalJournal.split("\n")];
+      for (const [at, line] of lines.entries()) assert.equal(repeated[at], line);
+      assert.equal(repeated.length, lines.length);
+    }
     assert.deepEqual(
       once.map(({ story }) => story),
       again.map(({ story }) => story),

@@ -126,6 +126,7 @@ export async function loadSdks(): Promise<void> {
     ...["aws/ec2", "aws/auto-scaling", "aws/sts", "aws/link", "kubernetes/client", "kubernetes/watches"].map(
       (name) => import(`../../../runner/platform/${name}.ts`) as Promise<unknown>,
     ),
+    import("../../../runner/platform/credentials/sources.ts"),
     ...["ec2", "auto-scaling", "sts"].map((name) => import(`@aws-sdk/client-${name}`) as Promise<unknown>),
   ]);
   await loadSharedConfigFiles();
