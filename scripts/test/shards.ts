@@ -132,7 +132,7 @@ function faultShard(): Shard {
 /** Only one platform runs at a time: on two cores, etcd's members miss their heartbeats beside a second one. */
 export const shards: Readonly<Record<string, Shard>> = {
   quick: {
-    description: "checks, unit tests, the simulation and most end-to-end tests (the default)",
+    description: "checks, unit tests, and most simulated and end-to-end tests (the default)",
     sampled: true,
     stages: [
       [

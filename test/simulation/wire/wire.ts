@@ -123,10 +123,15 @@ export class Wire {
 export async function loadSdks(): Promise<void> {
   const [{ loadSharedConfigFiles }] = await Promise.all([
     import("@smithy/core/config"),
-    ...["aws/ec2", "aws/auto-scaling", "aws/sts", "aws/link", "kubernetes/client", "kubernetes/watches"].map(
-      (name) => import(`../../../runner/platform/${name}.ts`) as Promise<unknown>,
-    ),
-    import("../../../runner/platform/credentials/sources.ts"),
+    ...[
+      "aws/ec2",
+      "aws/auto-scaling",
+      "aws/sts",
+      "aws/link",
+      "credentials/sources",
+      "kubernetes/client",
+      "kubernetes/watches",
+    ].map((name) => import(`../../../runner/platform/${name}.ts`) as Promise<unknown>),
     ...["ec2", "auto-scaling", "sts"].map((name) => import(`@aws-sdk/client-${name}`) as Promise<unknown>),
   ]);
   await loadSharedConfigFiles();
