@@ -36,10 +36,10 @@ import { writeEntries } from "./write-entries.ts";
 export const journalVersion = 1;
 /**
  * From 2 on, a run records what its services answered, and what its faults did until they ended. From 3 on, it keeps a
- * record of each target, and an outage that its own undo ended proves no failover. Older runs are judged by the rules
- * of their time.
+ * record of each target, and an outage that its own undo ended proves no failover. From 4 on, it has to show that the
+ * drill happened as written. Older runs are judged by the rules of their time.
  */
-export const judgingRules = 3;
+export const judgingRules = 4;
 
 export const valueOf = { g: "good", b: "bad", u: "unknown" } as const satisfies Record<string, Value>;
 export const letterOf = { good: "g", bad: "b", unknown: "u" } as const satisfies Record<Value, string>;

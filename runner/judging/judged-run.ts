@@ -255,7 +255,7 @@ const run = z.object({
   nodeVersion: text,
   rules: added(
     number.describe(
-      "The rules it was judged by: 1 for runs that didn't record where their answers came from, 2 for those without a record of each target, otherwise 3",
+      "The rules it was judged by: 1 for runs that didn't record where their answers came from, 2 for those without a record of each target, 3 for those without proof that the drill happened as written, otherwise 4",
     ),
   ),
   seed: number,
