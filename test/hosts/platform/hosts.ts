@@ -9,8 +9,8 @@ import { promisify } from "node:util";
 import { makeSshKeys } from "../../e2e/ssh-keys.ts";
 import { afterTest, put } from "../../scratch.ts";
 import { writeBootScripts } from "./boot.ts";
-import { addresses, etcdEndpoints, members, type Host } from "./layout.ts";
-import { appFiles, memberFiles, type Dcs } from "./services.ts";
+import { addresses, etcdEndpoints, members, type Host, type Member } from "./layout.ts";
+import { appFiles, memberFiles, sshFiles, targets, type Dcs, type Files } from "./services.ts";
 
 export interface Hosts {
   /** Has the scripts `on HOST COMMAND…` and, for the laptop, `power on|off|is-off HOST`. */
@@ -28,19 +28,29 @@ export interface Hosts {
 
 const path = "/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** Three hosts with systemd, sshd and a healthy etcd. They are stopped after the test, or when this process dies. */
-export async function startHosts({
-  postgres = false,
-  dcs = "etcd3",
-}: { postgres?: boolean; dcs?: Dcs } = {}): Promise<Hosts> {
+export interface Setup {
+  /** Of each member in the environment file. */
+  readonly roles: readonly string[];
+  /** A member's /var/config. Every `*.service` in it starts at boot. */
+  member(name: Member): Files;
+  /** The same for the host `app`, which doesn't exist otherwise. */
+  readonly app?: Files | undefined;
+}
+
+/**
+ * Three hosts with systemd, sshd and the given services, which may still be starting. They are stopped after the test,
+ * or when this process dies.
+ */
+export async function bootHosts(setup: Setup): Promise<Hosts> {
   assert.equal(process.getuid?.(), 0, "the hosts need root on Linux");
+  const { roles, app } = setup;
   const folder = mkdtempSync(join(tmpdir(), "firedrill-hosts-"));
-  const hosts: readonly Host[] = postgres ? [...members, "app"] : members;
-  const configure = (host: Host, files: Record<string, string>): void => {
-    for (const [name, text] of Object.entries(files)) put(join(folder, host), name, text);
+  const hosts: readonly Host[] = app ? [...members, "app"] : members;
+  const configure = (host: Host, files: Files): void => {
+    for (const [name, text] of Object.entries({ ...targets(files), ...files })) put(join(folder, host), name, text);
   };
-  for (const name of members) configure(name, memberFiles(name, postgres, dcs));
-  if (postgres) configure("app", appFiles());
+  for (const name of members) configure(name, { ...sshFiles(), ...setup.member(name) });
+  if (app) configure("app", app);
   mkdirSync(join(folder, "ssh"));
   const sshConfig = makeSshKeys(join(folder, "ssh"), ["KexAlgorithms curve25519-sha256"]);
 
@@ -76,14 +86,9 @@ export async function startHosts({
     }
   };
 
-  const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
-  await until("laptop", `${etcdctl} endpoint health`);
-  const [, clusterId] = /"cluster_id":(\d+)/.exec(await until("laptop", `${etcdctl} member list -w json`))!;
   const tags = { drills: "allowed" };
-  const roles = postgres ? ["etcd", "db"] : ["etcd"];
   const environment = {
     name: "hosts",
-    etcd: { endpoints: etcdEndpoints, clusterId: BigInt(clusterId!).toString(16) },
     reach: { ssh: { config: sshConfig } },
     machines: members.map((name, at) => ({ name, address: addresses[name], zone: `rack-${at + 1}`, roles, tags })),
     optIn: { tags },
@@ -91,4 +96,21 @@ export async function startHosts({
     traffic: { hosts: hosts.map((name) => addresses[name]), maxRate: "100/s", maxRequests: 100_000 },
   };
   return { folder, sshConfig, environment, sh, until, stop };
+}
+
+/** The hosts with a healthy etcd. */
+export async function startHosts({
+  postgres = false,
+  dcs = "etcd3",
+}: { postgres?: boolean; dcs?: Dcs } = {}): Promise<Hosts> {
+  const hosts = await bootHosts({
+    roles: postgres ? ["etcd", "db"] : ["etcd"],
+    member: (name) => memberFiles(name, postgres, dcs),
+    app: postgres ? appFiles() : undefined,
+  });
+  const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
+  await hosts.until("laptop", `${etcdctl} endpoint health`);
+  const [, clusterId] = /"cluster_id":(\d+)/.exec(await hosts.until("laptop", `${etcdctl} member list -w json`))!;
+  const etcd = { endpoints: etcdEndpoints, clusterId: BigInt(clusterId!).toString(16) };
+  return { ...hosts, environment: { ...hosts.environment, etcd } };
 }

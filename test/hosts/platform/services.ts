@@ -5,12 +5,13 @@ import { stringify } from "yaml";
 import { sshServer } from "../../e2e/ssh-keys.ts";
 import { addresses, members, postgresPassword, postgresUrl, type Member } from "./layout.ts";
 
-type Files = Record<string, string>;
+export type Files = Record<string, string>;
 
 /** Patroni's names for versions 2 and 3 of etcd's API. */
 export type Dcs = "etcd" | "etcd3";
 
-const service = (name: string, command: string, more = ""): Files => ({
+/** @param more lines for the section `[Service]` */
+export const service = (name: string, command: string, more = ""): Files => ({
   [`${name}.service`]: `[Unit]
 StartLimitIntervalSec=0
 [Service]
@@ -22,16 +23,19 @@ ${more}
 `,
 });
 
-const targets = (services: readonly string[]): Files => ({
-  "host.target": `[Unit]\nAllowIsolate=yes\nWants=${services.map((name) => `${name}.service`).join(" ")}\n`,
+/** What starts the services among `files` at boot. */
+export const targets = (files: Files): Files => ({
+  "host.target": `[Unit]\nAllowIsolate=yes\nWants=${Object.keys(files)
+    .filter((name) => name.endsWith(".service"))
+    .join(" ")}\n`,
   // Every service and timer requires it.
   "sysinit.target": "[Unit]\nDefaultDependencies=no\n",
 });
 
+export const sshFiles = (): Files => service("ssh", `${sshServer("/var/ssh").join(" ")} -D -e`, "KillMode=process");
+
 export function memberFiles(name: Member, hasPostgres: boolean, dcs: Dcs): Files {
   return {
-    ...targets(["ssh", "etcd", ...(hasPostgres ? ["patroni"] : [])]),
-    ...service("ssh", `${sshServer("/var/ssh").join(" ")} -D -e`, "KillMode=process"),
     ...service("etcd", "/usr/bin/etcd", "EnvironmentFile=/var/config/etcd.env"),
     "etcd.env": etcdSettings(name, dcs),
     ...(hasPostgres && {
@@ -47,7 +51,6 @@ export function memberFiles(name: Member, hasPostgres: boolean, dcs: Dcs): Files
 
 export function appFiles(): Files {
   return {
-    ...targets(["haproxy", "payments"]),
     ...service("haproxy", "/usr/sbin/haproxy -db -f /var/config/haproxy.cfg"),
     ...service(
       "payments",
