@@ -5,7 +5,7 @@
 #   sh scripts/setup.sh         what `npm start` needs besides: the lab's system packages
 #   sh scripts/setup.sh test    what `npm test` needs besides: a browser, the real command line tools, and Kubernetes
 #   sh scripts/setup.sh moto    what `npm test -- moto` needs: all npm packages, Node, moto, OpenTofu and etcd
-#   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL, Patroni and HAProxy
+#   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL with Patroni, Redis and MariaDB
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -78,6 +78,9 @@ nats-server nats-server nats-server
 kcat kcat kcat
 nginx nginx nginx
 sshd openssh-server openssh-server
+gawk gawk gawk
+mawk mawk mawk
+busybox busybox busybox
 strace strace strace
 xmllint libxml2-utils libxml2
 jq jq jq
@@ -97,7 +100,12 @@ patroni patroni patroni
 /usr/lib/python3*/*-packages/etcd python3-etcd patroni-etcd
 pgbouncer pgbouncer pgbouncer
 prometheus prometheus prometheus
-haproxy haproxy haproxy"
+haproxy haproxy haproxy
+redis-server redis-server redis
+redis-sentinel redis-sentinel redis
+/usr/lib/python3*/*-packages/redis python3-redis python3-redis
+mariadbd mariadb-server mariadb-server-galera
+/usr/lib/python3*/*-packages/pymysql python3-pymysql python3-PyMySQL"
 fi
 
 exists() { [ -e "$1" ]; }
@@ -131,15 +139,15 @@ apt_install() {
 # RUNLEVEL=1 keeps a System V init from starting it, and a temporary mask does the same for systemd.
 apt_install_without_services() {
   services=''
-  case " $debian " in *' etcd-server '*) services='etcd.service' ;; esac
-  case " $debian " in *' prometheus '*) services="$services prometheus.service" ;; esac
-  case " $debian " in *' nats-server '*) services="$services nats-server.service" ;; esac
-  case " $debian " in *' nginx '*) services="$services nginx.service" ;; esac
-  case " $debian " in *' openssh-server '*) services="$services ssh.service" ;; esac
-  case " $debian " in *' postgresql '*) services="$services postgresql.service postgresql@.service" ;; esac
-  case " $debian " in *' patroni '*) services="$services patroni.service" ;; esac
-  case " $debian " in *' haproxy '*) services="$services haproxy.service" ;; esac
-  case " $debian " in *' pgbouncer '*) services="$services pgbouncer.service" ;; esac
+  for package in $debian; do
+    case $package in
+      etcd-server | mariadb-server) services="$services ${package%-server}.service" ;;
+      openssh-server) services="$services ssh.service" ;;
+      postgresql) services="$services postgresql.service postgresql@.service" ;;
+      prometheus | nats-server | nginx | patroni | haproxy | pgbouncer | redis-server | redis-sentinel)
+        services="$services $package.service" ;;
+    esac
+  done
   if [ ! -d /run/systemd/system ]; then services=''; fi
   # shellcheck disable=SC2086 # a list of services
   if [ -n "$services" ]; then systemctl mask --runtime --quiet $services; fi
