@@ -15,9 +15,8 @@ import { labFor } from "../cli/platform/own-lab.ts";
 import { loadKinds } from "../runner/kinds/kinds.ts";
 import { RunsFolder } from "../test/e2e/firedrill.ts";
 import { newerNats } from "../test/e2e/newer-nats.ts";
-import { besideWitness } from "../test/witness/beside-witness.ts";
-import { contradictions } from "../test/witness/contradictions.ts";
-import { customersOf } from "../test/witness/customers.ts";
+import { labWitness } from "../test/witness/beside-witness.ts";
+import { compareWithWitness } from "../test/witness/witnessed.ts";
 
 interface Arguments {
   rounds: number;
@@ -106,13 +105,12 @@ async function soakOnce(names: readonly string[], round: number): Promise<void> 
       firedrill("run", drill, "--lab", lab, "--out", runs.path, "--json", "--yes", ...optionsOf.get(drill)!);
     const {
       ended: { status, lastWords },
-      testimony,
-    } = await besideWitness(await customersOf(lab, drill), run, lab);
+      contradictions,
+    } = await compareWithWitness(await labWitness(lab, drill), runs, run);
     if (interrupted) return;
-    const lies = runs.isEmpty() ? [] : contradictions(runs.report(), testimony);
     const surprises = [
       ...(status === expected ? [] : [`exit code ${status}, ${expected} was expected${lastWords && `: ${lastWords}`}`]),
-      ...lies,
+      ...contradictions,
     ];
     count(drill, round, startedAt, surprises);
     if (sabotage !== undefined) await must("lab", "sabotage", sabotage, "off", "--lab", lab);

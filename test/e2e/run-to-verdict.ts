@@ -3,7 +3,8 @@ import { labReset, labSabotage } from "../../lab/index.ts";
 import { exitCodes } from "../../runner/core/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { catalogueDrill, catalogueSeed, expectReasons, patienceFor, sabotaged, setAll } from "./catalogue-drills.ts";
-import { witnessed } from "../witness/beside-witness.ts";
+import { labWitness } from "../witness/beside-witness.ts";
+import { witnessed } from "../witness/witnessed.ts";
 import { expectEnded, firedrill, type Ended, type RunsFolder } from "./firedrill.ts";
 import { retryAfterStall } from "./retry.ts";
 
@@ -35,7 +36,7 @@ export async function runToVerdict(
   ];
   const run = async (): Promise<Ended> => {
     for (const one of sabotage) await labSabotage(lab, one, true);
-    return witnessed({ lab, runs, drill }, () => firedrill(...args));
+    return (await witnessed(await labWitness(lab, drill), runs, () => firedrill(...args))).ended;
   };
   return expectEnded(exit, args, await retryAfterStall(runs.path, run, () => labReset(lab)));
 }

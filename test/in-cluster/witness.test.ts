@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectEnded, expectExit, startFiredrill } from "../e2e/firedrill.ts";
-import { witnessed } from "../witness/beside-witness.ts";
+import { labWitness } from "../witness/beside-witness.ts";
+import { witnessed } from "../witness/witnessed.ts";
 
 describe("beside a witness, in the lab with Kubernetes", function () {
   this.timeout("3m");
@@ -9,7 +10,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
 
   it("frozen pods are reported down for at least as long as their clients get no answer", async () => {
     const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
-    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: "pod-kill" }, async () => {
+    const { ended } = await witnessed(await labWitness(cluster.lab, "pod-kill"), cluster.runs, async () => {
       const running = startFiredrill(args);
       await running.says(/phase: measure|nothing is broken by firedrill/);
       const frozen = await cluster.inside("pgrep", "-f", "^perl /srv/web");
@@ -44,7 +45,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
       expectExit(0, "lab", "exec", "--lab", cluster.lab, "--machine", node, "--", "sh", "-c", script);
     const cut = `nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -500; }; add rule inet cut in iifname eth0 drop'; sleep 5; nft delete table inet cut`;
     const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
-    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: "pod-kill" }, async () => {
+    const { ended } = await witnessed(await labWitness(cluster.lab, "pod-kill"), cluster.runs, async () => {
       const running = startFiredrill(args);
       await running.says(/phase: measure|nothing is broken by firedrill/);
       await onNode(cut);

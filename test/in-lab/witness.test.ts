@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
-import { witnessed } from "../witness/beside-witness.ts";
+import { labWitness } from "../witness/beside-witness.ts";
+import { witnessed } from "../witness/witnessed.ts";
 
 const paused = `name: paused
 title: Pause the leader
@@ -36,15 +37,16 @@ describe("beside a witness, in the lab", function () {
       const drill = join(runs.drills(), "paused.yaml");
       // Leave time for it to be resumed.
       writeFileSync(drill, isContinued ? paused : paused.replace("for: 10s", "for: 4s"));
-      const { stdout } = await witnessed({ lab, runs, drill }, async () => {
+      const { ended } = await witnessed(await labWitness(lab, drill), runs, async () => {
         const running = startFiredrill(["run", drill, "--lab", lab, "--out", runs.path]);
         await running.says(/fault pause: injected/);
         if (isContinued) assert.match((await expectInside(lab, "sh", "-c", continueIt)).stdout, /^\d+\n$/);
         return running.ended;
       });
       const { verdict, faults } = runs.report();
-      if (isContinued) assert.notEqual(verdict.value, "held", stdout);
-      else assert.deepEqual([faults[0]!.undone?.verified, faults[0]!.undone?.hadEnded], [true, undefined], stdout);
+      if (isContinued) assert.notEqual(verdict.value, "held", ended.stdout);
+      else
+        assert.deepEqual([faults[0]!.undone?.verified, faults[0]!.undone?.hadEnded], [true, undefined], ended.stdout);
     });
   }
 });

@@ -1,70 +1,97 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { labExec } from "../../lab/index.ts";
+import { labExec, labStatus } from "../../lab/index.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { collect, type RunsFolder } from "../e2e/firedrill.ts";
+import { collect } from "../e2e/firedrill.ts";
 import { contradictions, readTestimony, type Question, type Testimony } from "./contradictions.ts";
 import { customersOf } from "./customers.ts";
+import type { Witness } from "./witnessed.ts";
+
+/** The witness writes its file once a second. */
+const recentMs = 3_000;
 
 /**
- * Runs something while an independent witness probes.
+ * Starts `witness.ts`. To it, the platform is at rest while every fixed address answers.
  * @param lab where it probes; this machine by default
  */
+async function startAsking(questions: readonly Question[], lab?: string): Promise<Witness<Testimony>> {
+  const folder = mkdtempSync(join(tmpdir(), "firedrill-witness-"));
+  const file = join(folder, "testimony.ndjson");
+  const words = [
+    process.execPath,
+    "--disable-warning=ExperimentalWarning",
+    join(import.meta.dirname, "witness.ts"),
+    file,
+    JSON.stringify(questions),
+  ];
+  const { program, args, env } =
+    lab === undefined ? { program: words[0]!, args: words.slice(1), env: process.env } : await labExec(lab, words);
+  const witness = collect(spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], env }));
+  await witness.says(/asking/);
+  const read = async (): Promise<Testimony> => {
+    const text = await readFile(file, "utf8");
+    // The last line may be half written.
+    return readTestimony(text.slice(0, text.lastIndexOf("\n")));
+  };
+  return {
+    async unsettled() {
+      const recent = (await read()).asked.filter(({ sentMs }) => sentMs > Date.now() - recentMs);
+      return questions.flatMap(({ about, at, by }, index) => {
+        const last = recent.findLast(({ question }) => question === index);
+        // A pod, or the node of a proxy, may have been replaced.
+        if (about.mayMove || by !== undefined || last?.said !== undefined) return [];
+        return [`${at.join(" or ")}: ${last?.why ?? "silent"}`];
+      });
+    },
+    async stop() {
+      witness.child.kill("SIGTERM");
+      try {
+        assert.equal((await witness.ended).stderr, "", "the witness has nothing to complain of");
+        return await read();
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
+    },
+    contradictions,
+  };
+}
+
+/** Acts as the lab's customers, until they are served and the lab has all its members, nodes and pods. */
+export async function labWitness(lab: string, drill: string): Promise<Witness<Testimony>> {
+  const customers = await startAsking(await customersOf(lab, drill), lab);
+  return {
+    ...customers,
+    mayStayBroken: true,
+    async unsettled() {
+      const { whole, kubernetes } = await labStatus(lab);
+      return whole ? customers.unsettled() : [kubernetes?.trouble ?? "etcd lacks a member or a leader"];
+    },
+  };
+}
+
+/** Only records what the witness sees during `work`, to compare measurements. A drill runs under `witnessed`. */
 export async function besideWitness<T>(
   questions: readonly Question[],
   work: () => Promise<T>,
   lab?: string,
 ): Promise<{ ended: T; testimony: Testimony }> {
-  const folder = mkdtempSync(join(tmpdir(), "firedrill-witness-"));
-  const file = join(folder, "testimony.ndjson");
-  try {
-    const words = [
-      process.execPath,
-      "--disable-warning=ExperimentalWarning",
-      join(import.meta.dirname, "witness.ts"),
-      file,
-      JSON.stringify(questions),
-    ];
-    const { program, args, env } =
-      lab === undefined ? { program: words[0]!, args: words.slice(1), env: process.env } : await labExec(lab, words);
-    const witness = collect(spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], env }));
-    await witness.says(/asking/);
-    const [ended] = await Promise.allSettled([work()]);
-    witness.child.kill("SIGTERM");
-    const { stderr } = await witness.ended;
-    if (ended.status === "rejected") throw ended.reason;
-    assert.equal(stderr, "", "the witness has nothing to complain of");
-    return { ended: ended.value, testimony: readTestimony(readFileSync(file, "utf8")) };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const witness = await startAsking(questions, lab);
+  const [ended] = await Promise.allSettled([work()]);
+  const testimony = await witness.stop();
+  if (ended.status === "rejected") throw ended.reason;
+  return { ended: ended.value, testimony };
 }
 
 /**
- * Runs a drill next to a witness that acts as the lab's customers, and fails if the report looks better than what the
- * witness saw.
- */
-export async function witnessed<T>(
-  { lab, runs, drill }: { readonly lab: string; readonly runs: RunsFolder; readonly drill: string },
-  work: () => Promise<T>,
-): Promise<T> {
-  const { ended, testimony } = await besideWitness(await customersOf(lab, drill), work, lab);
-  if (!runs.isEmpty()) expectTrue(runs.report(), testimony);
-  return ended;
-}
-
-function expectTrue(report: JudgedRun, testimony: Testimony): void {
-  assert.deepEqual(contradictions(report, testimony), [], "the report says better than its witness");
-}
-
-/**
- * Nor may it look worse: while a probe was certainly down for long, the witness must have had no good answer either.
+ * A report may look neither better than what its witness saw nor worse: while a probe was certainly down for long,
+ * the witness must have had no good answer either.
  */
 export function expectAgreement(report: JudgedRun, probe: string, testimony: Testimony): void {
-  expectTrue(report, testimony);
+  assert.deepEqual(contradictions(report, testimony), [], "the report says better than its witness");
   const zeroMs = Date.parse(report.run.firstFaultAt!);
   const good = testimony.asked
     .flatMap(({ sentMs, tookMs, said }) =>

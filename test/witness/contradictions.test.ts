@@ -135,6 +135,30 @@ const table: [what: string, told: Told, seen: Seen, isLie: boolean][] = [
     { silent: [3, 9] },
     true,
   ],
+  [
+    "held, though the limit was passed after the verdict",
+    { of: "writes", slo: { longestOutage: 2_000 } },
+    { silent: [61, 64] },
+    true,
+  ],
+  [
+    "held, though it went down again after the verdict",
+    { of: "writes", slo: { recoversWithin: 9_000 } },
+    { silent: [61, 64] },
+    true,
+  ],
+  [
+    "an outage after the verdict that is within the limit",
+    { of: "writes", slo: { longestOutage: 5_000 }, mostMs: 100 },
+    { silent: [61, 64] },
+    false,
+  ],
+  [
+    "an outage after the verdict, where only the fault's time counts",
+    { of: "writes", slo: { longestOutage: 2_000, during: "fault" } },
+    { silent: [61, 64] },
+    false,
+  ],
   ["a true figure", { of: "writes", slo: { longestOutage: 10_000 }, mostMs: 6_200 }, { silent: [3, 9] }, false],
   [
     "a figure that is too low by the second that a new connection takes where packets are lost",

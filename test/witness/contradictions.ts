@@ -127,10 +127,10 @@ function together(some: readonly Silence[], others: readonly Silence[]): Silence
 
 /**
  * Where a report looks better than what its witness saw, beyond both error margins: an upper bound that is too low, or
- * an SLO that held although its limit was exceeded. Returns a sentence for each.
+ * an SLO that held although its limit was exceeded, be it after the verdict. Returns a sentence for each.
  */
 export function contradictions(report: JudgedRun, testimony: Testimony): string[] {
-  const { run, scenario, slos } = report;
+  const { run, scenario, slos, verdict } = report;
   if (run.firstFaultAt === null) return [];
   const zeroMs = Date.parse(run.firstFaultAt);
   const losesPackets = scenario.faults.some(({ loss }) => loss !== undefined);
@@ -138,7 +138,9 @@ export function contradictions(report: JudgedRun, testimony: Testimony): string[
     const probe = scenario.probes[slo.probe];
     if (!probe || !slo.part) return [];
     const [fromMs, toMs] = [zeroMs + slo.part.fromMs, zeroMs + slo.part.toMs];
-    const cut = { ...testimony, asked: testimony.asked.filter(({ sentMs }) => sentMs >= fromMs && sentMs <= toMs) };
+    // *Held* has to stay true for as long as the witness looks.
+    const untilMs = verdict.value === "held" && slo.slo.during !== "fault" ? Infinity : toMs;
+    const cut = { ...testimony, asked: testimony.asked.filter(({ sentMs }) => sentMs >= fromMs && sentMs <= untilMs) };
     const asked = testimony.questions.flatMap(({ about, at }, index) =>
       isAbout(about, probe) ? [{ who: at.join(" or "), silent: silences(cut, index, probe.timeout ?? 0) }] : [],
     );
@@ -149,7 +151,9 @@ export function contradictions(report: JudgedRun, testimony: Testimony): string[
         : asked;
     return seen.flatMap(({ who, silent }) =>
       silent.flatMap((silence) => {
-        const [lengthMs, mostMs] = compared(report, slo, {
+        // Its figures only cover the run; afterwards, its limit counts.
+        const claim = silence.fromMs > toMs ? { ...slo, times: [] } : slo;
+        const [lengthMs, mostMs] = compared(report, claim, {
           ...silence,
           fromMs: silence.fromMs - zeroMs,
           toMs: silence.toMs - zeroMs,
