@@ -4,17 +4,17 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { tempFolder, textAt } from "../scratch.ts";
 import { storedRuns, unpack } from "./stored-runs.ts";
 
-describe("a stored run of 0.2.0", function () {
+describe("a stored run", function () {
   this.timeout(60_000);
 
-  for (const name of storedRuns)
-    it(`opens whole, and keeps its verdicts and the keys of its report.json: ${name}`, async () => {
+  for (const { name, release, rules } of storedRuns)
+    it(`of ${release} opens whole, and keeps its verdicts and the keys of its report.json: ${name}`, async () => {
       const folder = unpack(name, tempFolder());
       const then = textAt(folder, "report.json");
       const { run, problems } = await reportOf(folder);
       const { failures } = await writeReports(folder, run);
       const now = textAt(folder, "report.json");
-      assert.deepEqual([run.run.rules, problems, failures], [2, [], []]);
+      assert.deepEqual([run.run.rules, problems, failures], [rules, [], []]);
       assert.deepEqual(resultsOf(parseReport(now)), resultsOf(parseReport(then)));
       const keys = new Set(keysOf(JSON.parse(now)));
       assert.deepEqual(

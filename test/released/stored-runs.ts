@@ -1,16 +1,21 @@
-// Runs that 0.2.0 recorded, with the report.json that it wrote; they are never regenerated. `etcd-zone-plus-one` and
-// `zones-split` ran in a lab, the others in simulated time.
+// Runs that releases recorded, with the report.json that they wrote; they are never regenerated. Of 0.2.0,
+// `etcd-zone-plus-one` and `zones-split` ran in a lab, the others in simulated time. Those of 0.3.0 ran on real processes
+// and kubelets, and all but `rollout-drops-requests` are held without a proof that later rules ask for.
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { put, root } from "../scratch.ts";
 
-const folder = join(import.meta.dirname, "stored-0.2.0");
+const rulesByRelease = { "0.2.0": 2, "0.3.0": 3 };
 
-export const storedRuns = readdirSync(folder);
+export const storedRuns = Object.entries(rulesByRelease).flatMap(([release, rules]) => {
+  const folder = join(import.meta.dirname, `stored-${release}`);
+  return readdirSync(folder).map((name) => ({ name, release, rules, folder }));
+});
 
 /** @returns the run's folder */
 export function unpack(name: string, into: string): string {
+  const { folder } = storedRuns.find((run) => run.name === name)!;
   for (const file of readdirSync(join(folder, name)))
     put(into, join(name, basename(file, ".gz")), gunzipSync(readFileSync(join(folder, name, file))));
   return join(into, name);
@@ -20,6 +25,6 @@ export function unpack(name: string, into: string): string {
 export function savedJournals(unpackInto: string): string[] {
   return [
     ...globSync(join(root, "test/{journals/*,released/stored/*/journal}.ndjson")).sort(),
-    ...storedRuns.map((name) => join(unpack(name, unpackInto), "journal.ndjson")),
+    ...storedRuns.map(({ name }) => join(unpack(name, unpackInto), "journal.ndjson")),
   ];
 }
