@@ -3,10 +3,19 @@ import type { Environment } from "../../environment/index.ts";
 import { nameOf, portOf } from "../network.ts";
 import { readPem, whyTlsFails, whyUnusable } from "../tls.ts";
 import type { EtcdSelf } from "./data.ts";
-import { anyCluster, failureOf, isCluster, otherCluster, TlsFailure, type EtcdFailure } from "./failure.ts";
-import { decodeStatus, openGrpcSession, type TlsFiles } from "./session.ts";
+import {
+  anyCluster,
+  failureOf,
+  isCluster,
+  isUnanswered,
+  otherCluster,
+  TlsFailure,
+  type EtcdFailure,
+} from "./failure.ts";
+import { decodeStatus, encodeLocalRead, openGrpcSession, type TlsFiles } from "./session.ts";
 import type { EtcdCall } from "./library.ts";
 import { endOfPrefix } from "./prefix.ts";
+import { tokensOf, type Login } from "./tokens.ts";
 
 type EtcdEnvironment = NonNullable<Environment["etcd"]>;
 
@@ -15,7 +24,7 @@ type EtcdEnvironment = NonNullable<Environment["etcd"]>;
  * a member of another cluster answers: one that lost its data may come back as a separate cluster, with the same
  * address and member id.
  *
- * All calls go through `etcd3`, which connects on first use, except Put, Status and HashKV: see session.ts.
+ * All calls go through `etcd3`, which connects on first use, except those that session.ts names.
  */
 export interface EtcdConnection {
   /** Resolves when the member responds at all, even just to demand a token: issuing one needs a quorum. */
@@ -26,10 +35,10 @@ export interface EtcdConnection {
   /** Takes a `HashKVRequest`, and returns the `HashKVResponse`. */
   hashKv(request: Buffer, timeoutMs: number): Promise<Buffer>;
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T>;
-  /** See {@link Tokens.loginMs}. */
+  /** See `Tokens.loginMs`. */
   loginMs(): number;
   isLost(): boolean;
-  /** Calls in flight still get their answers. */
+  /** Calls in flight may fail. */
   close(): void;
 }
 
@@ -64,13 +73,17 @@ export async function etcdDialler(
     const tls = await readFiles();
     const session = openGrpcSession({ endpoint, address, port: portOf(endpoint), tls, clock, userAgent });
     const library = libraryAt({ endpoint, address, tls, clock, userAgent });
-    const tokens = tokensOf(etcd.username, clock, login, async (timeoutMs) => {
-      const request = { name: etcd.username ?? "", password: etcd.password ?? "" };
-      const { token } = await library.call(timeoutMs, {}, (client, options) =>
-        client.auth.authenticate(request, options),
-      );
-      mask.add(token, { of: "the token that etcd gave" });
-      return token;
+    const tokens = tokensOf(etcd.username, clock, login, {
+      async authenticate(timeoutMs) {
+        const request = { name: etcd.username ?? "", password: etcd.password ?? "" };
+        const { token } = await library.call(timeoutMs, {}, (client, options) =>
+          client.auth.authenticate(request, options),
+        );
+        mask.add(token, { of: "the token that etcd gave" });
+        return token;
+      },
+      read: (timeoutMs, token) =>
+        session.ask(paths.range, encodeLocalRead(Buffer.from(`${etcd.prefix}none`)), timeoutMs, token),
     });
     const explained = async (failure: EtcdFailure): Promise<EtcdFailure> => {
       const isPlain = endpoint.protocol !== "https:";
@@ -104,8 +117,10 @@ export async function etcdDialler(
               client.kv.range(request, options),
             ),
           )
-          // A cluster that won't show the keys stays foreign.
-          .catch(() => undefined);
+          .catch((error: unknown) => {
+            // A cluster that won't show the keys stays foreign. Of one that can't yet, nothing is known.
+            if (isUnanswered(error)) throw error;
+          });
         if (found?.kvs.length) restoredIds.add(clusterId);
       }
       return restoredIds.has(clusterId);
@@ -165,6 +180,7 @@ const lookTimeoutMs = 1000;
 const paths = {
   status: "/etcdserverpb.Maintenance/Status",
   put: "/etcdserverpb.KV/Put",
+  range: "/etcdserverpb.KV/Range",
   hashKv: "/etcdserverpb.Maintenance/HashKV",
 } as const;
 const nothing = Buffer.alloc(0);
@@ -180,108 +196,4 @@ export async function readTls({ tls }: Pick<EtcdEnvironment, "tls">): Promise<Tl
       `environment: etcd.tls: ${why}; check ${[tls.ca, tls.cert, tls.key].filter((path) => path !== undefined).join(", ")}`,
     );
   return { ca, cert, key };
-}
-
-/** @param token undefined if there is none, or none is needed */
-type Question<T> = (timeoutMs: number, token: string | undefined) => Promise<T>;
-
-/**
- * Sends requests with the token that etcd requires from password users. If a member rejects it, it is renewed and the
- * request is sent once more, as etcd's own client does.
- */
-export interface Tokens {
-  always<T>(timeoutMs: number, question: Question<T>): Promise<T>;
-  /** Uses the existing token, if any; requests a new one only if the member demands it. */
-  whereWanted<T>(timeoutMs: number, question: Question<T>): Promise<T>;
-  /** When a login that the member demanded was last under way: now if it still is, -Infinity if there was none. */
-  loginMs(): number;
-}
-
-/** Shared by all connections to a cluster: any member accepts a token issued by another. */
-export interface Login {
-  given?: string | undefined;
-  /** The newest request for a token; rejects if it fails. */
-  asked?: Promise<string> | undefined;
-}
-
-/**
- * Checking a password costs etcd a tenth of a second of CPU time, so the other connections wait this long for the first
- * to log in.
- */
-const turnMs = 300;
-
-/** A request that fails like this was refused before it had any effect. */
-const wantsNewToken = /invalid auth token|revision of auth store is old|user name is empty/;
-
-/** The tokens of one connection; without a `username`, none is ever requested. */
-export function tokensOf(
-  username: string | undefined,
-  clock: Clock,
-  login: Login,
-  authenticate: (timeoutMs: number) => Promise<string>,
-): Tokens {
-  if (username === undefined) {
-    const bare = <T>(timeoutMs: number, question: Question<T>): Promise<T> => question(timeoutMs, undefined);
-    return { always: bare, whereWanted: bare, loginMs: () => -Infinity };
-  }
-  /** This connection's newest request for a token, which several calls may be waiting for. */
-  let asked: Promise<string> | undefined;
-  /** The last token that this member accepted: if it is cut off from the others, it never learns of a newer one. */
-  let own: string | undefined;
-  const demanded = { open: 0, endedMs: -Infinity };
-
-  const renewed = async (timeoutMs: number): Promise<string> => {
-    const untilMs = clock.now() + timeoutMs;
-    if (asked === undefined && login.asked !== undefined) {
-      // The other connection may be waiting for a dead member.
-      const theirs = await Promise.race([
-        login.asked.catch(() => undefined),
-        clock.sleep(Math.min(turnMs, timeoutMs / 2)),
-      ]);
-      if (theirs !== undefined) return theirs;
-    }
-    const mine = (asked ??= authenticate(untilMs - clock.now()));
-    login.asked = mine;
-    try {
-      return (login.given = await mine);
-    } finally {
-      if (login.asked === mine) login.asked = undefined;
-      if (asked === mine) asked = undefined;
-    }
-  };
-  const renewedOnDemand = async (timeoutMs: number): Promise<string> => {
-    demanded.open += 1;
-    try {
-      return await renewed(timeoutMs);
-    } finally {
-      demanded.open -= 1;
-      demanded.endedMs = clock.now();
-    }
-  };
-  const put = async <T>(question: Question<T>, timeoutMs: number, first: string | undefined): Promise<T> => {
-    const untilMs = clock.now() + timeoutMs;
-    const ask = async (token: string | undefined): Promise<T> => {
-      const answer = await question(untilMs - clock.now(), token);
-      own = token;
-      return answer;
-    };
-    try {
-      return await ask(first);
-    } catch (error) {
-      if (!wantsNewToken.test(messageOf(error))) throw error;
-      // Somebody else may have renewed it meanwhile.
-      if (own === first) own = undefined;
-      if (login.given === first) login.given = undefined;
-      return ask(own ?? login.given ?? (await renewedOnDemand(untilMs - clock.now())));
-    }
-  };
-  return {
-    async always(timeoutMs, question) {
-      const untilMs = clock.now() + timeoutMs;
-      const token = own ?? login.given ?? (await renewed(timeoutMs));
-      return put(question, untilMs - clock.now(), token);
-    },
-    whereWanted: (timeoutMs, question) => put(question, timeoutMs, own ?? login.given),
-    loginMs: () => (demanded.open > 0 ? clock.now() : demanded.endedMs),
-  };
 }

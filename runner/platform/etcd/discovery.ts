@@ -180,11 +180,13 @@ function standsApart(own: readonly EtcdListed[], listed: readonly EtcdListed[]):
 
 /** Some versions only give their status to root. The user has to fix that, so it isn't retried. */
 function refuseWithoutRoot(asked: readonly Asked[]): void {
-  const denied = asked.find(({ silence }) => silence !== undefined && /permission denied/.test(silence));
+  const denied = asked.find(
+    ({ silence }) => silence !== undefined && /permission denied|user name not found/.test(silence),
+  );
   if (!denied) return;
   throw new BadSetting(
     `etcd at ${addressOf(denied.client)} gives its status only to users with the root role (${denied.silence})`,
-    "check etcd.username; from etcd 3.5.32 and 3.6.12 on, any user may read it",
+    "check etcd.username, or without one the name in etcd.tls.cert; from etcd 3.5.32 and 3.6.12 on, any user may read it",
   );
 }
 

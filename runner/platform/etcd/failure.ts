@@ -12,7 +12,7 @@ export const noRoute = "no route to the network";
 export class EtcdFailure extends Error {
   override readonly name = "EtcdFailure";
   readonly kind: "silent" | "refused" | "lost" | "answered";
-  /** Nothing was sent, because there was no connection: the request certainly had no effect. */
+  /** There was no connection, or it took no more requests: the request certainly had no effect. */
   readonly unsent: boolean;
   /** The id of the cluster that answered instead of ours, if that is the cause. */
   readonly clusterId: string | undefined;
@@ -75,6 +75,12 @@ export function failureOf(thrown: unknown): EtcdFailure {
     return new EtcdFailure("lost", "connection lost", { cause: error });
   }
   return new EtcdFailure("answered", message.replace(/^\w+Error: /, ""), { cause: error });
+}
+
+/** Whether etcd neither served nor rejected a request: it was silent, out of reach, or without a leader. */
+export function isUnanswered(thrown: unknown): boolean {
+  const { kind, message } = failureOf(thrown);
+  return kind !== "answered" || /no answer|deadline exceeded|timed out|no leader|leader changed/.test(message);
 }
 
 const isBroken = new Set(["ECONNRESET", "EPIPE"]);

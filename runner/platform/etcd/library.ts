@@ -161,6 +161,7 @@ export function libraryAt(input: LibraryInput): Library {
     close() {
       isClosed = true;
       for (const client of clients) client.close();
+      clients.clear();
     },
   };
 }

@@ -35,7 +35,7 @@ const graceMs = 60;
 /**
  * The link to one member. When a machine dies, its connection just goes silent, and the member comes back at another
  * address. So a link in doubt keeps resolving the name and probing the port, until the old connection answers after all
- * or a new one does and replaces it. Requests are never retried.
+ * or a new one does and replaces it. A request is only sent again, once, if the connection didn't take it.
  *
  * HTTP/2's own pings can't do this: etcd ends connections that ping more often than every 5 s.
  */
@@ -45,6 +45,10 @@ export class EtcdLink {
   readonly #input: EtcdLinkInput;
   readonly #closed = new AbortController();
   #connection: EtcdConnection | undefined;
+  /** The number of pending requests on each connection that has any. One that was replaced stays open for them. */
+  readonly #pending = new Map<EtcdConnection, number>();
+  /** By address. Further handshakes would only slow down a member that is struggling with the first. */
+  readonly #dialling = new Map<string, Promise<void>>();
   /** Why there is no connection, according to the last attempt. */
   #why: EtcdFailure | undefined;
   /** Resolves when the first attempt to connect has finished. */
@@ -82,7 +86,11 @@ export class EtcdLink {
     return this.#ask(timeoutMs, (connection, leftMs) => connection.ask(leftMs, call));
   }
 
-  async #ask<T>(timeoutMs: number, question: (connection: EtcdConnection, leftMs: number) => Promise<T>): Promise<T> {
+  async #ask<T>(
+    timeoutMs: number,
+    question: (connection: EtcdConnection, leftMs: number) => Promise<T>,
+    mayResend = true,
+  ): Promise<T> {
     const startMs = this.#input.clock.now();
     let leftMs = timeoutMs;
     if (!this.#connection) {
@@ -94,19 +102,36 @@ export class EtcdLink {
     if (this.#open === 0) this.#silentSinceMs = startMs;
     else if (startMs - this.#silentSinceMs > doubtAfterMs) this.#pursue();
     this.#open += 1;
+    this.#pending.set(connection, (this.#pending.get(connection) ?? 0) + 1);
     try {
       const answer = await question(connection, leftMs);
       this.#heard(connection);
       return answer;
     } catch (error) {
       const failure = failureOf(error);
+      if (mayResend && failure.kind === "lost" && failure.unsent) {
+        this.forgetIfLost();
+        return await this.#ask(startMs + timeoutMs - this.#input.clock.now(), question, false);
+      }
       if (failure.kind === "answered") this.#heard(connection);
       else if (connection === this.#connection) this.#pursue();
       // A broken connection doesn't know the cause, but the port probe does. This request was sent all the same.
       throw failure.kind === "lost" && this.#why ? this.#explained({ unsent: false }) : failure;
     } finally {
       this.#open -= 1;
+      this.#release(connection);
     }
+  }
+
+  #release(connection: EtcdConnection): void {
+    const left = this.#pending.get(connection)! - 1;
+    if (left > 0) this.#pending.set(connection, left);
+    else this.#pending.delete(connection);
+    this.#closeIfUnused(connection);
+  }
+
+  #closeIfUnused(connection: EtcdConnection): void {
+    if (connection !== this.#connection && !this.#pending.has(connection)) connection.close();
   }
 
   #explained({ unsent }: { readonly unsent: boolean }): EtcdFailure {
@@ -150,7 +175,7 @@ export class EtcdLink {
 
   close(): void {
     this.#closed.abort(new EtcdFailure("lost", "closed"));
-    this.#connection?.close();
+    for (const connection of [this.#connection, ...this.#pending.keys()]) connection?.close();
     this.#tried.resolve();
   }
 
@@ -200,7 +225,7 @@ export class EtcdLink {
       );
       await clock.sleep(graceMs, signal);
     }
-    while ((this.#doubt || !this.#connection) && !signal.aborted) {
+    while (this.#wantsConnection()) {
       this.#attempts += 1;
       this.#attempt(this.#attempts).then(
         () => this.#tried.resolve(),
@@ -213,10 +238,21 @@ export class EtcdLink {
     }
   }
 
+  #wantsConnection(): boolean {
+    return (this.#doubt || !this.#connection) && !this.#closed.signal.aborted;
+  }
+
   /** Resolves the name, probes the port, dials and asks. The first attempt to get an answer becomes the connection. */
   async #attempt(attempt: number): Promise<void> {
-    const { endpoint, dial } = this.#input;
     const address = await this.#knock(attempt);
+    if (!this.#wantsConnection()) return;
+    const dialled = this.#dialling.get(address) ?? this.#dial(address).finally(() => this.#dialling.delete(address));
+    this.#dialling.set(address, dialled);
+    await dialled;
+  }
+
+  async #dial(address: string): Promise<void> {
+    const { endpoint, dial } = this.#input;
     const connection = await dial(endpoint, address);
     try {
       await connection.greet(firstAnswerTimeoutMs);
@@ -224,8 +260,7 @@ export class EtcdLink {
       connection.close();
       throw error;
     }
-    const wanted = (this.#doubt || !this.#connection) && !this.#closed.signal.aborted;
-    if (!wanted) {
+    if (!this.#wantsConnection()) {
       connection.close();
       return;
     }
@@ -233,7 +268,7 @@ export class EtcdLink {
     this.#connection = connection;
     this.#why = undefined;
     this.#heard(connection);
-    old?.close();
+    if (old) this.#closeIfUnused(old);
   }
 
   /**

@@ -25,7 +25,8 @@ interface GrpcSessionInput {
 /**
  * One HTTP/2 connection, for Put and Status. Probes make these two calls hundreds of times a second, and `etcd3`
  * takes twice the CPU time for them. It also redials silently, where a probe has to notice that the connection broke;
- * this never redials. It carries HashKV too, since `etcd3`'s `hashKV` calls a method that its gRPC client lacks.
+ * this never redials. It carries HashKV too, since `etcd3`'s `hashKV` calls a method that its gRPC client lacks, and
+ * the read that tries a token out, so that Put and Status need no second connection.
  */
 interface GrpcSession {
   /**
@@ -35,7 +36,7 @@ interface GrpcSession {
    */
   ask(path: string, message: Buffer, timeoutMs: number, token: string | undefined): Promise<Buffer>;
   isLost(): boolean;
-  /** Calls in flight still get their answers. */
+  /** Over TLS, etcd refuses the newest calls in flight. */
   close(): void;
 }
 
@@ -57,12 +58,16 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
     },
   });
   let broken: EtcdFailure | undefined;
+  let isGoingAway = false;
   const lose = (why: EtcdFailure): void => {
     broken ??= why;
     session = undefined;
   };
   session.on("error", (error) => lose(failureOf(error)));
-  session.on("goaway", () => lose(new EtcdFailure("lost", "connection lost")));
+  session.on("goaway", () => {
+    isGoingAway = true;
+    lose(new EtcdFailure("lost", "connection lost"));
+  });
   session.on("close", () => lose(new EtcdFailure("lost", "connection lost")));
   // The timers of pending calls keep the process alive; an idle or hung connection must not.
   session.unref();
@@ -71,7 +76,7 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
     ask(path, message, timeoutMs, token) {
       const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
       if (!session) {
-        reject(broken ?? new EtcdFailure("lost", "closed"));
+        reject(isGoingAway ? notTaken() : (broken ?? new EtcdFailure("lost", "closed")));
         return promise;
       }
       const headers = {
@@ -108,7 +113,7 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
       stream.on("trailers", finish);
       stream.on("error", (error) => {
         takeBack();
-        reject(failureOf(error));
+        reject(stream.rstCode === constants.NGHTTP2_REFUSED_STREAM ? notTaken() : failureOf(error));
       });
       stream.on("close", onClose);
       stream.end(framed(message));
@@ -121,6 +126,9 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
     },
   };
 }
+
+/** HTTP/2 guarantees that such a request was not processed (RFC 9113, section 8.7). */
+const notTaken = (): EtcdFailure => new EtcdFailure("lost", "connection lost", { unsent: true });
 
 const commonHeaders = { ":method": "POST", "content-type": "application/grpc", te: "trailers" } as const;
 
@@ -169,6 +177,11 @@ export function encodePut(key: Buffer, value: Buffer, lease?: string): Buffer {
 /** The revision in `PutResponse { ResponseHeader header = 1; … }`. */
 export function revisionOfPut(message: Buffer): number {
   return Number(numberOf(fieldsOf(bytesOf(fieldsOf(message), 1)), 3));
+}
+
+/** `RangeRequest { bytes key = 1; … bool serializable = 7; }` */
+export function encodeLocalRead(key: Buffer): Buffer {
+  return Buffer.concat([tag(1, kindBytes), varint(key.length), key, tag(7, kindVarint), varint(1)]);
 }
 
 /** `HashKVRequest { int64 revision = 1; }` */

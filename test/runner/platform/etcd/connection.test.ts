@@ -1,14 +1,11 @@
 import assert from "node:assert/strict";
-import { createServer, type Http2Server, type ServerHttp2Session } from "node:http2";
+import { constants, createServer, type Http2Server, type ServerHttp2Session, type ServerHttp2Stream } from "node:http2";
 import { createServer as createTcpServer } from "node:net";
 import { createMask, DeadlineExceeded, realClock, realClock as clock } from "../../../../runner/core/index.ts";
-import {
-  etcdDialler,
-  tokensOf,
-  type EtcdConnection,
-  type Login,
-  type Tokens,
-} from "../../../../runner/platform/etcd/connection.ts";
+import { etcdDialler, type EtcdConnection } from "../../../../runner/platform/etcd/connection.ts";
+import { tokensOf, type Login, type Tokens } from "../../../../runner/platform/etcd/tokens.ts";
+import { eventually } from "../../../eventually.ts";
+import { afterTest } from "../../../scratch.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 import { EtcdFailure, failureOf, TlsFailure } from "../../../../runner/platform/etcd/failure.ts";
 import { EtcdLink } from "../../../../runner/platform/etcd/link.ts";
@@ -20,21 +17,33 @@ function cluster({ loginMs = 100 } = {}) {
   const login: Login = {};
   const good = new Set<string>();
   let logins = 0;
-  const member = ({ isDead = false } = {}): Tokens =>
-    tokensOf("root", clock, login, async (timeoutMs) => {
-      logins += 1;
-      const token = `token-${logins}`;
-      await clock.sleep(isDead ? timeoutMs : loginMs);
-      if (isDead) throw new Error("no answer");
-      good.add(token);
-      return token;
+  /** Tokens from before a restore. */
+  const hanging = new Set<string | undefined>();
+  const silence = async (timeoutMs: number): Promise<never> => {
+    await clock.sleep(timeoutMs);
+    throw new EtcdFailure("silent", "no answer");
+  };
+  const read = async (timeoutMs: number, token: string | undefined): Promise<string> => {
+    if (hanging.has(token)) await silence(timeoutMs);
+    if (token === undefined || !good.has(token)) throw new Error("etcdserver: invalid auth token");
+    return token;
+  };
+  const member = ({ isDead = false, hasQuorum = true, lagMs = 0 } = {}): Tokens =>
+    tokensOf("root", clock, login, {
+      async authenticate(timeoutMs) {
+        logins += 1;
+        const token = `token-${logins}`;
+        await (isDead || !hasQuorum ? silence(timeoutMs) : clock.sleep(loginMs));
+        good.add(token);
+        return token;
+      },
+      async read(timeoutMs, token) {
+        await (isDead ? silence(timeoutMs) : clock.sleep(token === undefined ? 0 : lagMs));
+        return read(timeoutMs, token);
+      },
     });
-  const ask = (tokens: Tokens): Promise<string> =>
-    tokens.always(1_000, async (_timeoutMs, token) => {
-      if (token === undefined || !good.has(token)) throw new Error("etcdserver: invalid auth token");
-      return token;
-    });
-  return { clock, good, member, ask, logins: () => logins };
+  const ask = (tokens: Tokens): Promise<string> => tokens.always(1_000, read);
+  return { clock, good, hanging, member, ask, logins: () => logins };
 }
 
 describe("etcd tokens", () => {
@@ -63,6 +72,29 @@ describe("etcd tokens", () => {
     good.clear();
     assert.deepEqual(await clock.until(Promise.all(all.map(ask))), ["token-2", "token-2"]);
     assert.equal(logins(), 2);
+  });
+
+  it("cost no request, and one login, when a restore makes them hang", async () => {
+    const { clock, hanging, member, ask } = cluster();
+    hanging.add(await clock.until(ask(member())));
+    assert.deepEqual(await clock.until(Promise.all([member(), member()].map(ask))), ["token-2", "token-2"]);
+  });
+
+  it("cost no request when another connection's newer one has expired too", async () => {
+    const { clock, good, member, ask } = cluster();
+    const [first, second] = [member(), member()];
+    for (const [index, tokens] of [first, second, first].entries()) {
+      assert.equal(await clock.until(ask(tokens)), `token-${index + 1}`);
+      good.clear();
+    }
+  });
+
+  it("are kept for a slow member without quorum, and a paused one is sent no logins", async () => {
+    const { clock, member, ask, logins } = cluster();
+    await clock.until(ask(member()));
+    await assert.rejects(clock.until(ask(member({ isDead: true }))), { kind: "silent" });
+    assert.equal(logins(), 1);
+    assert.equal(await clock.until(ask(member({ hasQuorum: false, lagMs: 500 }))), "token-1");
   });
 
   it("tell when a login that the member demanded was last under way", async () => {
@@ -126,7 +158,101 @@ describe("a request to etcd", () => {
   });
 });
 
+/** A link to a server that hands each call to `serve`, with the number of its connection, from 0. */
+async function linkTo(serve: (stream: ServerHttp2Stream, call: string, connection: number) => void) {
+  const seen = { connections: 0, lookUps: 0, closed: [] as number[] };
+  const numbers = new Map<unknown, number>();
+  const server = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
+    const { session } = stream;
+    if (!numbers.has(session)) numbers.set(session, numbers.size);
+    stream.on("error", () => stream.destroy()).resume();
+    serve(stream, headers[":path"]!.split("/").at(-1)!, numbers.get(session)!);
+  });
+  const endpoint = new URL(`http://127.0.0.1:${await listen(server)}`);
+  const etcd = { endpoints: [endpoint.href], clusterId: "0", prefix: "firedrill/" };
+  const dial = await etcdDialler(etcd, { clock, userAgent: "firedrill/test", mask: createMask() });
+  const link = new EtcdLink({
+    endpoint,
+    clock,
+    dns: {
+      async addresses() {
+        seen.lookUps += 1;
+        return ["127.0.0.1"];
+      },
+    },
+    async dial(...to) {
+      const number = seen.connections++;
+      const connection = await dial(...to);
+      return {
+        ...connection,
+        close() {
+          seen.closed.push(number);
+          connection.close();
+        },
+      };
+    },
+  });
+  afterTest(() => {
+    link.close();
+    server.close();
+  });
+  return { link, seen, put: (timeoutMs = 10_000) => link.put(Buffer.alloc(0), timeoutMs) };
+}
+
+const answer = (stream: ServerHttp2Stream): void => stream.respond({ "grpc-status": "0" }, { endStream: true });
+
 describe("a link to an etcd member", () => {
+  it("closes a stalled connection that it has replaced only after its last answer", async () => {
+    let held: ServerHttp2Stream | undefined;
+    const { put, seen } = await linkTo((stream, call, connection) => {
+      if (call === "Put") held ??= stream;
+      if (connection > 0 || !held) answer(stream);
+    });
+    const slow = put(30_000);
+    await eventually("the write has arrived", () => held !== undefined);
+    await eventually("a new connection answers", () =>
+      put(200).then(
+        () => true,
+        () => false,
+      ),
+    );
+    assert.ok(!seen.closed.includes(0));
+    answer(held!);
+    await slow;
+    assert.ok(seen.closed.includes(0));
+  });
+
+  it("dials a slow member once at a time, and keeps looking for another address", async () => {
+    const { link, seen } = await linkTo(() => {});
+    await link.warm(1);
+    await eventually("three attempts", () => seen.lookUps >= 3);
+    assert.ok(seen.connections - seen.closed.length <= 1);
+  });
+
+  it("loses no write to a proxy that ends its connections gracefully", async () => {
+    let writes = 0;
+    const { put } = await linkTo((stream, call) => {
+      if (call === "Put" && ++writes === 1) stream.session!.goaway();
+      answer(stream);
+    });
+    await put();
+    await put();
+    assert.equal(writes, 2);
+  });
+
+  it("sends a refused write once more, and never one that may have been applied", async () => {
+    const { NGHTTP2_REFUSED_STREAM: refused, NGHTTP2_INTERNAL_ERROR: failed } = constants;
+    const codes = [refused, undefined, refused, refused, failed];
+    const { put } = await linkTo((stream, call) => {
+      const code = call === "Put" ? codes.shift() : undefined;
+      if (code === undefined) answer(stream);
+      else stream.close(code);
+    });
+    await put();
+    await assert.rejects(put(), { kind: "lost", unsent: true });
+    await assert.rejects(put(), { kind: "lost", unsent: false });
+  });
+
   it("never calls a lost write unsent because new connections fail their handshake", async () => {
     const server = createTcpServer((socket) => socket.destroy());
     const redialled = Promise.withResolvers<void>();
