@@ -99,6 +99,7 @@ export function runSuite(run: JudgedRun, name = run.run.drill): TestSuite {
       ["verdict", verdict.value],
       ["exit code", `${verdict.exitCode} (${exitMeaning(verdict.exitCode)})`],
       ["headline", verdict.summary],
+      ...(verdict.notChecked ? [["not checked", verdict.notChecked] as [string, string]] : []),
       ["run", about.id],
       ["seed", String(about.seed)],
       ["environment", environment.name],

@@ -85,6 +85,7 @@ function sections(run: JudgedRun): string[] {
     warning(run),
     `# ${signs[run.verdict.value]} ${run.verdict.value.toUpperCase()}: ${escaped(run.run.title)}`,
     `**${escaped(run.verdict.summary, 2 * mostCharacters.sentence)}** Exit code ${run.verdict.exitCode} (${exitMeaning(run.verdict.exitCode)}).`,
+    ...(run.verdict.notChecked ? [escaped(run.verdict.notChecked, 2 * mostCharacters.sentence)] : []),
     ...counterexample(run),
     ...surprises(run),
     about(run),

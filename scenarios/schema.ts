@@ -45,6 +45,12 @@ export const faultBase = z.strictObject({
     .describe(
       "With `false`, its targets needn't come back, and the headline says so. By default they must, unless the plan says that nothing replaces them",
     ),
+  failover: z
+    .enum(["required", "optional"])
+    .optional()
+    .describe(
+      "Whether the role that it selects has to move for the drill to hold. By default it has to if its holder is stopped, frozen or cut off from all other candidates",
+    ),
   select: selectSchema.optional().describe("Its targets"),
 });
 

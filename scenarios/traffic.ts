@@ -23,7 +23,7 @@ const url = z
   })
   .refine((text) => !URL.canParse(text) || !new URL(text).host.includes("{{"), { error: fixedHost });
 
-const pattern = z.string().min(1).refine(isPattern, { error: "give a JavaScript regular expression" });
+export const pattern = z.string().min(1).refine(isPattern, { error: "give a JavaScript regular expression" });
 
 const headerName = z
   .string()

@@ -91,7 +91,7 @@ b.bad { font-weight: 650; }
 .hero h2 { font-size: 60px; line-height: 1; font-weight: 750; letter-spacing: -0.03em; margin: 0; text-transform: capitalize; }
 .hero .sign { width: 60px; height: 60px; flex: none; }
 .hero .headline { font-size: 19px; line-height: 1.4; font-weight: 500; text-wrap: pretty; }
-.hero .odd { margin-top: 6px; }
+.hero .odd, .hero .unchecked { margin-top: 6px; }
 .hero .exit { margin-top: 8px; font-size: 14px; }
 .hero .exit span::before { content: '· '; }
 .sign { fill: none; stroke: currentColor; stroke-width: 3.2; stroke-linecap: round; stroke-linejoin: round; }

@@ -39,10 +39,10 @@ export function alarm(run: JudgedRun): Markup | null {
 }
 
 export function hero(run: JudgedRun): Markup {
-  const { value, exitCode } = run.verdict;
+  const { value, exitCode, notChecked } = run.verdict;
   return html`<section class="hero ${value}" aria-labelledby="verdict">
 <div class="word">${sign(value)}<h2 id="verdict"><span class="unseen-text">Verdict: </span>${value}</h2></div>
-<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>
+<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
 <dl class="figures">${keyFigures(run).map(

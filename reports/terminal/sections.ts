@@ -297,15 +297,16 @@ export function slos(run: JudgedRun, style: Style, max: number): string[] {
 }
 
 export function verdict(run: JudgedRun, style: Style): string[] {
-  const { value, exitCode } = run.verdict;
+  const { value, exitCode, notChecked } = run.verdict;
   const word = `${signs[value]} ${value.toUpperCase()}`;
   const exit = `(exit ${exitCode})`;
   const [first, ...more] = sentenceLines(`${word} ${visible(run.verdict.summary)}`, style.columns);
   const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
   const last = more.at(-1) ?? first!;
+  const below = notChecked ? sentenceLines(visible(notChecked), style.columns) : [];
   return last.length + 1 + exit.length <= (style.columns ?? Infinity)
-    ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`]
-    : [...lines, style.faint(exit)];
+    ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`, ...below]
+    : [...lines, style.faint(exit), ...below];
 }
 
 /** What held needs no explanation here; the other formats have it. */

@@ -1,7 +1,7 @@
 // How a run ended, what it noted on the way, and why what it left is in the way of others.
 import { markFindingInWords } from "./marks.ts";
 import { basename, dirname } from "node:path";
-import { count } from "../../runner/core/counts.ts";
+import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Absence, Ending, JournalWords, Trouble } from "../../runner/journal/index.ts";
 import type { NoteFact, RunFacts } from "../../runner/judging/index.ts";
@@ -117,6 +117,18 @@ export function absenceInWords(absence: Absence): string {
       return `machine ${absence.name} does not answer${aside(absence.why)}`;
     case "container":
       return `${absence.name} in ${absence.namespace} came back without container ${absence.container} in ${absence.of - absence.has} of ${count(absence.of, "pod")}`;
+    case "old-pods":
+      return `${absence.pods.length === 1 ? `pod ${absence.pods[0]!} in ${absence.namespace} is` : `pods ${listedInProse(absence.pods)} in ${absence.namespace} are`} still shutting down`;
+    case "role":
+      return absence.holders.length === 0
+        ? `nobody holds the role ${absence.role}`
+        : `${listedInProse(absence.holders)} hold the role ${absence.role} at once`;
+    case "candidate":
+      return `${absence.name} doesn't say whether it is the ${absence.role}${aside(absence.why)}`;
+    case "unhealthy":
+      return `${absence.name} fails health check ${absence.check}${aside(absence.why)}`;
+    case "no-members":
+      return `health check ${absence.check} has no member left to ask`;
     case "unsteady":
       return `${absence.name} came back, but did not stay`;
     case "managed":
@@ -188,6 +200,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `the age of the nodes' reports is unknown: these credentials may not watch leases in ${note.namespace}`;
     case "no-proxy":
       return lostProxiesInWords(note);
+    case "pod-killed":
+      return `pod ${note.name} in ${note.namespace} was killed at the end of its grace period`;
     case "proxies-unchecked":
       return `couldn't check whether new pods have their proxy: ${note.why}`;
     case "job-denied":

@@ -15,7 +15,7 @@ import type {
 import { absenceInWords } from "./endings.ts";
 import { aside, because, clauses, firstClauses, was } from "./sentences.ts";
 import { failedLoginInWords } from "./logins.ts";
-import { holderInWords } from "./roles.ts";
+import { holderInWords, missedFailoverInWords } from "./roles.ts";
 
 export function faultInWords<Fault extends FaultFacts>(
   fault: Fault,
@@ -143,6 +143,8 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     }
     case "login-failed":
       return failedLoginInWords(doubt);
+    case "no-failover":
+      return missedFailoverInWords(doubt, run);
     case "return-unknown":
       return `nobody could check whether everything was back: ${doubt.why}`;
   }

@@ -3,6 +3,7 @@ import { unevenGroups } from "./capacity.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { whatBroke } from "./broken-slo.ts";
+import { whatWasChecked } from "./checks.ts";
 import { partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
@@ -12,17 +13,17 @@ import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, interruption, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
 import { sparedInWords } from "./spared.ts";
-import { abandonedSizes, lastingChanges } from "./targets.ts";
+import { abandonedSizes, killedPods, lastingChanges } from "./targets.ts";
 import { clock } from "./times.ts";
 import { untilUndoInWords } from "./until-undo.ts";
 import { writesInHeadline } from "./writes.ts";
-import { silentCandidates } from "./roles.ts";
+import { failoversInWords, silentCandidates } from "./roles.ts";
 
 const verdictWords = { held: "Held", broken: "Broken", inconclusive: "Inconclusive" } as const;
 
 /**
- * What a colleague would write in the incident channel: what was hit, what users noticed, how long until all was well
- * again.
+ * What a colleague would write in the incident channel: what was hit, what users noticed, and which checks
+ * passed by when.
  */
 export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline" | "summary"> {
   const { value, basis, breach, doubts } = run.verdict;
@@ -33,6 +34,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
     ...story,
     // Lost data is named however the run ended.
     ...writesInHeadline(run).filter((one) => !story.includes(one)),
+    ...[...failoversInWords(run), ...killedPods(run)].map(sentence).filter((one) => !story.includes(one)),
     // A failed undo names the pods itself.
     ...(basis.code === "no-proxy" || basis.code === "not-undone" ? [] : lostProxies(run)),
     ...(basis.code === "doubts"
@@ -100,7 +102,6 @@ function storyOf(run: RunFacts): string[] {
           : []),
         ...decidedBy(
           run.slos.find(({ name, verdict }) => name === basis.slo && verdict !== "held")!,
-          basis.others,
           doubt,
           run,
         ),
@@ -171,23 +172,18 @@ function held(run: RunFacts, withinMs = 0): string[] {
   // An outage's error bar may begin before the fault, and "within" must not be less than the figure next to it.
   const outageMs = longestImpactMs(run);
   const uneven = unevenGroups(run);
-  const isHarmed = run.writes?.some(
-    ({ lost, missing, duplicated }) => lost.count + missing.count + duplicated.count > 0,
-  );
-  const back = isHarmed ? "The service was back" : `Everything was back${uneven.length > 0 ? "" : " to normal"}`;
   // Not worth a sentence of its own if it is about as long as the replacement took.
   const recovered =
     !run.measured && withinMs > 1.25 * replacedMs
-      ? [`${back} within ${roughTime(Math.max(withinMs, outageMs), "up")} of the fault.`]
+      ? [`Within ${roughTime(Math.max(withinMs, outageMs), "up")} of the fault, ${whatWasChecked(run)}.`]
       : [];
   const outcome =
     noticed.length + recovered.length + replacedMs > 0
       ? [...noticed, ...recovered, ...uneven]
       : [run.slos.length === 1 ? "The SLO held." : `All ${run.slos.length} SLOs held.`];
   const causes = new Set(run.slos.flatMap(({ causedBy }) => (causedBy ? [causeInWords(causedBy)] : [])));
-  const { pods, targets } = run.verdict.notAsked;
   return [
-    sentence(clause),
+    ...[clause, ...failoversInWords(run)].map(sentence),
     ...outcome,
     ...[
       ...untilUndoInWords(run.slos, run),
@@ -196,8 +192,6 @@ function held(run: RunFacts, withinMs = 0): string[] {
       ...caveatsOf(run),
       ...silentCandidates(run),
       ...run.notes.flatMap(({ fact }) => (fact.code === "warning" && fact.isCaveat ? [fact.text] : [])),
-      ...onlyReported(pods, "Kubernetes", "pods"),
-      ...onlyReported(targets, "AWS", "targets"),
     ].map(sentence),
   ];
 }
@@ -208,21 +202,15 @@ function workOf({ of, fromMs, toMs }: NonNullable<RunFacts["measured"]>, { fault
   return `${of === "command" ? "the command ran" : "the platform was watched"}${toMs === null ? "" : ` for ${roughTime(toMs - fromMs)}`}${meanwhile}`;
 }
 
-function onlyReported(names: readonly string[], who: string, what: string): string[] {
-  return names.length === 0
-    ? []
-    : [`for ${listedInProse(names)} this goes by what ${who} reports, as not all ${what} could be asked directly`];
-}
-
-function decidedBy(slo: SloFacts, others: number, doubt: string, run: RunFacts): string[] {
+function decidedBy(slo: SloFacts, doubt: string, run: RunFacts): string[] {
   const { name, verdict, causedBy, measure } = slo;
   const isSaid =
     measure.code === "violation" ||
     (causedBy?.code === "too-late" && !causedBy.slowest) ||
     (causedBy?.code === "stuck" && causedBy.after === "fault");
   const cause = causedBy && !isSaid ? [causeInWords(causedBy)] : [];
-  const more =
-    others > 0 ? [`${others === 1 ? "another SLO" : `${others} other SLOs`} ${was(others)} ${verdict} too`] : [];
+  const others = run.slos.filter((one) => one !== slo && one.verdict === verdict).map((one) => `“${one.name}”`);
+  const more = others.length > 0 ? [`also ${verdict}: ${listedInProse(others)}`] : [];
   const seen = whoSawWhat([slo.probe], run);
   const isGapSaid =
     slo.basis.code === "gap" &&

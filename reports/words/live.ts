@@ -243,7 +243,8 @@ export const noticeWords: NoticeWords = {
     );
     return `Not undone in ${environment.name}: ${each.join("; ")}. Unless its watchdog gets there first, undo it with: firedrill recover ${quoted(run)}`;
   },
-  verdict: ({ run, verdict }) => `${verdict.headline}${run.reportUrl === undefined ? "" : ` Report: ${run.reportUrl}`}`,
+  verdict: ({ run, verdict }) =>
+    [verdict.headline, verdict.notChecked, run.reportUrl && `Report: ${run.reportUrl}`].filter(Boolean).join(" "),
 };
 
 /** What `firedrill during` says about its command. */

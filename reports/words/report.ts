@@ -1,4 +1,5 @@
 import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
+import { uncheckedInWords } from "./checks.ts";
 import { noteInWords, reasonOfEnd } from "./endings.ts";
 import { faultInWords } from "./faults.ts";
 import { findingInWords } from "./findings.ts";
@@ -25,10 +26,16 @@ export function inWords(facts: RunFacts): JudgedRun {
   } = facts;
   const worded = slos.map(sloInWords);
   const key = worded.find(({ name }) => name === verdict.keySlo);
+  const notChecked = uncheckedInWords(facts);
   return {
     schemaVersion,
     run: { ...run, outcomeReason: run.outcome === null ? "the journal stops before the run ended" : reasonOfEnd(run) },
-    verdict: { ...verdict, ...headlineOf(facts), ...(key && { figure: { of: key.name, measured: key.measured } }) },
+    verdict: {
+      ...verdict,
+      ...headlineOf(facts),
+      ...(notChecked && { notChecked }),
+      ...(key && { figure: { of: key.name, measured: key.measured } }),
+    },
     score: { ...score, says: scoreInWords(score) },
     slos: worded,
     faults: faults.map(faultInWords),

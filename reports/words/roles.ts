@@ -15,14 +15,49 @@ export function holderInWords(targets: readonly Target[]): string | undefined {
   return `${process}the ${role} (${places!.join(", then ")})`;
 }
 
+const maxFailovers = 3;
+
+/** Where each role went, and for how long it had several holders, a clause each. */
+export function failoversInWords({ failovers = [], roles = [], run, verdict }: RunFacts): string[] {
+  const isDoubted = (id: string): boolean =>
+    verdict.doubts.some((one) => one.code === "no-failover" && one.fault === id);
+  const moves = failovers
+    .filter(({ fault, to }) => !isDoubted(fault) && (to !== null || run.outcome === "finished"))
+    .map(({ role, from, to, last }) =>
+      to === null
+        ? `nobody took over from ${from} as the ${role}${verdict.value === "held" ? ", so no failover was tested" : ""}`
+        : `the role ${role} moved from ${from} to ${to}${last ? `, and ${last === from ? "back" : `on to ${last}`}` : ""}`,
+    );
+  const splits = roles.flatMap(({ role, segments }) => {
+    const shared = segments.filter(({ holders }) => holders.length > 1);
+    const names = [...new Set(shared.flatMap(({ holders }) => holders))];
+    return shared.length === 0
+      ? []
+      : `the role ${role} was held by ${listedInProse(names)} at once for about ${roughTime(totalMsOf(shared))}`;
+  });
+  return [...[...new Set(moves)].slice(0, maxFailovers), ...new Set(splits)];
+}
+
+export function missedFailoverInWords({ fault, role }: { fault: string; role: string }, run: RunFacts): string {
+  const found = run.failovers?.find((one) => one.fault === fault && one.role === role);
+  if (!found) return `nobody could see whether the role ${role} moved during fault “${fault}”`;
+  const what = found.to
+    ? `the role ${role} only moved from ${found.from} to ${found.to} after fault “${fault}” was undone`
+    : `nobody took over from ${found.from} as the ${role} during fault “${fault}”`;
+  return `${what}, so no failover was shown. Check that one can happen in that time, or give the fault failover: optional`;
+}
+
+function totalMsOf(segments: readonly { readonly fromMs: number; readonly toMs: number }[]): number {
+  return segments.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+}
+
 /** Who could not be asked for a role, a clause for each role. */
 export function silentCandidates({ roles = [] }: RunFacts): string[] {
   return roles.flatMap(({ role, segments }) => {
     const blind = segments.filter(({ silent, toMs }) => silent.length > 0 && toMs > 0);
     const names = [...new Set(blind.flatMap(({ silent }) => silent))];
     if (names.length === 0) return [];
-    const totalMs = blind.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-    return `a second ${role} can't be ruled out for the ${roughTime(totalMs, "up")} in which ${names.join(" or ")} could not be asked`;
+    return `a second ${role} can't be ruled out for the ${roughTime(totalMsOf(blind), "up")} in which ${names.join(" or ")} could not be asked`;
   });
 }
 

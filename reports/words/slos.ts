@@ -285,6 +285,10 @@ function basisOf(slo: SloFacts): string {
       return `the alert may have fired unseen, as there was ${gapInWords(basis.gap)}${aside(basis.why)}`;
     case "slower-target":
       return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
+    case "not-at-rest":
+      return "not everything that was hit came back, so the data may still change";
+    case "silent-agent":
+      return `only the agent that answers the lookup was hit, so ${basis.name} may have gone on as a second ${basis.role}; let roleLookups.${basis.role} ask the server itself`;
     case "no-leases":
       return `Kubernetes takes ${time(basis.gracePeriodMs)} to notice a dead node, and these credentials may not watch the leases in ${basis.namespace} that would show it sooner`;
     case "clock":

@@ -46,6 +46,15 @@ export function abandonedSizes({ targets }: RunFacts): string[] {
   return [...new Set(all.filter((one) => one.code === "group" && one.loweredTo !== undefined).map(absenceInWords))];
 }
 
+/** For a worker without a Service, this is the only sign that it doesn't shut down cleanly. */
+export function killedPods({ notes }: RunFacts): string[] {
+  const [first, ...more] = notes.flatMap(({ fact }) => (fact.code === "pod-killed" ? [fact.name] : []));
+  if (first === undefined) return [];
+  return more.length === 0
+    ? [`pod ${first} was killed at the end of its grace period`]
+    : [`${more.length + 1} pods were killed at the end of their grace period`];
+}
+
 function whoIn(targets: readonly TargetFacts[]): string {
   const [{ kind }] = targets as [TargetFacts];
   const isOneKind = targets.every((one) => one.kind === kind);

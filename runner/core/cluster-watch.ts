@@ -55,6 +55,8 @@ export interface WatchedPod extends WatchedObject, Ownership {
   readonly healthChecks?: readonly HealthCheck[];
   /** How long its readiness check may have been failing before Kubernetes marked it unready. */
   readonly noticedMs: number;
+  /** It is terminating, and one of its containers had to be ended with SIGKILL. */
+  readonly wasKilled?: true;
   /** How often each container has restarted, by name; absent if none has. */
   readonly restarts?: Readonly<Record<string, number>>;
 }

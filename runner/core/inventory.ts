@@ -251,6 +251,8 @@ export interface Pod extends Ownership {
   readonly phase: string;
   readonly ready: boolean;
   readonly terminating: boolean;
+  /** It is terminating, but its kubelet is done with it, or isn't waited for. */
+  readonly isStopped?: true;
   /** The mirror of a static pod, which only its node's kubelet can stop. */
   readonly mirror: boolean;
   /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */

@@ -64,6 +64,8 @@ const faultTraitsSchema = z.object({
   hasSetup: flag,
   /** It is routine work that is over when its injection is, so headlines say how long it took. */
   isChore: flag,
+  /** Its targets keep answering, but can't reach the `peers` that the drill gives, by default all other machines. */
+  cutsOffPeers: flag,
   /** The etcd alarm that it raises on purpose. */
   raisesAlarm: text.optional(),
 });

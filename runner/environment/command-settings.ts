@@ -42,7 +42,7 @@ export const commandsSchema = z.record(
         .enum(["fault", "probe", "response", "lookup", ...etcdUses])
         .optional()
         .describe(
-          "The only way in which drills may use it; by default as a fault. A `lookup` is for `roleLookups`, and must change nothing",
+          "The only way in which drills may use it; by default as a fault. A `lookup` is for `roleLookups` and `healthChecks`, and must change nothing",
         )
         .register(keys, { is: "plain" }),
       readOnly: z

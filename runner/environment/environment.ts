@@ -17,7 +17,7 @@ import { notifySchema, telemetrySchema } from "./notify-settings.ts";
 import { approvalSchema, targetPolicyShape, trafficSchema, wallsSchema } from "./policy-settings.ts";
 import { postgresSchema } from "./postgres-settings.ts";
 import { sshLockSchema, storeSchema } from "./store-settings.ts";
-import { checkRoleLookups, roleLookupsSchema } from "./role-settings.ts";
+import { checkRoleLookups, healthChecksSchema, roleLookupsSchema } from "./role-settings.ts";
 
 /** In place of a kubeconfig: use the pod's service account. */
 export const inCluster = "in-cluster";
@@ -138,6 +138,7 @@ export const environmentSchema = z
       )
       .register(keys, { is: "plain", undo: true }),
     roleLookups: roleLookupsSchema,
+    healthChecks: healthChecksSchema,
     walls: wallsSchema
       .optional()
       .describe(

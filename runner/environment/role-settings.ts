@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { selectSchema, type Select } from "../../scenarios/select.ts";
-import { requestShape } from "../../scenarios/traffic.ts";
+import { pattern, requestShape } from "../../scenarios/traffic.ts";
 import { identifier, positiveDuration } from "../../scenarios/values.ts";
 import type { CommandSettings } from "./command-settings.ts";
 import { keys } from "./keys.ts";
@@ -25,7 +25,7 @@ function isUrlTemplate(template: string): boolean {
 
 const lookupSchema = z
   .strictObject({
-    among: amongSchema.describe("The machines or pods that may hold it, written like `select`"),
+    among: amongSchema.describe("The machines or pods to ask, written like `select`"),
     url: z
       .string()
       .refine(isUrlTemplate, {
@@ -33,32 +33,37 @@ const lookupSchema = z
       })
       .optional()
       .describe("Requested for each candidate, with its `{address}`, `{name}` and `{namespace}` filled in"),
-    expect: requestShape.expect.unwrap().optional().describe("With `url`: the holder's response; by default any 2xx"),
-    label: selectSchema.shape.labels.describe("For pods: the labels that only the holder has"),
+    expect: requestShape.expect
+      .unwrap()
+      .optional()
+      .describe("With `url`: the response that means yes; by default any 2xx"),
+    label: selectSchema.shape.labels.describe("For pods: the labels that mean yes"),
     command: z
       .string()
       .min(1)
       .optional()
       .describe(
-        "A command with `use: lookup`, run for each candidate with its `$address`, `$name` and `$namespace`. It exits with 0 for the holder, and with 1 for the others",
+        "A command with `use: lookup`, run for each candidate with its `$address`, `$name` and `$namespace`. It exits with 0 for yes, and with 1 for no",
       ),
     output: z
       .string()
       .min(1)
       .optional()
-      .describe("With `command`: what it prints for the holder. Any exit code but 0 is then no answer"),
-    onMachine: z.boolean().optional().describe("With `command`: runs it on each machine, through `reach`"),
-    timeout: positiveDuration
+      .describe("With `command`: the whole output that means yes. Any exit code but 0 is then no answer"),
+    matches: pattern
       .optional()
-      .describe("How long a candidate may take to answer before a fault; by default 2s"),
+      .describe("In place of `output`: a regular expression to find in it, with all white space as single spaces"),
+    onMachine: z.boolean().optional().describe("With `command`: runs it on each machine, through `reach`"),
+    timeout: positiveDuration.optional().describe("How long a candidate may take to answer; by default 2s"),
   })
   .superRefine((lookup, context) => {
     const { among, url, label, command } = lookup;
     const reject = (message: string, ...path: string[]) => context.addIssue({ code: "custom", path, message });
     if ([url, label, command].filter(Boolean).length !== 1) reject("give one of url, label or command");
     if (lookup.expect && !url) reject("it only works with url", "expect");
-    for (const key of ["output", "onMachine"] as const)
+    for (const key of ["output", "matches", "onMachine"] as const)
       if (lookup[key] && !command) reject("it only works with command", key);
+    if (lookup.output && lookup.matches) reject("give either output or matches", "matches");
     if (label && !among.namespace) reject("only pods have labels; for a tag of machines, use roles", "label");
     if (label && Object.keys(label).length === 0) reject("give a label, such as { role: master }", "label");
     if (lookup.onMachine && among.namespace) reject("for pods, let the command run kubectl exec $name", "onMachine");
@@ -68,6 +73,14 @@ export const roleLookupsSchema = z
   .record(identifier, lookupSchema)
   .optional()
   .describe("Roles that move, such as a database's primary: how to find out who holds each, right before a fault")
+  .register(keys, { is: "plain" });
+
+export const healthChecksSchema = z
+  .record(identifier, lookupSchema)
+  .optional()
+  .describe(
+    "What a healthy member of a cluster is. If a drill hits one, all must pass before it and to recover from it",
+  )
   .register(keys, { is: "plain" });
 
 export type RoleLookup = z.output<typeof lookupSchema>;
@@ -90,6 +103,7 @@ export function withCandidates(select: Select | undefined, environment: WithLook
 }
 
 interface Sections extends WithLookups {
+  readonly healthChecks?: WithLookups["roleLookups"];
   readonly roles: object;
   readonly machines?: readonly { readonly roles: readonly string[] }[] | undefined;
   readonly commands?: Readonly<Record<string, CommandSettings>> | undefined;
@@ -97,15 +111,22 @@ interface Sections extends WithLookups {
   readonly reach?: unknown;
 }
 
-/** Checks the lookups against the rest of their file. */
+/** Checks role lookups and health checks against the rest of their file. */
 export function checkRoleLookups(environment: Sections, context: z.RefinementCtx): void {
-  const { roleLookups = {}, roles, machines = [], commands = {}, kubernetes, reach } = environment;
-  for (const [role, { among, command: name, onMachine }] of Object.entries(roleLookups)) {
+  const { roles, machines = [], commands = {}, kubernetes, reach } = environment;
+  const all = (["roleLookups", "healthChecks"] as const).flatMap((section) =>
+    Object.entries(environment[section] ?? {}).map(([key, lookup]) => ({ section, key, ...lookup })),
+  );
+  const isFixed = (role: string) => Object.hasOwn(roles, role) || machines.some((one) => one.roles.includes(role));
+  for (const { section, key, among, command: name, onMachine } of all) {
     const reject = (message: string, ...path: string[]) =>
-      context.addIssue({ code: "custom", path: ["roleLookups", role, ...path], message });
-    if (Object.hasOwn(roles, role) || machines.some((machine) => machine.roles.includes(role)))
-      reject(`${role} is also a fixed role, under roles or machines; rename one of them`);
-    if (lookupOf(among.role, environment)) reject("give a fixed role, from roles or machines", "among", "role");
+      context.addIssue({ code: "custom", path: [section, key, ...path], message });
+    if (section === "roleLookups" && isFixed(key))
+      reject(`${key} is also a fixed role, under roles or machines; rename one of them`);
+    // A health check among nothing would never be asked.
+    const isUnknown = section === "healthChecks" && among.role !== undefined && !isFixed(among.role);
+    if (isUnknown || lookupOf(among.role, environment))
+      reject("give a fixed role, from roles or machines", "among", "role");
     if (among.namespace && !kubernetes) reject("pods need the kubernetes section", "among", "namespace");
     if (name === undefined) continue;
     const command = commands[name];

@@ -19,7 +19,6 @@ export interface FollowInput extends ClusterHistoryInput {
   readonly clock: Clock;
   /** The planned targets: followed from the start, so that their state before the fault is known. */
   readonly planned: readonly Target[];
-  note(fact: RunNote): void;
 }
 
 const lookEveryMs = 100;
@@ -169,6 +168,7 @@ async function podLabelsOf(
 interface ClusterHistoryInput {
   hit(): readonly Target[];
   milestone(milestone: Milestone): void;
+  note(fact: RunNote): void;
 }
 
 /** Keeps the journal small. */
@@ -247,6 +247,8 @@ class ClusterHistory {
     const has = after ? factsOf(after) : ["gone"];
     const lostReady = after && had.includes("ready") && !has.includes("ready") ? ["not ready"] : [];
     this.#tellPod(pod, [...has.filter((fact) => !had.includes(fact)), ...lostReady], { notYetMs, seenMs });
+    if (after?.wasKilled && before?.terminating && !before.wasKilled)
+      this.#input.note({ code: "pod-killed", namespace: pod.namespace, name: pod.name });
     if (after) this.#tellWaiting(after, { notYetMs, seenMs });
   }
 

@@ -29,6 +29,7 @@ import { asker, lagOf, recordBlindness, type OpenedProbe } from "./ask-probe.ts"
 import type { StreamState } from "./ask-repeatedly.ts";
 import { followCapacity } from "./follow-capacity.ts";
 import { followCluster } from "./follow-cluster.ts";
+import { followRoles } from "./follow-roles.ts";
 import { followHeartbeats } from "./heartbeats.ts";
 import { loginNotes } from "./login-notes.ts";
 import { watchPlatform } from "./platform-watch.ts";
@@ -41,6 +42,7 @@ export interface WatchingInput {
   readonly plan: Plan;
   /** What the plan was made from. Without it, the whole region is polled. */
   readonly inventory?: Inventory;
+  readonly ignoredRoles?: readonly string[] | undefined;
   readonly world: World;
   readonly kinds: Kinds;
   readonly journal: Journal;
@@ -127,6 +129,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     }
     const asked = await askServices({ ...input, kubernetes, note: tell }, stoppers);
     const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note }, stoppers);
+    if (inventory) stoppers.push(await followRoles({ ...input, inventory, kubernetes, milestone, note: tell }));
     const stoppersOfOpened = stoppers.length;
     if (input.plan.observers?.some((group) => group.in !== "here")) {
       const observers = await (

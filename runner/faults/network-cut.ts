@@ -54,7 +54,7 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
       .describe("`in` drops packets from the peers, `out` drops packets to them"),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),
-  traits: { wording: { participle: "cut off" } },
+  traits: { wording: { participle: "cut off" }, cutsOffPeers: true },
   settings: z.object({ direction: z.enum(directions), ports: portsSchema.exactOptional(), ...peersShape }),
 
   settle: ({ peers, direction, ports, ...spec }, context, targets) => ({

@@ -48,6 +48,11 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
   }),
   fact("managed-members", "A database or a cache has too few available members", { kind: text, name: text, ...share }),
   fact("ecs-service", "An ECS service has too few running, healthy tasks", { name: text, ...share }),
+  fact("old-pods", "Pods are still shutting down", { namespace: text, pods: list(text) }),
+  fact("role", "A role has no holder, or several", { role: text, holders: list(text) }),
+  fact("candidate", "A candidate doesn't say whether it holds a role", { role: text, name: text, why: text }),
+  fact("unhealthy", "A member fails a health check of the environment", { check: text, name: text, why: text }),
+  fact("no-members", "A health check has no member left to ask", { check: text }),
   fact("unsteady", "It came back, but didn't stay", { name: text }),
   fact("unprovable", "Nothing can show whether it is back", { name: text }),
   fact("job", "A Job lost a pod and gave up", { namespace: text, name: text, why: text.optional() }),
@@ -123,6 +128,10 @@ export const runNotes = [
   fact("no-proxy", "Pods came back without their mesh's proxy; with `byHand`, which replaces them, they still run", {
     pods: unproxiedPods,
     byHand: text.optional(),
+  }),
+  fact("pod-killed", "A pod had not stopped by the end of its grace period, and was killed", {
+    namespace: text,
+    name: text,
   }),
   fact("proxies-unchecked", "Nobody could check whether new pods have their mesh's proxy", { why: text }),
   fact("protected", "A protected environment was broken, by --allow-protected", { environment: text }),

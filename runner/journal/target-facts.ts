@@ -20,6 +20,12 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
     desired: desired.optional(),
     containers: counts.describe("How many of the serving pods had each container"),
   }),
+  fact("old-pods", "None of this owner's pods was shutting down", { namespace: text, name: text }),
+  fact("role", "A role for which it is a candidate had one holder, and every candidate answered", {
+    name: text,
+    mustMove: flag.describe("It held the role, which has to move while the fault is in force"),
+  }),
+  fact("health-check", "It and all other members passed this health check of the environment", { name: text }),
   fact("job", "A Job had not given up; until it has finished, its pods count like a workload's", {
     namespace: text,
     name: text,

@@ -43,5 +43,5 @@ export { isSpoiledByStall } from "./stalls.ts";
 export { Latencies, latencyEncoder } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
-export type { TargetFacts } from "./facts/targets.ts";
+export type { TargetFacts, Unchecked } from "./facts/targets.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";

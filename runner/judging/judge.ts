@@ -10,6 +10,7 @@ import { causeOf } from "./causes.ts";
 import { clusterLives, instanceLives, withDowntime } from "./lives.ts";
 import { holderTimelines, judgedProbe, observationsOf } from "./lanes.ts";
 import { effectOf, withNotices } from "./effect.ts";
+import { allowingForSilentAgent, judgeFailovers } from "./failovers.ts";
 import { faultBar, readHistory } from "./history.ts";
 import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
 import { requestNotes } from "./traffic/notes.ts";
@@ -28,7 +29,7 @@ import { allowingForUndo } from "./until-undo.ts";
 import { judgeTargets } from "./target-records.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
-import { judgeWrites } from "./writes.ts";
+import { allowingForUnrest, judgeWrites } from "./writes.ts";
 
 export interface JudgeOptions {
   /** The histories that probes have recorded beside the journal, by probe. */
@@ -62,6 +63,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
   const verdict = verdictOf(history, slos, records);
   const measured = measuredIn(history);
   const capacity = judgeCapacity(history.capacity);
+  const failovers = judgeFailovers(history);
   const observers = judgedObservers(history);
   const responses = judgedResponses(history, (response) => judgedFault(response, history));
   return {
@@ -110,6 +112,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
     probes: history.probes.map(judgedProbe),
     ...(observers && { observers }),
     ...holderTimelines(milestones, endMs),
+    ...(failovers.length > 0 && { failovers }),
     lives: withDowntime([...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)], targets),
     waterfall: recoveries,
     ...(capacity.length > 0 && { capacity }),
@@ -162,7 +165,11 @@ function judgeSlos(
     const judged = unwatched(
       allowingForLogins(
         noBetterThanTable(
-          allowingForNoLeases(allowingForExercise(found, probe, history), probe, history),
+          allowingForNoLeases(
+            allowingForExercise(allowingForUnrest(allowingForSilentAgent(found, history), history), probe, history),
+            probe,
+            history,
+          ),
           probe,
           history,
           recoveries,

@@ -54,7 +54,7 @@ import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema 
 import { capacitySchema } from "./facts/capacity.ts";
 import { writesSchema } from "./facts/writes.ts";
 import { added, part } from "./facts/part.ts";
-import { recovery, step, targetFactsSchema } from "./facts/targets.ts";
+import { failoverSchema, recovery, step, targetFactsSchema, uncheckedSchema } from "./facts/targets.ts";
 
 export type {
   InstanceLife,
@@ -188,10 +188,12 @@ const verdict = part({
     notAsked: z
       .object({ pods: list(text), targets: list(text) })
       .describe("The workloads and target groups of which only the reports of Kubernetes or AWS are known"),
+    unchecked: list(uncheckedSchema).describe("What was hit, and nothing asked"),
   },
   words: {
     headline: text.describe("What happened, beginning with the verdict or with how the run ended"),
     summary: added(text.describe("The same without the verdict's word")),
+    notChecked: text.optional().describe("`unchecked` as the line below the headline"),
     figure: z.object({ of: text, measured: text }).optional().describe("What `keySlo` measured"),
   },
 });
@@ -314,7 +316,8 @@ const whole = z.object({
     z.object({ role: text, segments: list(z.object({ ...stretch, holders: list(text), silent: list(text) })) }),
   )
     .optional()
-    .describe("For each role that a probe watched: who held it over time, and who could not be asked"),
+    .describe("For each role that was watched: who held it over time, and who could not be asked"),
+  failovers: list(failoverSchema).optional().describe("For each fault on the holder of a role, where the role went"),
   lives: list(lifeSchema).describe("The states of machines, pods and nodes over time"),
   milestones: list(milestoneSchema).describe("Every change of state that was seen on the platform"),
   calls: callsSchema.optional().describe("Requests to AWS, retries included"),

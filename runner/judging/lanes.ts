@@ -1,4 +1,4 @@
-import { mostObserversApart, quantilesInPlace, rounded } from "../core/index.ts";
+import { mostObserversApart, quantilesInPlace, rounded, type Bar } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
 import type { JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
@@ -113,24 +113,44 @@ function latencySlices(observations: ObservationColumns): JudgedStream["latency"
 }
 
 /** Each state counts from when it was first seen. */
-function statesOverTime<T>(changes: readonly Milestone[], endMs: number, read: (change: Milestone) => T) {
-  return changes.map((one, index) => ({ fromMs: one.seen, toMs: changes[index + 1]?.seen ?? endMs, ...read(one) }));
+export interface HolderChange {
+  readonly role: string;
+  readonly source: string;
+  readonly at: Bar;
+  readonly holders: string[];
+  readonly silent: string[];
 }
 
-/** Who led etcd, and who held each role that a probe watched. */
-export function holderTimelines(milestones: readonly Milestone[], endMs: number): Pick<RunFacts, "leader" | "roles"> {
-  const changesOf = (wanted: Milestone["facet"]) => milestones.filter(({ facet }) => facet === wanted);
-  let term = 0;
-  const leader = statesOverTime(changesOf("leader"), endMs, ({ state, detail }) => {
-    if (typeof detail?.["term"] === "number") term = detail["term"];
-    return { leader: state === "none" ? null : state, term };
-  });
+/** Each change of who held a role, or couldn't be asked. */
+export function holderChanges(milestones: readonly Milestone[]): HolderChange[] {
   const names = (joined: unknown): string[] => (typeof joined === "string" && joined ? joined.split(", ") : []);
-  const roles = [...Map.groupBy(changesOf("holder"), ({ source }) => source).values()].map((changes) => ({
-    role: String(changes[0]!.detail?.["role"]),
-    segments: statesOverTime(changes, endMs, ({ detail }) => ({
-      holders: names(detail?.["holders"]),
-      silent: names(detail?.["silent"]),
+  return milestones
+    .filter(({ facet }) => facet === "holder")
+    .map(({ detail = {}, source, notYet, seen }) => ({
+      role: String(detail["role"]),
+      source,
+      at: { min: notYet ?? seen, max: seen },
+      holders: names(detail["holders"]),
+      silent: names(detail["silent"]),
+    }));
+}
+
+/** Who led etcd, and who held each role that was watched. */
+export function holderTimelines(milestones: readonly Milestone[], endMs: number): Pick<RunFacts, "leader" | "roles"> {
+  let term = 0;
+  const leader = milestones
+    .filter(({ facet }) => facet === "leader")
+    .map(({ seen, state, detail }, index, all) => {
+      if (typeof detail?.["term"] === "number") term = detail["term"];
+      return { fromMs: seen, toMs: all[index + 1]?.seen ?? endMs, leader: state === "none" ? null : state, term };
+    });
+  const roles = [...Map.groupBy(holderChanges(milestones), ({ source }) => source).values()].map((changes) => ({
+    role: changes[0]!.role,
+    segments: changes.map(({ at, holders, silent }, index) => ({
+      fromMs: at.max,
+      toMs: changes[index + 1]?.at.max ?? endMs,
+      holders,
+      silent,
     })),
   }));
   return { leader, ...(roles.length > 0 && { roles }) };

@@ -85,7 +85,9 @@ function recordOf(one: Followed, peers: Peers, history: History): TargetFacts {
   const { seen, evidence = "reported", resized } = check;
   if (resized && !end && !target.survives)
     return { ...about, state: "gone-for-good", notReplaced: "scaled-down", resized };
-  const isSlower = end !== null && notYet > end.max && peers.last === one;
+  // No milestone shows when a lookup began to pass.
+  const isLookedUp = about.before.some(({ code }) => code === "role" || code === "health-check");
+  const isSlower = end !== null && (isLookedUp ? seen > end.max : notYet > end.max && peers.last === one);
   const earliestMs = Math.max(notYet, hitBar(fault, target).min, (down && heldDownUntilMs(one, history)) ?? -Infinity);
   const back = end && !isSlower ? end : down && { min: Math.min(earliestMs, seen), max: seen };
   return { ...about, state: "back", back, evidence, ...(resized && { resized }) };

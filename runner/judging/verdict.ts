@@ -2,6 +2,7 @@ import { exitCodes, type ExitCode } from "../core/index.ts";
 import { effectOf, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import type { TargetFacts } from "./facts/targets.ts";
+import { missedFailovers } from "./failovers.ts";
 import { faultBar, hitBar } from "./history.ts";
 import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
@@ -17,6 +18,7 @@ import {
 } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";
 import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
+import { uncheckedOf } from "./unchecked.ts";
 import { sloMet } from "./waterfall.ts";
 
 /**
@@ -45,6 +47,7 @@ export function verdictOf(history: History, slos: readonly SloFacts[], records: 
       unnoticed(history),
       idleResponses(history),
       worst === "broken" ? [] : leftMissing({ ...history, probes }, records),
+      worst === "held" && outcome === "finished" ? missedFailovers(history) : [],
       history.notes.flatMap(({ fact }): Doubt[] =>
         fact.code === "proxies-unchecked" ? [{ code: "return-unknown", why: fact.why }] : [],
       ),
@@ -68,7 +71,7 @@ export function verdictOf(history: History, slos: readonly SloFacts[], records: 
     doubts,
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
-    notAsked: notAskedOf(history, slos, records),
+    ...uncheckedOf(history, slos, records),
   };
 }
 
@@ -184,30 +187,6 @@ function weightOf({ form, measure, counts, verdict, noun }: SloFacts): number {
   if (noun !== undefined) return 3;
   if (measure.code === "no-recovery") return 2;
   return verdict === "broken" && counts === "requests" ? 1 : 0;
-}
-
-/** Target groups have no namespace. */
-function notAskedOf(
-  { asked, faults }: History,
-  slos: readonly SloFacts[],
-  records: readonly TargetFacts[],
-): VerdictFacts["notAsked"] {
-  const all = slos.flatMap(({ probe }) =>
-    (asked.get(probe) ?? []).filter(({ way, unchecked }) => way === undefined || unchecked !== undefined),
-  );
-  const named = (areTargets: boolean): string[] => [
-    ...new Set(all.flatMap(({ namespace, workload }) => ((namespace === "") === areTargets ? [workload] : []))),
-  ];
-  // Of the many pods that go with a node, only those that an SLO is about are worth naming.
-  const onPods = new Set(
-    faults.flatMap((fault) =>
-      !isMeasured(fault) && fault.targets.every(({ namespace }) => namespace) ? [fault.id] : [],
-    ),
-  );
-  const reported = records
-    .filter(({ fault, evidence }) => evidence === "reported" && onPods.has(fault))
-    .flatMap(({ before }) => before.flatMap((one) => (one.code === "workload" && one.serving > 0 ? [one.name] : [])));
-  return { pods: [...new Set([...named(false), ...reported])], targets: named(true) };
 }
 
 /** Breaches after the first fault take precedence. */

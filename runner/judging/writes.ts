@@ -4,6 +4,7 @@ import type { SloBasis } from "./facts/slo.ts";
 import type { WriteFacts, WriteList } from "./facts/writes.ts";
 import { lostStretches, tally, type Fates } from "./fates.ts";
 import { faultBar } from "./history.ts";
+import type { SloFacts } from "./judged-run.ts";
 import { isMeasured, type FaultHistory, type History } from "./run-history.ts";
 import { gapIn, toleratedMs, type SloInput, type Window } from "./slo/finding.ts";
 import type { WriteHistory } from "./write-history.ts";
@@ -79,6 +80,14 @@ function stalled({ blind, probe, window }: SloInput): SloBasis | undefined {
   const maxMs = Math.max(maxStallMs, toleratedMs(probe));
   const stall = blind.find(({ from, to }) => to - from > maxMs && to >= window.fromMs && from < window.toMs);
   return stall && { code: "gap", gap: gapIn(probe.name, stall, blind) };
+}
+
+/** After a recovery that timed out, the read-back can prove a loss, but not that none is still to come. */
+export function allowingForUnrest(slo: SloFacts, { rules, returned }: History): SloFacts {
+  const isAtRest = !returned || (returned.missing.length === 0 && returned.unknown === undefined);
+  return rules >= 4 && !isAtRest && slo.verdict === "held" && ["lossless", "rpo", "duplicates"].includes(slo.form)
+    ? { ...slo, verdict: "inconclusive", used: null, basis: { code: "not-at-rest" } }
+    : slo;
 }
 
 /** What became of each probe's writes over the whole run, whether or not an SLO asks. */

@@ -106,16 +106,18 @@ export {
   whatIsThere,
 } from "./select.ts";
 export {
+  askAll,
   askCandidates,
   candidateName,
   candidatesIn,
   findHolder,
-  machineCandidates,
   NoSingleHolder,
-  podCandidate,
+  requireHealthy,
   requireLookup,
   wasHit,
 } from "./role-holders.ts";
+export { candidatePods, namesSaying, watchRole, type RoleWatchContext } from "./role-watch.ts";
+export { lookupsHitBy, type NamedLookup } from "./lookups.ts";
 export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./mesh-selection.ts";
 export { destinationOf, routeOf, serviceNamedBy, withService, type ServiceRoute } from "./service-probes.ts";
 export {

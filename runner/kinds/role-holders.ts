@@ -1,4 +1,4 @@
-/** Who holds a role that is looked up. */
+/** Who holds a role that is looked up, and who passes a health check. */
 import { suggest } from "../../scenarios/nearest.ts";
 import {
   NothingSelected,
@@ -15,7 +15,7 @@ import { listedMachines, type AskCandidate, type Candidate, type RoleAnswer, typ
 import { matchPods } from "./pod-selection.ts";
 import { describeSelect, matchInstances } from "./select.ts";
 
-const defaultTimeoutMs = 2_000;
+export const defaultLookupTimeoutMs = 2_000;
 /** One slow answer, or the moment between two holders, is no reason to refuse. */
 const retry = { attempts: 3, pauseMs: 300 };
 /** More would be a selection that is too wide, with a request or a process for each. */
@@ -39,9 +39,11 @@ export function requireLookup(who: string, role: string, environment: Environmen
   );
 }
 
-export function podCandidate(pod: Pick<Pod, "uid" | "name" | "address" | "namespace" | "node" | "labels">): Candidate {
-  const { uid: id, name, address, namespace, node, labels } = pod;
-  return { id, name, address, namespace, node, labels };
+export function podCandidate(
+  pod: Pick<Pod, "uid" | "name" | "address" | "namespace" | "node" | "workload" | "labels">,
+): Candidate {
+  const { uid: id, name, address, namespace, node, workload, labels } = pod;
+  return { id, name, address, namespace, node, workload, labels };
 }
 
 export function machineCandidates({ among }: RoleLookup, instances: readonly Instance[]): Candidate[] {
@@ -61,11 +63,12 @@ export function candidateName({ candidate: { id, name } }: RoleAnswer, all: read
   return isShared ? `${shortName(name)} ${id}` : shortName(name);
 }
 
-/** Whether a fault has hit it, a process on it, its node, or the one whose place it took. */
-export function wasHit({ id, name, namespace, node }: Candidate, hit: readonly Target[]): boolean {
+/** Whether a fault has hit it, a process on it, its node, its workload, or the one whose place it took. */
+export function wasHit({ id, name, namespace, node, workload }: Candidate, hit: readonly Target[]): boolean {
   return hit.some((target) => {
     if ((target.machine ?? target.id) === id) return true;
     if (target.kind === "pod") return target.name === name && target.namespace === namespace;
+    if (target.kind === "workload") return target.workload === workload && target.namespace === namespace;
     return node !== undefined && target.node === node;
   });
 }
@@ -103,6 +106,42 @@ interface HolderContext {
   readonly hit?: readonly Target[] | undefined;
 }
 
+/** One round of answers, with the lookup's own timeout. @throws ExpectedError if its command can't be run */
+export async function askAll(
+  purpose: "role" | "health-check",
+  lookup: RoleLookup,
+  candidates: readonly Candidate[],
+  { world, signal }: HolderContext,
+): Promise<RoleAnswer[]> {
+  const ask = await (await world.roles()).open(lookup, purpose);
+  const timeoutMs = lookup.timeout ?? defaultLookupTimeoutMs;
+  return purpose === "role"
+    ? askCandidates(ask, candidates, timeoutMs, signal)
+    : Promise.all(candidates.map((one) => ask(one, timeoutMs, signal)));
+}
+
+/** @throws Refused with the answers of the members that fail */
+export async function requireHealthy(
+  name: string,
+  lookup: RoleLookup,
+  members: readonly Candidate[],
+  context: HolderContext & { readonly clock: Clock },
+): Promise<void> {
+  if (members.length > maxCandidates && !lookup.label)
+    throw new Refused([
+      `healthChecks.${name}.among matches ${members.length} members, and at most ${maxCandidates} are asked; narrow it`,
+    ]);
+  for (let attempt = 1; ; attempt += 1) {
+    const failing = (await askAll("health-check", lookup, members, context)).filter(({ holds }) => !holds);
+    if (failing.length === 0) return;
+    if (attempt === retry.attempts)
+      throw new Refused([
+        `health check ${name} fails before anything is broken: ${describeAnswers(failing)}; check the service, and healthChecks.${name} in the environment file`,
+      ]);
+    await context.clock.sleep(retry.pauseMs, context.signal);
+  }
+}
+
 /**
  * The one holder of a role, and the candidates that said that they don't hold it.
  *
@@ -119,9 +158,8 @@ export async function findHolder(
   if (candidates.length === 0) throw new NothingSelected(`${among} no ${lookup.among.namespace ? "pod" : "machine"}`);
   if (candidates.length > maxCandidates && !lookup.label)
     throw new Refused([`${among} ${candidates.length} candidates, and at most ${maxCandidates} are asked; narrow it`]);
-  const ask = await (await world.roles()).open(lookup);
   for (let attempt = 1; ; attempt += 1) {
-    const answers = await askCandidates(ask, candidates, lookup.timeout ?? defaultTimeoutMs, signal);
+    const answers = await askAll("role", lookup, candidates, { world, signal });
     const saying = (holds?: boolean): Candidate[] =>
       answers.flatMap((one) => (one.holds === holds ? one.candidate : []));
     const holders = saying(true);

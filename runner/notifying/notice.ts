@@ -95,7 +95,7 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
     verdict: {
       value: verdict.value,
       exitCode: verdict.exitCode,
-      headline: verdict.headline,
+      headline: [verdict.headline, verdict.notChecked].filter(Boolean).join(" "),
       command: run.command,
       ...(verdict.figure && { figure: verdict.figure }),
       ...(run.reportUrl !== undefined && { report: run.reportUrl }),

@@ -44,6 +44,7 @@ import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-polic
 import { durationWarnings } from "./fault-duration.ts";
 import { lockHostWarnings } from "./lock-warnings.ts";
 import { logIn, loginWarnings } from "./logins.ts";
+import { preflightLookups } from "./lookup-preflight.ts";
 import { meshedPortCaveats } from "./meshed-ports.ts";
 import { namespacedWarnings } from "./namespaced.ts";
 import { notReplacedWarnings } from "./not-replaced.ts";
@@ -90,6 +91,8 @@ export interface Prepared {
   readonly warnings?: readonly string[];
   /** Those of the warnings that limit what a held verdict proves. */
   readonly caveats?: readonly string[];
+  /** The roles that have no single holder even now; omitted if there are none. */
+  readonly ignoredRoles?: readonly string[];
   /** The longest lag of any probe; omitted if none lags. */
   readonly lagMs?: number;
   /** What can't be tested before something is broken, one sentence each; omitted if there is nothing. */
@@ -207,6 +210,9 @@ export async function prepare(input: {
     ...observerRefusals(scenario, plan, world.environment, inventory, kinds),
   ];
   if (refusals.length === 0 && !input.described) refusals.push(...(await logIn(scenario, plan, kinds, world)));
+  const lookups = await preflightLookups(refusals.length > 0 || input.described ? [] : plan.faults, inventory, input);
+  refusals.push(...lookups.refusals);
+  caveats.push(...lookups.caveats);
   const warnings = [
     ...namespacedWarnings(inventory),
     ...loginWarnings(scenario, world.environment),
@@ -239,6 +245,7 @@ export async function prepare(input: {
     ...(lacks.deniedBy.length > 0 ? { deniedBy: lacks.deniedBy } : {}),
     ...(warnings.length > 0 ? { warnings } : {}),
     ...(caveats.length > 0 && { caveats }),
+    ...(lookups.ignoredRoles.length > 0 && { ignoredRoles: lookups.ignoredRoles }),
     ...(lagMs > 0 && { lagMs }),
     ...(unverified.length > 0 ? { unverified } : {}),
     ...(allowProtected === undefined ? {} : { allowProtected }),

@@ -53,6 +53,9 @@ export function requireUsableRoles(scenario: Scenario, kinds: Kinds, environment
       const problem = select && whyUnusable(select, spec.kind, kinds.faults[spec.kind], environment);
       if (problem) throw new ExpectedError(`fault ${spec.id}: ${problem}`);
     }
+  for (const { id, failover, select } of scenario.faults)
+    if (failover === "required" && !lookupOf(select?.role, environment))
+      throw new ExpectedError(`fault ${id}: failover: required needs select.role, with a role from roleLookups`);
   for (const [name, spec] of Object.entries({ ...scenario.probes, ...wallsOf(environment).probes })) {
     const observers = placesOf(spec).map((place) => (place as { machines?: Select }).machines);
     for (const select of [spec.select, (spec as { to?: Select }).to, ...observers])

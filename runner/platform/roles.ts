@@ -1,4 +1,4 @@
-/** Asks machines and pods whether they hold a role. */
+/** Asks machines and pods whether they hold a role, or are healthy. */
 import { isIPv6 } from "node:net";
 import { quoted } from "../../scenarios/shell.ts";
 import { requestSchema } from "../../scenarios/traffic.ts";
@@ -31,6 +31,7 @@ export interface Candidate {
   readonly address: string | undefined;
   readonly namespace?: string;
   readonly node?: string | undefined;
+  readonly workload?: string | undefined;
   readonly labels?: Labels;
 }
 
@@ -52,7 +53,7 @@ export type AskCandidate = (candidate: Candidate, timeoutMs: number, signal?: Ab
 
 export interface RolesClient {
   /** @throws ExpectedError if its command can't or must not be run */
-  open(lookup: RoleLookup): Promise<AskCandidate>;
+  open(lookup: RoleLookup, purpose?: "role" | "health-check"): Promise<AskCandidate>;
 }
 
 interface Links {
@@ -72,11 +73,11 @@ const maxReplyLength = 200;
 export function connectRoles(environment: Environment, links: Links): RolesClient {
   const { clock, mask } = links;
   return {
-    async open(lookup) {
+    async open(lookup, purpose = "role") {
       const ask = lookup.label
         ? byLabel(lookup.label)
         : lookup.url
-          ? byUrl(lookup, await links.http())
+          ? byUrl(lookup, await links.http(), purpose === "role")
           : await byCommand(lookup, environment, links);
       return async (candidate, timeoutMs, stop) => {
         const asking = withDeadline(clock, timeoutMs, candidate.name, (signal) => ask(candidate, signal), stop);
@@ -108,11 +109,11 @@ function fieldOf(candidate: Candidate, field: string): string {
   return value;
 }
 
-function byUrl({ url: template = "", expect: given }: RoleLookup, http: HttpClient): Ask {
+function byUrl({ url: template = "", expect: given }: RoleLookup, http: HttpClient, isRole: boolean): Ask {
   // A former primary may report an error and still call itself the primary.
   const isByBody =
     (given?.json ?? given?.body ?? given?.bodyMatches) !== undefined && String(given?.status ?? "2xx") === "2xx";
-  const expect = isByBody ? { ...given, status: ["2xx", 429, 503] } : given;
+  const expect = isRole && isByBody ? { ...given, status: ["2xx", 429, 503] } : given;
   return async (candidate, signal) => {
     const url = template.replaceAll(candidateFields, (_, field: string) => {
       const value = fieldOf(candidate, field);
@@ -173,11 +174,20 @@ printf '\\nlookup %s %s\\n' "$code" "$(printf %s "$out" | tr '\\n' ' ')"`;
   };
 }
 
-function commandReply({ output }: RoleLookup, code: number, stdout: string | undefined, printed: string): Reply {
+function commandReply(
+  { output, matches }: RoleLookup,
+  code: number,
+  stdout: string | undefined,
+  printed: string,
+): Reply {
   const says = `exit code ${code}${printed.trim() && `: ${printed.trim()}`}`;
-  if (output === undefined) return { holds: code > 1 ? undefined : code === 0, says };
+  if ((output ?? matches) === undefined) return { holds: code > 1 ? undefined : code === 0, says };
   // A pipeline whose first program fails prints nothing, and still exits with 0.
   if (code !== 0 || !stdout?.trim()) return { holds: undefined, says: code === 0 ? `no output, ${says}` : says };
   const inOneLine = (text: string): string => text.trim().replaceAll(/\s+/g, " ");
-  return { holds: inOneLine(stdout) === inOneLine(output), says: `output ${printed.trim()}` };
+  const text = inOneLine(stdout);
+  return {
+    holds: matches === undefined ? text === inOneLine(output!) : new RegExp(matches).test(text),
+    says: `output ${printed.trim()}`,
+  };
 }

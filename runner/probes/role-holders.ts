@@ -3,19 +3,19 @@ import { formatDuration } from "../../scenarios/duration.ts";
 import { ExpectedError, type Answer } from "../core/index.ts";
 import { lookupOf } from "../environment/index.ts";
 import {
-  askCandidates,
   candidateName,
+  candidatePods,
   candidatesIn,
   defineProbe,
   findHolder,
   inNamespaces,
+  namesSaying,
   requireLookup,
   wasHit,
+  watchRole,
   type HitTarget,
-  type ProbeContext,
 } from "../kinds/index.ts";
 import type { RoleAnswer } from "../platform/index.ts";
-import { candidatePods, followCandidates } from "./shared/role-candidates.ts";
 
 /** Each check is a request or a process for every candidate. */
 const minEveryMs = 100;
@@ -68,33 +68,22 @@ export default defineProbe<{ role: string }>({
   },
 
   async open({ role }, context) {
-    const { name, world, clock, timeoutMs } = context;
+    const { name, world, timeoutMs } = context;
     const lookup = requireLookup(`probe ${name}`, role, world.environment);
-    const ask = await (await world.roles()).open(lookup);
-    const currentCandidates = await followCandidates(lookup, context);
-    const record = holderRecorder(role, context);
+    const source = `probe ${name}`;
+    const watch = await watchRole(role, lookup, { source, timeoutMs: Math.round(roundShare * timeoutMs) }, context);
     const original = new Set<string>();
-    let recorded = Promise.resolve();
 
     async function check(signal: AbortSignal): Promise<Answer> {
-      const candidates = await currentCandidates(signal);
-      if (typeof candidates === "string") return { value: "unknown", why: candidates };
-      if (context.hit().length === 0) for (const { id } of candidates) original.add(id);
-      const startMs = clock.now();
-      const asking = askCandidates(ask, candidates, Math.round(roundShare * timeoutMs), signal);
-      // A check that waits for a silent candidate may end after later ones.
-      recorded = Promise.allSettled([asking, recorded]).then(([result]) => {
-        if (result.status === "fulfilled") record(startMs, result.value);
-      });
-      return answerOf(role, await asking, context.hit(), original);
+      const isBaseline = context.hit().length === 0;
+      const answers = await watch.check(signal);
+      if (typeof answers === "string") return { value: "unknown", why: answers };
+      if (isBaseline) for (const { candidate } of answers) original.add(candidate.id);
+      return answerOf(role, answers, context.hit(), original);
     }
-    return { streams: [{ name, indirect: true, check }], close: () => recorded };
+    return { streams: [{ name, indirect: true, check }], close: watch.close };
   },
 });
-
-function namesOf(answers: readonly RoleAnswer[], holds: boolean | undefined): string[] {
-  return answers.flatMap((one) => (one.holds === holds ? candidateName(one, answers) : []));
-}
 
 /** @param original the ids of the candidates before the first fault; others are replacements, which start silent */
 function answerOf(
@@ -103,7 +92,7 @@ function answerOf(
   hit: readonly HitTarget[],
   original: ReadonlySet<string>,
 ): Answer {
-  const holders = namesOf(answers, true);
+  const holders = namesSaying(answers, true);
   if (holders.length > 1) return { value: "bad", why: `${holders.join(" and ")} held the role ${role} at once` };
   const silent = answers.filter(({ holds }) => holds === undefined);
   const whySilent = (one: RoleAnswer): string => `${candidateName(one, answers)} can't be asked: ${one.says}`;
@@ -115,26 +104,4 @@ function answerOf(
   const inForce = hit.filter(({ restoredMs }) => restoredMs === undefined);
   const awaited = silent.find(({ candidate }) => !wasHit(candidate, inForce));
   return awaited ? { value: "good", inProgress: true, why: whySilent(awaited) } : { value: "good" };
-}
-
-/** Records each change of who holds the role, or of who can't be asked. Takes checks in the order of their start. */
-function holderRecorder(role: string, context: ProbeContext) {
-  let last: { key: string; startMs: number; seenMs: number } | undefined;
-  return (startMs: number, answers: readonly RoleAnswer[]): void => {
-    const [holders, silent] = [namesOf(answers, true).join(", "), namesOf(answers, undefined).join(", ")];
-    const key = `${holders}/${silent}`;
-    const answeredMs = answers.flatMap(({ holds, atMs }) => (holds === undefined ? [] : atMs));
-    const seenMs = Math.max(startMs, last?.seenMs ?? startMs, ...answeredMs);
-    if (key !== last?.key)
-      context.milestone({
-        facet: "holder",
-        subject: `role ${role}`,
-        state: holders || (silent ? "unknown" : "none"),
-        detail: { role, holders, ...(silent && { silent, why: `no answer from ${silent}` }) },
-        notYet: last?.startMs ?? null,
-        seen: seenMs,
-        source: `probe ${context.name}`,
-      });
-    last = { key, startMs, seenMs };
-  };
 }

@@ -16,7 +16,7 @@ export interface Snapshot {
   readonly failingGroups: ReadonlySet<string>;
   /** The node pools that have fewer machines than before, and need no more. */
   readonly shrunkPools?: ReadonlySet<string>;
-  /** What other calls found, by {@link keyOf}: Jobs, instance refreshes and hosts. */
+  /** What was found by other means than counting, by {@link keyOf}. */
   readonly found: ReadonlyMap<string, readonly Absence[] | undefined>;
   /** Other people removed the targets, and may well remove their owners or change their containers. */
   readonly isMeasured: boolean;
@@ -27,7 +27,8 @@ export type RequirementOf<Code> = Extract<Requirement, { code: Code }>;
 
 interface Checked {
   readonly absent: readonly Absence[];
-  readonly evidence: Evidence;
+  /** Absent if meeting it doesn't show that the target is back. */
+  readonly evidence?: Evidence | undefined;
   readonly resized?: Resize | undefined;
   /** The ids of those that serve. A target that is among them is back, whatever happened to the others. */
   readonly serving?: ReadonlySet<string>;
@@ -52,7 +53,6 @@ export function recordChecker(
 ): (target: Target, record: TargetRecord, missing: readonly string[]) => Finding {
   const known = new Map<Requirement, Checked>();
   return (target, { requires, notReplaced }, missing) => {
-    if (requires.length === 0 && !notReplaced) return { absent: [{ code: "unprovable", name: target.name }] };
     const all = requires.map((requirement): Checked => {
       const checked = known.get(requirement) ?? check(requirement, snapshot, missing);
       known.set(requirement, checked);
@@ -65,6 +65,7 @@ export function recordChecker(
     if (absent.length > 0 || notReplaced) return { absent };
     const resized = all.flatMap((one) => one.resized ?? []);
     const evidence = strongestFirst.find((kind) => all.some((one) => one.evidence === kind));
+    if (!evidence) return { absent: [{ code: "unprovable", name: target.name }] };
     return { absent, evidence, ...(resized.length > 0 && { resized }) };
   };
 }
@@ -89,6 +90,10 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly s
         evidence: requirement.ports ? "answered" : "undone",
       };
     // Their answers are in `found`.
+    case "old-pods":
+    case "role":
+      return { absent: [] };
+    case "health-check":
     case "host":
       return { absent: [], evidence: "answered" };
     case "managed":

@@ -12,6 +12,7 @@ import {
 import type { NotReplaced, Requirement, TargetRecord } from "../journal/index.ts";
 import { isNodeOf, isOutOfService, isOwnPod } from "../kinds/index.ts";
 import { membersByPod, membersThere, unitsOf } from "../platform/index.ts";
+import { podOwnerOf } from "./check-record.ts";
 import { managedRequirements } from "./managed.ts";
 import {
   countContainers,
@@ -25,7 +26,7 @@ import {
 } from "./serving.ts";
 
 export interface OpenInput {
-  readonly plan: Pick<FaultPlan, "targets" | "undo" | "ports" | "maySurvive">;
+  readonly plan: Pick<FaultPlan, "targets" | "undo" | "ports" | "maySurvive" | "groups">;
   readonly spec: Pick<FaultSpec, "comesBack">;
   /** Whether its kind has a check of its own for what it hit. */
   readonly hasOwnCheck: boolean;
@@ -35,6 +36,8 @@ export interface OpenInput {
   readonly live: Inventory;
   /** The ids of the machines that only the environment file lists. */
   readonly listed: ReadonlySet<string>;
+  /** What the environment requires of the clusters that a target belongs to. */
+  readonly lookups?: (target: Target) => readonly Requirement[];
 }
 
 /** Why a target needn't come back; undefined if it must. The plan says so before the run. */
@@ -83,10 +86,12 @@ export function openRecords(input: OpenInput): TargetRecord[] {
       ...(hasOwnCheck ? [{ code: "fault-check" as const, ...(ports && { ports }) }] : []),
       ...(plan.undo && target.survives ? [{ code: "undo" as const }] : []),
     ];
+    // These outlast a target that is gone for good: a machine's pods have to run elsewhere, for example.
+    const onNode = workloads.onNodeOf(target, notReplaced !== undefined);
+    const aftermath = [...onNode, ...workloads.oldPodsOf([...own, ...onNode]), ...(input.lookups?.(target) ?? [])];
     return {
       id: target.id,
-      // A machine may be gone for good, but its pods have to run elsewhere.
-      requires: [...(notReplaced ? [] : own), ...workloads.onNodeOf(target, notReplaced !== undefined)],
+      requires: [...(notReplaced ? [] : own), ...aftermath],
       ...(notReplaced && { notReplaced }),
       ...(plan.maySurvive && { maySurvive: true as const }),
     };
@@ -164,6 +169,7 @@ class Workloads {
   readonly #input: OpenInput;
   readonly #hit: ReadonlySet<string>;
   readonly #known = new Map<string, Requirement[]>();
+  readonly #oldPods = new Map<string, Requirement>();
 
   constructor(input: OpenInput) {
     this.#input = input;
@@ -190,6 +196,15 @@ class Workloads {
       (pod) => pod.node === name && pod.phase === "Running" && !this.#hit.has(pod.uid) && mustReturn(pod),
     );
     return [...new Set(pods.flatMap((pod) => this.#owner(pod.namespace, ownerOfPod(pod))))];
+  }
+
+  /** A pod that has been replaced still has its connections, and may drop requests when it finally stops. */
+  oldPodsOf(requirements: readonly Requirement[]): Requirement[] {
+    return requirements.flatMap(podOwnerOf).map(({ namespace, name }) => {
+      const key = ownerKey({ namespace, name });
+      if (!this.#oldPods.has(key)) this.#oldPods.set(key, { code: "old-pods", namespace, name });
+      return this.#oldPods.get(key)!;
+    });
   }
 
   #owner(namespace: string, name: string): Requirement[] {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { FaultSpec } from "../../scenarios/schema.ts";
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import {
   messageOf,
   type Clock,
@@ -14,6 +14,7 @@ import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
 import { HealthChecks } from "./health-checks.ts";
+import { lookupRequirements, type LookupInput } from "./lookups.ts";
 import { clusterOfMachines } from "./unplanned-pods.ts";
 import { openRecords, type OpenInput } from "./open-record.ts";
 import { indexPods, ownerKey } from "./serving.ts";
@@ -26,6 +27,9 @@ export interface RecordsInput {
   readonly journal: Pick<Journal, "append" | "runTime">;
   /** As it was when the drill was planned. */
   readonly inventory: Inventory;
+  readonly scenario?: Pick<Scenario, "slos">;
+  /** The roles that had no single holder then. */
+  readonly ignoredRoles?: readonly string[] | undefined;
   note(fact: RunNote): void;
 }
 
@@ -58,11 +62,15 @@ interface Tracked {
   notYetMs?: number;
   /** When the first check after that ended. */
   backMs?: number | undefined;
+  /** The same, once its old pods were gone too. The run waits for those, but they are no downtime. */
+  atRestMs?: number | undefined;
   hasRelapsed?: true;
   restartedAs?: string | undefined;
   /** It came back and stayed. It is still checked, but its times are final. */
   isSettled?: true;
 }
+
+type OpenedPlan = OpenInput["plan"] & { readonly kind: string };
 
 interface Hit {
   readonly tracked: Tracked;
@@ -127,7 +135,19 @@ export class TargetRecords {
       pods: podsOn(plan.targets[index]!, cluster),
     }));
     this.#faults.push({ source, byId: new Map(tracked.map((one) => [one.record.id, one])) });
+    if (records.length === 0) this.#openUntargeted(plan.id, this.#lookups(plan, spec, live)(), source);
     return records;
+  }
+
+  /** A command may hit anything without saying so. Its record stands for the clusters that the environment describes. */
+  #openUntargeted(fault: string, lookups: readonly Requirement[], source: RecordedFault): void {
+    if (lookups.length === 0) return;
+    const target: Target = { kind: "group", id: fault, name: fault, zone: "", roles: [], survives: true };
+    const record: TargetRecord = { id: fault, requires: [...lookups, { code: "undo" }] };
+    this.#faults.push({
+      source: { ...source, hit: () => [target] },
+      byId: new Map([[fault, { fault, record, pods: [] }]]),
+    });
   }
 
   /**
@@ -140,7 +160,8 @@ export class TargetRecords {
     const opened = this.#open(plan, {}, this.#input.inventory)[0]!;
     const isApart = indexPods(this.#input.inventory.kubernetes).byUid.get(target.id)?.apart;
     const requires = opened.requires.filter(({ code }) => code !== "workload" || !isApart);
-    const record: TargetRecord = { ...(requires.length === 0 && { notReplaced: "no-workload" }), ...opened, requires };
+    const isAwaited = requires.some(({ code }) => code !== "old-pods" && code !== "role");
+    const record: TargetRecord = { ...(!isAwaited && { notReplaced: "no-workload" }), ...opened, requires };
     const source = { hit: () => [target], isOver: () => true, missing: async () => [] };
     this.#faults.push({ source, byId: new Map([[target.id, { fault, record, pods: [] }]]) });
     return record;
@@ -161,10 +182,10 @@ export class TargetRecords {
     return this.#due().length;
   }
 
-  /** Since when all of those are back; undefined if one is not. */
+  /** Since when all of those are back and at rest; undefined if one is not. */
   backSinceMs(): number | undefined {
     const all = this.#due().map(({ tracked }) => tracked);
-    return all.every(isBack) ? all.reduce((last, { backMs }) => Math.max(last, backMs!), -Infinity) : undefined;
+    return all.every(isAtRest) ? all.reduce((last, { atRestMs }) => Math.max(last, atRestMs!), -Infinity) : undefined;
   }
 
   /** Why records are not closed, each reason once. */
@@ -193,6 +214,10 @@ export class TargetRecords {
         requirements: due.flatMap(({ tracked }) => tracked.record.requires),
         targets: due.map(({ target }) => target),
         killed: new Set(killed.flatMap(({ target, tracked }) => [target.id, ...tracked.pods])),
+        excused: this.#hits().flatMap(({ target, tracked, source }) =>
+          !source.isOver() || (tracked.record.notReplaced && target.kind !== "pod") ? [target] : [],
+        ),
+        planned: inventory,
         baseline: this.#baseline ?? inventory,
         isMeasured: this.#isMeasured,
         sinceMs: this.#sinceMs,
@@ -221,7 +246,8 @@ export class TargetRecords {
         const isFine = requires.length === 0 || checkRecord(target, { ...record, requires }, says).absent.length === 0;
         return isFine ? { ...tracked.finding, absent: [] } : finding;
       }
-      if (finding.absent.length === 0) tracked.backMs ??= clock.now();
+      tracked.atRestMs = finding.absent.length === 0 ? (tracked.atRestMs ?? clock.now()) : undefined;
+      if (isBack({ finding })) tracked.backMs ??= clock.now();
       else {
         if (tracked.backMs !== undefined) tracked.hasRelapsed = true;
         Object.assign(tracked, { notYetMs: askedMs, backMs: undefined });
@@ -263,16 +289,24 @@ export class TargetRecords {
     if (checks.length > 0 && !this.#isClosed) journal.append("targets.checked", { checks });
   }
 
-  #open(plan: OpenInput["plan"] & { readonly kind: string }, spec: OpenInput["spec"], live: Inventory): TargetRecord[] {
+  #open(plan: OpenedPlan, spec: OpenInput["spec"] & LookupInput["spec"], live: Inventory): TargetRecord[] {
     const { kinds, world, inventory } = this.#input;
     return openRecords({
       plan,
       spec,
       live,
       baseline: this.#baseline ?? inventory,
+      lookups: this.#lookups(plan, spec, live),
       hasOwnCheck: kinds.faults[plan.kind]?.missing !== undefined,
       listed: new Set(world.environment.machines?.map(({ name }) => name)),
     });
+  }
+
+  #lookups(plan: OpenedPlan, spec: LookupInput["spec"], live: Inventory): (target?: Target) => Requirement[] {
+    const { kinds, world, scenario, ignoredRoles = [] } = this.#input;
+    const { traits } = kinds.faults[plan.kind] ?? {};
+    const { environment } = world;
+    return lookupRequirements({ plan, spec, traits, slos: scenario?.slos ?? [], live, environment, ignoredRoles });
   }
 
   #withCluster(inventory: Inventory): Inventory {
@@ -304,7 +338,11 @@ function hasPods({ kubernetes }: Inventory): boolean {
   return (kubernetes?.pods.length ?? 0) > 0;
 }
 
-function isBack({ finding }: Tracked): boolean {
+function isBack({ finding }: Pick<Tracked, "finding">): boolean {
+  return finding?.absent.every(({ code }) => code === "old-pods") ?? false;
+}
+
+function isAtRest({ finding }: Tracked): boolean {
   return finding?.absent.length === 0;
 }
 

@@ -1,6 +1,6 @@
 import { messageOf, shortName, type Inventory, type Pod, type Target } from "../core/index.ts";
 import type { Absence, Requirement, RunNote } from "../journal/index.ts";
-import { isNodeOf } from "../kinds/index.ts";
+import { isNodeOf, matchInstances } from "../kinds/index.ts";
 import {
   isDenied,
   KubernetesFailure,
@@ -17,6 +17,7 @@ import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-re
 import type { HealthChecks } from "./health-checks.ts";
 import { needsNoMoreMachines } from "./pool-demand.ts";
 import { indexPods, isReady, ownerKey, runningIn } from "./serving.ts";
+import { isLookup, lookupAbsences, settingsOf } from "./lookups.ts";
 import { managedAbsences } from "./managed.ts";
 
 export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
@@ -24,6 +25,10 @@ export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly healthChecks: HealthChecks;
   readonly requirements: readonly Requirement[];
   readonly targets: readonly Target[];
+  /** The targets that needn't answer lookups: their fault is still in force, or they are gone for good. */
+  readonly excused: readonly Target[];
+  /** What the plan was made from. In a large account, `baseline` only has the part that the drill selects. */
+  readonly planned: Inventory;
   readonly baseline: Inventory;
   /** When the run began, UTC. */
   readonly sinceMs: number;
@@ -40,7 +45,7 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
   const { world, healthChecks, baseline, signal, killed, isMeasured } = input;
   const requirements = [...new Map(input.requirements.map((one) => [keyOf(one), one])).values()];
   const [inventory, found] = await Promise.all([
-    takeInventory(world, { ...needsOf(requirements), focus: focusOn(input), skipsGuard: true }, signal),
+    takeInventory(world, { ...needsOf(requirements, world), focus: focusOn(input), skipsGuard: true }, signal),
     Promise.all(requirements.map(async (one) => [keyOf(one) ?? "", await lookUp(one, input)] as const)),
   ]);
   const pods = requirements
@@ -50,10 +55,11 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
   const completed = pods.filter(
     ({ uid, apart, phase }) => apart && phase === "Succeeded" && before.get(uid)?.phase !== "Succeeded",
   );
-  const [answers, failingGroups, shrunkPools] = await Promise.all([
+  const [answers, failingGroups, shrunkPools, aftermath] = await Promise.all([
     healthChecks.askPods(inDoubt(pods, inventory, input), signal),
     failingAmong(requirements, inventory, input),
     shrunkAmong(requirements, inventory, input),
+    aftermathOf(requirements, inventory, input),
   ]);
   return {
     inventory,
@@ -62,24 +68,52 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
     answers,
     failingGroups,
     shrunkPools,
-    found: new Map(found),
+    found: new Map([...found, ...aftermath]),
     completed: new Set(completed.map(({ uid }) => uid)),
   };
 }
 
-function needsOf(requirements: readonly Requirement[]): Needs {
-  const namespaces = [...new Set(requirements.flatMap((one) => ("namespace" in one ? [one.namespace] : [])))];
+function needsOf(requirements: readonly Requirement[], { environment }: World): Needs {
+  const scopes = requirements.map((one) => (isLookup(one) ? settingsOf(one, environment).among : one));
+  const namespaces = [...new Set(scopes.flatMap((one) => ("namespace" in one ? (one.namespace ?? []) : [])))];
   const hasNodes = requirements.some((one) => one.code === "node" || ("nodes" in one && Boolean(one.nodes)));
   return { kubernetes: hasNodes || namespaces.length > 0, namespaces };
 }
 
-function focusOn({ requirements, baseline }: SnapshotInput): Focus | undefined {
+function focusOn({ requirements, baseline, planned, world: { environment } }: SnapshotInput): Focus | undefined {
   if (!needsFocus(baseline)) return undefined;
+  const candidates = requirements
+    .filter(isLookup)
+    .map((one) => settingsOf(one, environment).among)
+    .flatMap((among) => (among.namespace ? [] : matchInstances(planned, among).map(({ id }) => id)));
   return {
-    ids: requirements.flatMap((one) => (one.code === "machine" ? [one.id] : [])),
+    ids: [...requirements.flatMap((one) => (one.code === "machine" ? [one.id] : [])), ...candidates],
     groups: requirements.flatMap((one) => (one.code === "group" ? [one.name] : [])),
     pools: requirements.flatMap((one) => (one.code === "pool" ? [one.name] : [])),
   };
+}
+
+/** What the faults set in motion besides their targets' return, by {@link keyOf}. */
+async function aftermathOf(requirements: readonly Requirement[], inventory: Inventory, input: SnapshotInput) {
+  const ofLookups = requirements
+    .filter(isLookup)
+    .map(async (one) => [keyOf(one)!, await lookupAbsences(one, inventory, input)] as const);
+  const ofPods = requirements
+    .filter((one) => one.code === "old-pods")
+    .map((one) => [keyOf(one)!, oldPods(one, inventory, input.baseline)] as const);
+  return [...ofPods, ...(await Promise.all(ofLookups))];
+}
+
+/** Leaves out the pods of dead nodes, which stay listed until their node is deleted. */
+function oldPods(owner: RequirementOf<"old-pods">, { kubernetes }: Inventory, baseline: Inventory): Absence[] {
+  const before = indexPods(baseline.kubernetes).byUid;
+  const nodes = kubernetes?.nodes ?? [];
+  const pods = (indexPods(kubernetes).byOwner.get(ownerKey(owner)) ?? [])
+    .filter((pod) => pod.terminating && !pod.isStopped && pod.phase === "Running" && !before.get(pod.uid)?.terminating)
+    .filter((pod) => nodes.length === 0 || nodes.some(({ name, ready }) => ready && name === pod.node));
+  return pods.length === 0
+    ? []
+    : [{ code: "old-pods", namespace: owner.namespace, pods: pods.map(({ name }) => name) }];
 }
 
 /** The ready pods that are new, were hit, or are on a node that was. Nothing has happened to the others. */

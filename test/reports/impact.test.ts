@@ -52,7 +52,7 @@ describe("a headline that says that everything is back", () => {
       .observe("judged", downFor(1_000))
       .observe("other", downFor(7_000))
       .end(1_000, 20_000);
-    assert.match(checked(judge(entries)).verdict.summary, /back to normal within 7\.1 s/);
+    assert.match(checked(judge(entries)).verdict.summary, /Within 7\.1 s/);
   });
 
   it("doesn't stand above “gone for good” in an interrupted run", () => {
@@ -89,7 +89,7 @@ describe("what a headline says that users noticed", () => {
 
   it("is over no sooner than its longest outage", () => {
     const { summary } = judge(stored("zones-split")).verdict;
-    assert.match(summary, /for up to 18 s\. eu-west-1a noticed nothing\..* back to normal within 18 s/);
+    assert.match(summary, /for up to 18 s\. eu-west-1a noticed nothing\..* Within 18 s/);
     assert.doesNotMatch(summary, /No etcd write failed/);
   });
 

@@ -54,7 +54,7 @@ const outagesInHeadline = (run: JudgedRun): number[] =>
     String.raw`outages? of|\b(?:failed|stalled|down|held up|couldn't|got errors)\b(?<!slowed down)[^.]*? for`,
     run,
   );
-const backToNormalMs = (run: JudgedRun): number | undefined => durationsAfter("back to normal within", run)[0];
+const checksPassedMs = (run: JudgedRun): number | undefined => durationsAfter("Within", run)[0];
 const streamsOf = (probes: JudgedRun["probes"]): JudgedStream[] => probes.flatMap(({ streams }) => streams);
 const hasBadAnswer = (probes: JudgedRun["probes"]): boolean => streamsOf(probes).some(({ bad }) => bad > 0);
 const isHeld = ({ verdict }: JudgedRun): boolean => verdict.value === "held";
@@ -144,7 +144,7 @@ function quietObserverSawNoOutage({ verdict, observers }: JudgedRun): string[] {
 }
 
 function outageFitsIntoRecovery(run: JudgedRun): string[] {
-  const withinMs = backToNormalMs(run) ?? Infinity;
+  const withinMs = checksPassedMs(run) ?? Infinity;
   return outagesInHeadline(run)
     .filter((ms) => ms > withinMs)
     .map((ms) => `an outage of ${ms} ms was over within ${withinMs}`);
@@ -227,15 +227,12 @@ function heldHeadlineNamesLosses(run: JudgedRun): string[] {
 
 function headlineNamesLostWrites({ writes = [], verdict: { headline } }: JudgedRun): string[] {
   return writes
-    .filter(
-      ({ lost }) =>
-        lost.count > 0 && (!headline.includes(`${lost.count} acknowledged`) || headline.includes("back to normal")),
-    )
+    .filter(({ lost }) => lost.count > 0 && !headline.includes(`${lost.count} acknowledged`))
     .map(({ probe, lost }) => `the headline passes over the ${lost.count} lost writes of ${probe}`);
 }
 
 function normalOnlyAfterUndo(run: JudgedRun): string[] {
-  const withinMs = backToNormalMs(run) ?? Infinity;
+  const withinMs = checksPassedMs(run) ?? Infinity;
   return run.faults
     .filter(
       ({ undone, injectedMs }) => undone && injectedMs !== null && undone.atMs - injectedMs > withinMs + epsilonMs,
@@ -244,15 +241,15 @@ function normalOnlyAfterUndo(run: JudgedRun): string[] {
 }
 
 function normalOnlyWithEverythingBack(run: JudgedRun): string[] {
-  if (!/back to normal|everything that was hit is back/.test(run.verdict.headline)) return [];
-  const withinMs = backToNormalMs(run) ?? Infinity;
+  if (!/Within .* of the fault|everything that was hit is back/.test(run.verdict.headline)) return [];
+  const withinMs = checksPassedMs(run) ?? Infinity;
   return run.waterfall
     .filter(({ whole, forGood }) => forGood !== undefined || !whole || whole.max > withinMs + epsilonMs)
     .map(({ target }) => `the headline has everything back, and the table doesn't have ${target} back by then`);
 }
 
 function normalOnlyAfterLastOutage(run: JudgedRun): string[] {
-  const normalMs = Math.max(...run.faults.map(({ injectedMs }) => injectedMs ?? 0)) + (backToNormalMs(run) ?? Infinity);
+  const normalMs = Math.max(...run.faults.map(({ injectedMs }) => injectedMs ?? 0)) + (checksPassedMs(run) ?? Infinity);
   return streamsOf(
     run.probes.filter(({ name }) => !run.slos.some(({ probe, form }) => probe === name && form === "never")),
   )

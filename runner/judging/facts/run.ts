@@ -198,6 +198,10 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
       unsteady: list(text).optional(),
     },
   ),
+  fact("no-failover", "A role had to move while a fault was in force, and was not seen to", {
+    fault: text,
+    role: text,
+  }),
   fact("return-unknown", "Nobody could check whether everything was back", { why: recorded }),
 ]);
 

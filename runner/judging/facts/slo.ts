@@ -178,6 +178,11 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     unread: number,
     why: recorded.optional(),
   }),
+  fact("not-at-rest", "The platform never came to rest, so what was there at the end may still be lost or doubled"),
+  fact("silent-agent", "A fault silenced only the agent that answers a role's lookup on its holder", {
+    role: text,
+    name: text,
+  }),
   fact("copies-unseen", "The read-back can't tell one copy of a write from two"),
   fact("no-writes-at-fault", "No write was acknowledged just before the first fault, or none after it", {
     side: z.enum(["before", "after"]),

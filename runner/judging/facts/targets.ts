@@ -33,6 +33,28 @@ export const targetFactsSchema = z.object({
 
 export type TargetFacts = z.output<typeof targetFactsSchema>;
 
+export const failoverSchema = z.object({
+  fault: text,
+  role: text,
+  from: text.describe("Its holder before the fault"),
+  to: text.nullable().describe("The first other holder; null if the role didn't move"),
+  at: bar.nullable().describe("When that one took it"),
+  last: text.optional().describe("Its holder at the end of the run, if it moved again"),
+});
+
+export const uncheckedSchema = z.object({
+  code: z
+    .enum(["health", "pods", "targets", "role", "service", "command"])
+    .describe(
+      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits",
+    ),
+  names: list(text),
+  key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).describe("The key that would ask them"),
+});
+
+export type FailoverFacts = z.output<typeof failoverSchema>;
+export type Unchecked = z.output<typeof uncheckedSchema>;
+
 export const step = part({
   keys: {
     step: text.describe("Such as: leader elected, new instance running, member caught up, ready, SLO met"),

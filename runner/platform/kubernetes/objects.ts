@@ -64,6 +64,7 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
     phase: status?.phase ?? "Unknown",
     ready: isTrue(status?.conditions, "Ready"),
     terminating: metadata?.deletionTimestamp !== undefined,
+    ...(metadata?.deletionGracePeriodSeconds === 0 && { isStopped: true }),
     mirror,
     ...(mirror || endsByItself ? { apart: true } : {}),
     hostNetwork: spec?.hostNetwork ?? false,

@@ -59,6 +59,10 @@ function watchedPod(raw: V1Pod): WatchedPod {
   const restarts = containers.flatMap(({ name, restartCount }) =>
     restartCount > 0 ? [[name, restartCount] as const] : [],
   );
+  // The kubelet also reports 137 for a container that ran out of memory, or that it has lost.
+  const wasKilled = containers.some(
+    ({ state }) => state?.terminated?.exitCode === 137 && state.terminated.reason === "Error",
+  );
   return {
     ...identityOf(raw.metadata),
     node,
@@ -74,6 +78,7 @@ function watchedPod(raw: V1Pod): WatchedPod {
     // A container that has exited is noticed at once.
     noticedMs: containers.every(({ state }) => state?.running) ? noticedMs(raw.spec) : 0,
     ...(apart && { apart }),
+    ...(terminating && wasKilled && { wasKilled }),
     ...(waits === undefined ? {} : { waits }),
     ...(restarts.length > 0 && { restarts: Object.fromEntries(restarts) }),
   };

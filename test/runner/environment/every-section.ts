@@ -47,6 +47,7 @@ export const everySection = {
   commands: { flip: { run: ["flip", "on"], undo: ["flip", "off"], timeout: "5s", hits: { role: "web" } } },
   roles: { web: { role: "web*" } },
   roleLookups: { primary: { among: { role: "web" }, url: "http://{address}:8008/primary" } },
+  healthChecks: { web: { among: { role: "web" }, url: "http://{address}:8008/health" } },
   walls: { vault: { from: { role: "web" }, hosts: ["vault.example.com"], ports: 22 } },
   dns: { server: "192.0.2.2" },
   postgres: {

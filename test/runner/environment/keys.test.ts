@@ -48,7 +48,7 @@ describe("the keys of the environment file", () => {
     // One is a target like a probe's, whose secrets are under `credentials`. The other is only a command's name.
     assert.deepEqual(
       suspects.map(([name]) => name),
-      ["roleLookups.*.url", "roleLookups.*.command"],
+      ["roleLookups.*.url", "roleLookups.*.command", "healthChecks.*.url", "healthChecks.*.command"],
     );
   });
 });

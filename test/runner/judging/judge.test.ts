@@ -35,6 +35,7 @@ describe("the verdict on a run", () => {
       doubts: [],
       keySlo: "writes are back within 5 s",
       notAsked: { pods: [], targets: [] },
+      unchecked: [],
       headline: `Held: ${verdict.summary}`,
       summary: verdict.summary,
       figure: { of: "writes are back within 5 s", measured: "1.24 s ± 0.03 s" },

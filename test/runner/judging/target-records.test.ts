@@ -137,12 +137,9 @@ describe("the record of a target", () => {
     );
   });
 
-  it("isn't back to normal while its process is still paused", () => {
+  it("is not back while its process is still paused", () => {
     const paused = sampleTarget("process", "patroni on m1", { survives: true, silenced: true });
-    assert.match(
-      judged([paused], { undoneAfterMs: 15_000, check: { seen: 15_400 } }).verdict.headline,
-      /back to normal within 16 s/,
-    );
+    assert.match(judged([paused], { undoneAfterMs: 15_000, check: { seen: 15_400 } }).verdict.headline, /Within 16 s/);
   });
 
   it("blames a workload's shortfall only on the pods without a replacement", () => {
@@ -163,7 +160,7 @@ describe("the record of a target", () => {
     assert.match(gone.verdict.headline, /^Held: .* Machine app is gone for good, as the plan said\.$/);
     const smaller = judged([machine], { check: { seen: 5_000, resized: [{ name: "app", from: 3, to: 2 }] } });
     assert.match(smaller.verdict.headline, /^Held: .* The size of app was lowered from 3 to 2 meanwhile/);
-    for (const { verdict } of [gone, smaller]) assert.doesNotMatch(verdict.headline, /back to normal|replaced within/);
+    for (const { verdict } of [gone, smaller]) assert.doesNotMatch(verdict.headline, /Within |replaced within/);
     assert.equal(smaller.waterfall[0]!.forGood, "its owner was scaled down meanwhile");
   });
 

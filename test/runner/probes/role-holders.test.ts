@@ -1,64 +1,6 @@
 import assert from "node:assert/strict";
 import page from "../../../reports/html.ts";
-import { inWords } from "../../../reports/words/report.ts";
-import { judge } from "../../../runner/judging/index.ts";
-import { machineSelects, machinesIn, matchMachines, targetOf, type Fault } from "../../../runner/kinds/index.ts";
-import type { AskCandidate } from "../../../runner/platform/index.ts";
-import roleHolders from "../../../runner/probes/role-holders.ts";
-import type { FaultSpec } from "../../../scenarios/schema.ts";
-import { runDrill, Service, serviceKinds } from "../engine.ts";
-
-/** From when, in ms since the run began, db-1 to db-3 say yes, no, or nothing: `yn-`. The fault is at about 1.5 s. */
-type Script = Record<number, string>;
-const cut = { id: "cut", kind: "cut", for: 20_000, select: { role: "primary" } };
-
-async function drill(script: Script, faults: FaultSpec[] = [cut], { more = {}, latenciesMs = [5, 5, 5] } = {}) {
-  const service = new Service();
-  const fault: Fault = {
-    ...serviceKinds(service).faults["stop"]!,
-    selects: machineSelects,
-    traits: { wording: { participle: "cut off" } },
-    plan: async ({ id, select }, { inventory }) => ({
-      targets: matchMachines(machinesIn(inventory), select!).map((one) => ({
-        ...targetOf(one, inventory),
-        survives: true,
-      })),
-      says: "cut it off",
-      undo: { service: id },
-      objections: [],
-    }),
-  };
-  const probe = { kind: "role-holders", role: "primary", every: 500, timeout: 5_000 };
-  let startMs: number | undefined;
-  const { entries } = await runDrill(
-    service,
-    { probes: { p: probe }, faults },
-    {
-      faults: { cut: fault },
-      probes: { "role-holders": roleHolders },
-      environment: {
-        machines: [1, 2, 3].map((n) => ({ name: `db-${n}`, roles: ["db"] })),
-        reach: { local: {} },
-        roleLookups: { primary: { among: { role: "db" }, url: "http://{address}/" } },
-        ...more,
-      },
-      during: (clock) => (startMs = clock.now()),
-      world(clock) {
-        const ask: AskCandidate = async (candidate, timeoutMs, signal) => {
-          const index = Number(candidate.name.at(-1)) - 1;
-          if (startMs !== undefined) await clock.sleep(latenciesMs[index]!, signal);
-          const sinceMs = clock.now() - (startMs ?? Infinity);
-          const says = (Object.entries(script).findLast(([ms]) => Number(ms) <= sinceMs)?.[1] ?? "ynn")[index]!;
-          if (says === "-") await clock.sleep(timeoutMs, signal);
-          return { candidate, holds: says === "-" ? undefined : says === "y", says, atMs: clock.now() };
-        };
-        return { roles: async () => ({ open: async () => ask }) };
-      },
-    },
-  );
-  const run = inWords(judge(entries));
-  return { run, ...run.verdict, hit: run.faults.flatMap(({ targets }) => targets.map(({ name }) => name)) };
-}
+import { cut, drill } from "../three-members.ts";
 
 describe("role-holders", () => {
   it("holds if the primary is silent while it is hit, and says what that leaves open", async () => {

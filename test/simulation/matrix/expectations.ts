@@ -64,8 +64,7 @@ function wrongAfterRecovery(cell: Cell): string | undefined {
   if (lacks(forGood) && value === "held") {
     if (!run.notes.some(({ fact }) => fact?.code === "warning" && fact.text.includes("will not wait for")))
       return "the plan did not announce the loss";
-    if (!headline.includes("gone for good") || headline.includes("back to normal"))
-      return "the headline hides the loss";
+    if (!headline.includes("gone for good") || headline.includes("Within ")) return "the headline hides the loss";
   }
   const states = run.targets.map(({ state }) => state);
   if (states.includes("not-proven")) return "a target is back, but recorded as not proven";

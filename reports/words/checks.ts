@@ -1,0 +1,55 @@
+/** What a verdict rests on, and what it says nothing about. */
+import { listed, listedInProse } from "../../runner/core/counts.ts";
+import type { RunFacts, TargetFacts, Unchecked } from "../../runner/judging/index.ts";
+import { clauses } from "./sentences.ts";
+
+/** What was seen of the probes and the targets at the end, as one clause. */
+export function whatWasChecked({ targets, probes }: RunFacts): string {
+  const seen = new Set(targets.flatMap((target) => seenOf(target, targets.length === 1)));
+  const all = [...(probes.length > 0 ? [probes.length === 1 ? "the probe passed" : "all probes passed"] : []), ...seen];
+  return listedInProse(all.length > 0 ? all : ["the fault was over"], all.length);
+}
+
+/** The best evidence in a target's record. */
+function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): string[] {
+  const asked = before.flatMap((one) => {
+    if (one.code === "role") return `there was one ${one.name}`;
+    return one.code === "health-check" ? `health check ${one.name} passed` : [];
+  });
+  if (asked.length > 0) return asked;
+  const has = (...codes: string[]): boolean => before.some(({ code }) => codes.includes(code));
+  const the = (one: string, many = `${one}s`): string => (isOnly ? `the ${one} was` : `the ${many} were`);
+  if (has("member")) return [`${the("member")} following etcd's leader`];
+  if (has("workload", "job")) return ["the pods were ready"];
+  if (has("node")) return [`${the("node")} ready`];
+  if (has("managed", "ecs-service")) return [`${the(kind)} reported as available`];
+  if (kind === "process")
+    return [`${the("process", "processes")} ${evidence === "answered" ? "listening" : "running"}`];
+  if (has("machine", "group", "pool", "host")) return [`${the("machine")} running`];
+  return has("undo") ? ["the undo was verified"] : [];
+}
+
+const subjects: Readonly<Record<Unchecked["code"], (names: string) => string>> = {
+  health: (names) => `the health of ${names}`,
+  pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
+  targets: (names) => `the targets of ${names}, beyond what AWS reports`,
+  role: (names) => `whether ${names} may still step down as a primary and drop writes`,
+  service: (names) => `${names}, beyond what AWS reports`,
+  command: (names) => `what command ${names} hit`,
+};
+
+const places: Readonly<Record<Unchecked["key"], string>> = {
+  healthChecks: "the environment",
+  roleLookups: "the environment",
+  probes: "the drill",
+  hits: "the command",
+};
+
+/** The line below the headline. Undefined if everything was asked, or the run never got as far as a recovery. */
+export function uncheckedInWords({ verdict, run }: RunFacts): string | undefined {
+  if (verdict.unchecked.length === 0 || run.outcome !== "finished") return undefined;
+  const each = verdict.unchecked.map(
+    ({ code, names, key }) => `${subjects[code](listed(names, 3))} (add ${key} to ${places[key]})`,
+  );
+  return `Not checked: ${clauses(...each)}.`;
+}

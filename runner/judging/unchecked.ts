@@ -1,0 +1,82 @@
+/** What a run hit and nothing asked, so that its verdict says nothing about it. */
+import type { Requirement } from "../journal/index.ts";
+import type { TargetFacts, Unchecked } from "./facts/targets.ts";
+import type { SloFacts, VerdictFacts } from "./judged-run.ts";
+import { isMeasured, type History } from "./run-history.ts";
+
+export function uncheckedOf(
+  history: History,
+  slos: readonly SloFacts[],
+  records: readonly TargetFacts[],
+): Pick<VerdictFacts, "notAsked" | "unchecked"> {
+  const notAsked = notAskedOf(history, slos, records);
+  // Older runs didn't record what was asked of a target.
+  const back = records.filter(({ state, before }) => state === "back" && before.length > 0);
+  const named = (is: (record: TargetFacts) => boolean): string[] => back.filter(is).map(({ name }) => name);
+  const injected = history.faults.filter(({ injectedMs }) => injectedMs !== null);
+  const planned = history.plan?.faults.filter(({ id }) => injected.some((fault) => fault.id === id)) ?? [];
+  const knowsRoles = history.milestones.some(({ facet }) => facet === "holder");
+  const all: Unchecked[] = [
+    { code: "health", key: "healthChecks", names: named(lacksHealthCheck) },
+    { code: "pods", key: "healthChecks", names: notAsked.pods },
+    { code: "targets", key: "healthChecks", names: notAsked.targets },
+    {
+      code: "role",
+      key: "roleLookups",
+      names: named((one) => history.writes.size > 0 && !knowsRoles && has(one, "undo") && !has(one, "role")),
+    },
+    {
+      code: "service",
+      key: "probes",
+      names: [...named((one) => has(one, "managed", "ecs-service")), ...planned.flatMap(({ alsoHit = [] }) => alsoHit)],
+    },
+    {
+      code: "command",
+      key: "hits",
+      names: planned.flatMap(({ targets, undo }) =>
+        targets.length === 0 && typeof undo?.["command"] === "string" ? [undo["command"]] : [],
+      ),
+    },
+  ];
+  const unchecked = all.map((one) => ({ ...one, names: [...new Set(one.names)] }));
+  return { notAsked, unchecked: unchecked.filter(({ names }) => names.length > 0) };
+}
+
+function has({ before }: TargetFacts, ...codes: Requirement["code"][]): boolean {
+  return before.some(({ code }) => codes.includes(code));
+}
+
+/** An etcd member or a node speaks for its machine, unless that is known to run a database too. */
+function lacksHealthCheck(record: TargetFacts): boolean {
+  if ((record.kind !== "instance" && record.kind !== "process") || has(record, "health-check")) return false;
+  const isNode = has(record, "node", "workload") || record.before.some((one) => "nodes" in one && one.nodes);
+  return !isNode && (has(record, "role") || !has(record, "member"));
+}
+
+/** Target groups have no namespace. */
+function notAskedOf(
+  { asked, faults }: History,
+  slos: readonly SloFacts[],
+  records: readonly TargetFacts[],
+): VerdictFacts["notAsked"] {
+  const all = slos.flatMap(({ probe }) =>
+    (asked.get(probe) ?? []).filter(({ way, unchecked }) => way === undefined || unchecked !== undefined),
+  );
+  const named = (areTargets: boolean): string[] => [
+    ...new Set(all.flatMap(({ namespace, workload }) => ((namespace === "") === areTargets ? [workload] : []))),
+  ];
+  // Of the many pods that go with a node, only those that an SLO is about are worth naming.
+  const onPods = new Set(
+    faults.flatMap((fault) =>
+      !isMeasured(fault) && fault.targets.every(({ namespace }) => namespace) ? [fault.id] : [],
+    ),
+  );
+  const reported = records
+    .filter(({ fault, evidence }) => evidence === "reported" && onPods.has(fault))
+    .flatMap(({ before }) => before.flatMap((one) => (one.code === "workload" && one.serving > 0 ? [one.name] : [])));
+  const checked = records
+    .filter((one) => has(one, "health-check"))
+    .flatMap(({ before }) => before.flatMap((one) => (one.code === "workload" ? [one.name] : [])));
+  const pods = [...new Set([...named(false), ...reported])].filter((name) => !checked.includes(name));
+  return { pods, targets: named(true) };
+}

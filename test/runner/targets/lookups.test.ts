@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import html from "../../../reports/html.ts";
+import junit from "../../../reports/junit.ts";
+import markdown from "../../../reports/markdown.ts";
+import text from "../../../reports/text.ts";
+import { cut, drill } from "../three-members.ts";
+
+/** No probe watches the role, and the service never fails. */
+const probes = { p: { kind: "ping" } };
+const isolate = { ...cut, kind: "isolate" };
+const byName = { ...cut, select: { names: ["db-1"] } };
+const script = { id: "switch", kind: "script", for: 20_000 };
+
+describe("a run that hits a candidate for a role", () => {
+  for (const [how, fault] of Object.entries({ "by its role": cut, "by its name": byName, "by a script": script })) {
+    it(`goes on until the old holder has stepped down, if it was hit ${how}`, async () => {
+      const { run, headline } = await drill({ 9_000: "yyn", 40_000: "nyn" }, [fault], { probes });
+      assert.match(headline, /^Held.*moved from db-1 to db-2\. .* held by db-1 and db-2 at once for about 3[01] s/);
+      assert.ok(run.run.endMs - run.run.startMs > 40_000);
+    });
+
+    it(`never holds if two holders stay, if it was hit ${how}`, async () => {
+      const { headline } = await drill({ 9_000: "yyn" }, [fault], { probes });
+      assert.match(headline, /^Inconclusive.*db-1 and db-2 hold the role primary at once/);
+    });
+  }
+
+  it("never holds while another candidate is silent", async () => {
+    const { headline } = await drill({ 9_000: "ny-" }, [cut], { probes });
+    assert.match(headline, /^Inconclusive.*db-3 doesn't say whether it is the primary/);
+  });
+
+  it("doesn't wait for one that is gone for good, but for its successor", async () => {
+    const forGood = [{ ...cut, comesBack: false }];
+    assert.equal((await drill({ 9_000: "-yn" }, forGood, { probes })).value, "held");
+    assert.match((await drill({ 9_000: "-nn" }, forGood, { probes })).headline, /nobody holds the role primary/);
+  });
+
+  it("says so if the role had several holders all along, and goes without it", async () => {
+    const { headline } = await drill({ [-1]: "yyy" }, [byName], { probes });
+    assert.match(headline, /^Held.*The recovery doesn't wait for one primary: 3 candidates hold/);
+  });
+});
+
+describe("a failover drill", () => {
+  it("names both holders, also if the role comes back", async () => {
+    const { headline, run } = await drill({ 9_000: "nyn", 21_000: "ynn" }, [isolate], { probes });
+    assert.match(headline, /^Held.*The role primary moved from db-1 to db-2, and back\./);
+    const { min, max } = run.failovers![0]!.at!;
+    assert.ok(min <= 9_000 + run.run.startMs && 9_000 + run.run.startMs <= max);
+  });
+
+  it("proves nothing if the role never moves", async () => {
+    for (const fault of [isolate, { ...isolate, peers: { role: "db" } }, { ...cut, failover: "required" as const }])
+      assert.match((await drill({}, [fault])).headline, /^Inconclusive: Nobody took over from db-1 as the primary/);
+  });
+
+  it("proves nothing if the role only moves after the undo", async () => {
+    const { headline } = await drill({ 20_000: "nnn", 30_000: "nyn" }, [isolate]);
+    assert.match(headline, /^Inconclusive: The role primary only moved from db-1 to db-2 after/);
+  });
+
+  it("needs a failover for each of its faults", async () => {
+    const twice = [isolate, { ...isolate, id: "again", at: 30_000 }];
+    assert.match((await drill({ 9_000: "nyn" }, twice)).headline, /^Inconclusive.*from db-2 .* fault “again”/);
+    assert.match((await drill({ 35_000: "nyn" }, twice)).headline, /^Inconclusive.*from db-1 .* fault “cut”/);
+  });
+
+  it("may leave the role where it is if it says so, or only cuts one link", async () => {
+    for (const more of [{ failover: "optional" as const }, { peers: { names: ["db-2"] } }])
+      assert.match((await drill({}, [{ ...isolate, ...more }])).headline, /^Held.*so no failover was tested/);
+  });
+
+  it("can't rule out two primaries if it only silenced the agent that answers the lookup", async () => {
+    const [answers, pause] = [{ 2_000: "-nn", 9_000: "-yn", 22_000: "nyn" }, [{ ...cut, kind: "pause-agent" }]];
+    const service = { api: { kind: "ping" } };
+    assert.match((await drill(answers, pause, { probes: service })).headline, /^Inconclusive.*Only the agent/);
+    assert.equal((await drill(answers, pause, { probes: service, failsAtOnce: true })).value, "held");
+  });
+});
+
+describe("a health check of the environment", () => {
+  it("keeps the run going until the member has rejoined, and is named in the headline", async () => {
+    const { headline, notChecked } = await drill({}, [byName], { probes, health: { 2_000: "nyy", 40_000: "yyy" } });
+    assert.match(headline, /Within 4\d s of the fault, the probe passed, .*health check db passed\./);
+    assert.equal(notChecked, undefined);
+  });
+
+  it("rules out held if any member stays unhealthy, even one that wasn't hit", async () => {
+    const { headline } = await drill({}, [byName], { probes, health: { 2_000: "yyn" } });
+    assert.match(headline, /^Inconclusive.*db-3 fails health check db/);
+  });
+
+  it("is asked for below the headline of every format, if there is none", async () => {
+    const { run, unchecked } = await drill({}, [byName], { probes });
+    assert.deepEqual(unchecked, [{ code: "health", key: "healthChecks", names: ["db-1"] }]);
+    for (const format of [text, markdown, html, junit]) assert.match(format.render(run), /Not checked: the health of/);
+    assert.equal(
+      (await drill({}, [script])).notChecked,
+      "Not checked: what command switch hit (add hits to the command).",
+    );
+  });
+});
