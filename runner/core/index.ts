@@ -164,6 +164,7 @@ export {
 export {
   isManaged,
   isStranger,
+  isWorking,
   managedKinds,
   managedOptIn,
   managedTarget,

@@ -42,9 +42,15 @@ export interface ManagedResource {
   /** When its latest failover and node replacement of the past day were completed, by AWS's events and clock. */
   readonly failedOverAtMs?: number | undefined;
   readonly recoveredAtMs?: number | undefined;
+  /** When RDS last declined a failover, because there had just been one. */
+  readonly abandonedAtMs?: number | undefined;
+  /** AWS withholds its tags in this status, so `tags` is empty. */
+  readonly hasHiddenTags?: true;
   readonly ecsService?: EcsService | undefined;
   /** The EC2 instance that a task runs on. */
   readonly host?: string | undefined;
+  /** That of a task with a network interface of its own. */
+  readonly address?: string | undefined;
 }
 
 const targetKinds = { rds: "database", elasticache: "cache", ecs: "task" } as const;
@@ -70,13 +76,30 @@ export function isStranger(
   return !environment.optIn && roles.length === 0 && !matchesPatterns(tags, managedOptIn(environment));
 }
 
+/** The states in which a database or a cache serves as usual. Storage optimisation can last a day. */
+const workingStates: ReadonlySet<string | undefined> = new Set([
+  "available",
+  "backing-up",
+  "configuring-enhanced-monitoring",
+  "configuring-iam-database-auth",
+  "configuring-log-exports",
+  "snapshotting",
+  "storage-initialization",
+  "storage-optimization",
+]);
+
+/** Enough to count as back. To be hit, it has to be `available`. */
+export function isWorking(status: string | undefined): boolean {
+  return workingStates.has(status);
+}
+
 export function primaryOf({ members }: Pick<ManagedResource, "members">): ManagedMember | undefined {
   return members.find(({ isPrimary }) => isPrimary);
 }
 
 /** Carries all that the guard and the target's record need, as no inventory lists managed resources. */
 export function managedTarget(resource: ManagedResource): Target {
-  const { service, id, arn, name, tags, members, owners, memberTags, ecsService } = resource;
+  const { service, id, arn, name, tags, members, owners, memberTags, ecsService, address } = resource;
   const others = members.filter((member) => member.name !== name);
   return {
     kind: targetKinds[service],
@@ -86,6 +109,7 @@ export function managedTarget(resource: ManagedResource): Target {
     roles: [],
     tags,
     ...(service !== "ecs" && { survives: true, silenced: true }),
+    ...(address !== undefined && { addresses: [address] }),
     managed: {
       arn,
       related: [...owners, ...others.map((one) => ({ name: one.name, tags: memberTags?.[one.name] ?? {} }))],

@@ -91,7 +91,7 @@ export const targetSchema = z
       .describe("Its other owners, such as the custom resource behind a StatefulSet"),
     node: text.optional().describe("The Kubernetes node that a pod runs on, or that an instance hosts"),
     container: text.optional().describe("The container that is hit, if it isn't the whole pod"),
-    addresses: list(text).optional().describe("The addresses of a pod that has its own"),
+    addresses: list(text).optional().describe("The addresses of a pod or a task that has its own"),
     ports: list(number).optional().describe("The ports of a machine whose traffic is hit, if it isn't all of them"),
     takes: number.optional().describe("How many of a workload's pods are removed"),
     tags: z.record(text, text).optional().describe("The tags of an AWS resource, except for an ordinary instance"),

@@ -1,6 +1,6 @@
 import type * as Sdk from "@aws-sdk/client-elasticache";
 import type { CacheCluster, DescribeEventsMessage, NodeGroup, ReplicationGroup } from "@aws-sdk/client-elasticache";
-import type { Clock, Labels, ManagedMember, ManagedResource } from "../../core/index.ts";
+import { isWorking, type Clock, type ManagedMember, type ManagedResource } from "../../core/index.ts";
 import { codeOf } from "./api.ts";
 import type { CloudWatchClient } from "./cloudwatch.ts";
 import type { AwsEnvironment } from "./link.ts";
@@ -48,12 +48,15 @@ export function elastiCacheClient(
       const page = await send(new sdk.DescribeCacheSubnetGroupsCommand({ Marker }), signal);
       return [(page.CacheSubnetGroups ?? []).map((one) => [one.CacheSubnetGroupName, one.VpcId] as const), page.Marker];
     });
-  const tags = async (ResourceName: string | undefined, signal?: AbortSignal): Promise<Labels> => {
+  const tags = async (
+    ResourceName: string | undefined,
+    signal?: AbortSignal,
+  ): Promise<Pick<ManagedResource, "tags" | "hasHiddenTags">> => {
     try {
-      return tagsOf((await send(new sdk.ListTagsForResourceCommand({ ResourceName }), signal)).TagList);
+      return { tags: tagsOf((await send(new sdk.ListTagsForResourceCommand({ ResourceName }), signal)).TagList) };
     } catch (error) {
-      // ElastiCache withholds the tags of what isn't available. Without them, it has not opted in.
-      if (/NotFound|^InvalidReplicationGroupState/.test(codeOf(error))) return {};
+      // ElastiCache withholds the tags of what isn't available.
+      if (/NotFound|^InvalidReplicationGroupState/.test(codeOf(error))) return { tags: {}, hasHiddenTags: true };
       throw error;
     }
   };
@@ -64,13 +67,13 @@ export function elastiCacheClient(
       const vpcs = new Map(nodes.length === 0 ? [] : await vpcsBySubnetGroup(signal));
       const shards = replicated.map(async (group) => {
         const node = nodes.find(({ ReplicationGroupId }) => ReplicationGroupId === group.ReplicationGroupId);
-        const shared = { tags: await tags(group.ARN, signal), vpc: vpcs.get(node?.CacheSubnetGroupName) };
+        const shared = { ...(await tags(group.ARN, signal)), vpc: vpcs.get(node?.CacheSubnetGroupName) };
         return (group.NodeGroups ?? []).map((shard) => ({ ...toShard(group, shard, nodes), ...shared }));
       });
       const single = nodes
         .filter(({ ReplicationGroupId }) => !ReplicationGroupId)
         .map(async (one) => [
-          { ...toCache(one), tags: await tags(one.ARN, signal), vpc: vpcs.get(one.CacheSubnetGroupName) },
+          { ...toCache(one), ...(await tags(one.ARN, signal)), vpc: vpcs.get(one.CacheSubnetGroupName) },
         ]);
       return (await Promise.all([...shards, ...single])).flat();
     },
@@ -139,7 +142,7 @@ function toShard(group: ReplicationGroup, shard: NodeGroup, nodes: readonly Cach
     name: one.CacheClusterId ?? "",
     zone: one.PreferredAvailabilityZone ?? "",
     isPrimary: one.CurrentRole ? one.CurrentRole === "primary" : undefined,
-    isAvailable: nodes.find((node) => node.CacheClusterId === one.CacheClusterId)?.CacheClusterStatus === "available",
+    isAvailable: isWorking(nodes.find((node) => node.CacheClusterId === one.CacheClusterId)?.CacheClusterStatus),
   }));
   const zones = new Set(members.flatMap(({ zone, isAvailable }) => (isAvailable && zone !== "" ? [zone] : [])));
   return {
@@ -148,7 +151,7 @@ function toShard(group: ReplicationGroup, shard: NodeGroup, nodes: readonly Cach
     id: `${arn}/${shard.NodeGroupId}`,
     arn,
     name: NodeGroups.length === 1 ? name : `${name}/${shard.NodeGroupId}`,
-    status: Status === "available" ? (shard.Status ?? Status) : Status,
+    status: isWorking(Status) && shard.Status !== "available" ? (shard.Status ?? Status) : Status,
     owners: [{ name }],
     members,
     ...(group.AutomaticFailover !== "enabled" && { noFailover: "has automatic failover turned off" }),
@@ -186,7 +189,7 @@ function toCache(cluster: CacheCluster): CacheState {
       name,
       zone: CustomerAvailabilityZone ?? "",
       isPrimary: true,
-      isAvailable: CacheNodeStatus === "available",
+      isAvailable: isWorking(CacheNodeStatus),
     })),
     noFailover: "has no replicas",
   };

@@ -1,6 +1,13 @@
 import type * as Sdk from "@aws-sdk/client-rds";
 import type { DBCluster, DBInstance, Filter } from "@aws-sdk/client-rds";
-import { byName, primaryOf, type Clock, type ManagedMember, type ManagedResource } from "../../core/index.ts";
+import {
+  byName,
+  isWorking,
+  primaryOf,
+  type Clock,
+  type ManagedMember,
+  type ManagedResource,
+} from "../../core/index.ts";
 import type { AwsEnvironment } from "./link.ts";
 import { allPages, tagsOf, type AwsHooks } from "./sdk.ts";
 import { openWithSendOnce, type SendOnceService } from "./send-once.ts";
@@ -91,6 +98,7 @@ function toDatabase(instance: DBInstance, events: readonly ServiceEvent[], nowMs
     engine,
     status,
     failedOverAtMs,
+    abandonedAtMs: latestEventMs(events, [name], (message) => /abandoning .*failover/i.test(message)),
     tags: tagsOf(instance.TagList),
     vpc: instance.DBSubnetGroup?.VpcId,
     owners: [],
@@ -98,7 +106,7 @@ function toDatabase(instance: DBInstance, events: readonly ServiceEvent[], nowMs
       name,
       zone,
       isPrimary: isZoneStale ? undefined : index === 0,
-      isAvailable: status === "available",
+      isAvailable: isWorking(status),
     })),
     ...(engine?.startsWith("custom-") && { noFailover: "is an RDS Custom instance, which the API can't reboot" }),
     ...(!MultiAZ && { noFailover: "is in a single zone, without a standby" }),
@@ -116,7 +124,7 @@ function toCluster(cluster: DBCluster, instances: readonly DBInstance[]): Manage
       name: one.name,
       zone: own.get(one.name)?.AvailabilityZone ?? "",
       isPrimary: one.IsClusterWriter === true,
-      isAvailable: own.get(one.name)?.DBInstanceStatus === "available",
+      isAvailable: isWorking(own.get(one.name)?.DBInstanceStatus),
     }));
   const writer = primaryOf({ members });
   const hasReader = members.some(({ zone, isAvailable }) => isAvailable && zone !== "" && zone !== writer?.zone);
@@ -128,9 +136,7 @@ function toCluster(cluster: DBCluster, instances: readonly DBInstance[]): Manage
     name,
     engine: cluster.Engine,
     status:
-      cluster.Status === "available" && !writer?.isAvailable
-        ? "without an available writer"
-        : (cluster.Status ?? "unknown"),
+      isWorking(cluster.Status) && !writer?.isAvailable ? "without an available writer" : (cluster.Status ?? "unknown"),
     tags: tagsOf(cluster.TagList),
     vpc: [...own.values()][0]?.DBSubnetGroup?.VpcId,
     owners: [],

@@ -50,6 +50,11 @@ export async function findCandidates(
   const { vpcs, tags = {} } = world.environment.aws?.scope ?? {};
   const inScope = all.filter((one) => (vpcs?.includes(one.vpc ?? "") ?? true) && matchesPatterns(one.tags, tags));
   const found = inScope.filter((one) => matches(one, select) && !inventory.managedHit?.includes(one.id));
+  const hidden = all.find((one) => one.hasHiddenTags && matches(one, { ...select, tags: {} }));
+  if (found.length === 0 && hidden)
+    throw new NothingSelected(
+      `fault ${id}: select ${describeSelect(select)} matches no ${nouns[service]}: ${hidden.name} ${tagsHidden(hidden)}`,
+    );
   if (found.length === 0) requireTargets(found, select, id, nouns[service], inScope.map(withZone));
   return found;
 }
@@ -86,8 +91,13 @@ function obstacleOf(resource: ManagedResource, { zone }: Select): string | undef
   return "may have its primary in another zone, which AWS reports up to 10 minutes after a failover; try again later, or select it without a zone";
 }
 
+function tagsHidden({ status }: ManagedResource): string {
+  return `is ${status}, and AWS withholds its tags meanwhile; try again when it is available`;
+}
+
 function whyNotAllowed(resource: ManagedResource, environment: Environment): string | undefined {
   if (denialOfManaged(environment, managedTarget(resource))) return "is denied";
+  if (resource.hasHiddenTags) return tagsHidden(resource);
   const wanted = managedOptIn(environment);
   const tags = Object.entries(wanted).map((tag) => tag.join(": "));
   return matchesPatterns(resource.tags, wanted) ? undefined : `has not opted in (${tags.join(", ")})`;
@@ -160,14 +170,14 @@ export async function strikeEach(
   if (failures.length > 0) throw failures[0];
 }
 
-type FailoverState = Pick<ManagedResource, "members" | "failedOverAtMs" | "recoveredAtMs">;
+type FailoverState = Pick<ManagedResource, "members" | "failedOverAtMs" | "recoveredAtMs" | "abandonedAtMs">;
 
 /** For {@link FaultPlan.before}. Later events are compared with these, so our own clock doesn't matter. */
 export function statesOf(resources: readonly ManagedResource[]): Record<string, FailoverState> {
   return Object.fromEntries(
-    resources.map(({ id, members, failedOverAtMs = 0, recoveredAtMs = 0 }) => [
+    resources.map(({ id, members, failedOverAtMs = 0, recoveredAtMs = 0, abandonedAtMs = 0 }) => [
       id,
-      { members, failedOverAtMs, recoveredAtMs },
+      { members, failedOverAtMs, recoveredAtMs, abandonedAtMs },
     ]),
   );
 }
@@ -193,6 +203,8 @@ export function checkFailover(
       ? { id, took: true, partly: true, says: `${name} failed over to ${to.name}, which is in ${to.zone} too` }
       : { id, took: true, says: `${name} failed over to ${to.name} in ${to.zone}` };
   const took = (now.failedOverAtMs ?? 0) > (before.failedOverAtMs ?? 0);
+  if (!took && (now.abandonedAtMs ?? 0) > (before.abandonedAtMs ?? 0))
+    return { id, took, says: `RDS abandoned the failover of ${name}, as it had one recently; try again later` };
   return {
     id,
     took,
