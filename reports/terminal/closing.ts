@@ -24,6 +24,7 @@ const needAttention: ReadonlySet<string | undefined> = new Set([
   "observers-left",
   "proxies-unchecked",
   "refresh-unchecked",
+  "services-unchecked",
   "undelivered",
 ]);
 

@@ -135,6 +135,12 @@ export function absenceInWords(absence: Absence): string {
       return `${absence.kind} ${absence.name} is ${absence.status ?? "gone"}`;
     case "managed-members":
       return `${absence.kind} ${absence.name} has ${share(absence, absence.kind === "cache" ? "node" : "instance")} available`;
+    case "target":
+      return `machine ${absence.machine} is ${absence.state === "initial" ? "not yet healthy" : absence.state} in target group ${absence.name}`;
+    case "target-unconfirmed":
+      return `target group ${absence.name} hasn't had time to check ${absence.machine} since the fault`;
+    case "target-group":
+      return `target group ${absence.name} has ${share(absence, "healthy target")}`;
     case "ecs-service":
       return `service ${absence.name} has ${share(absence, "task")} serving`;
     case "unprovable":
@@ -206,6 +212,10 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `couldn't check whether new pods have their proxy: ${note.why}`;
     case "job-denied":
       return `job/${note.name} in ${note.namespace} has lost a pod and may have given up, but these credentials may not get jobs; check with: kubectl -n ${quoted(note.namespace)} get job ${quoted(note.name)}`;
+    case "services-unchecked":
+      return note.skipped === undefined
+        ? `couldn't check the ${note.what} of the machines that were hit: ${note.why ?? `these credentials lack ${note.what === "target groups" ? "elasticloadbalancing:DescribeTargetGroups or DescribeTargetHealth" : "ecs:List* or ecs:Describe*"}`}`
+        : `didn't look for the machines that were hit in ${count(note.skipped, "more target group")}; name theirs in a targets-healthy probe`;
     case "refresh-unchecked":
       return `couldn't check whether an instance refresh has failed: ${note.why ?? "these credentials lack autoscaling:DescribeInstanceRefreshes"}`;
     case "undo-error":

@@ -47,6 +47,12 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
     status: text.optional(),
   }),
   fact("managed-members", "A database or a cache has too few available members", { kind: text, name: text, ...share }),
+  fact("target", "A machine runs, but isn't healthy in a target group", { name: text, machine: text, state: text }),
+  fact("target-unconfirmed", "A machine's health in a target group may date from before its fault", {
+    name: text,
+    machine: text,
+  }),
+  fact("target-group", "A target group has too few healthy targets", { name: text, ...share }),
   fact("ecs-service", "An ECS service has too few running, healthy tasks", { name: text, ...share }),
   fact("old-pods", "Pods are still shutting down", { namespace: text, pods: list(text) }),
   fact("role", "A role has no holder, or several", { role: text, holders: list(text) }),
@@ -162,6 +168,16 @@ export const runNotes = [
   fact("unreadable", "Part of the platform's state couldn't be read", { what: text, why: text }),
   fact("leases-denied", "The credentials may not watch the nodes' leases", { namespace: text }),
   fact("job-denied", "The credentials may not read a Job that lost a pod", { namespace: text, name: text }),
+  fact(
+    "services-unchecked",
+    "What the machines serve wasn't read; without `why` or `skipped`, the credentials may not",
+    {
+      what: z.enum(["target groups", "ECS services"]),
+      why: text.optional(),
+      skipped: number.optional().describe("How many weren't searched, as there are too many"),
+      isCaveat: flag.describe("The machines are known to serve some"),
+    },
+  ),
   fact("refresh-unchecked", "Instance refreshes couldn't be read; without `why`, the credentials may not", {
     why: text.optional(),
   }),

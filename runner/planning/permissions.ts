@@ -26,6 +26,7 @@ import {
   type Kinds,
   type Permissions,
 } from "../kinds/index.ts";
+import { managedReadActions } from "../platform/index.ts";
 import { discoveryPermissions } from "../undoing/index.ts";
 import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from "./roles.ts";
 import { allowedNamespaces, asksForPods, podsSeenBy } from "./target-policy.ts";
@@ -194,7 +195,21 @@ export function rightsOf(
   if (iam.size > 0) for (const action of lookActions) iam.add(action);
   if (iam.size > 0 && environment?.aws?.scope?.vpcs) iam.add("ec2:DescribeSubnets");
   if (iam.size > 0 && withLooks) iam.add("autoscaling:DescribeInstanceRefreshes");
+  if (iam.size > 0 && withLooks)
+    for (const { kind } of scenarios.flatMap(({ faults }) => faults))
+      for (const action of servingActions(kinds.faults[kind]!)) iam.add(action);
   return { iam: [...iam].sort(), rbac: rules.all(), platforms };
+}
+
+/** To check that the machines that a fault hits serve again. A run without these says that it couldn't. */
+function servingActions({ selects, permissions, hitsZone }: Fault): readonly string[] {
+  if (!selects.includes("role") && !permissions.iam.some((action) => /^(fis:|ec2:(?!Describe))/.test(action)))
+    return [];
+  return [
+    "elasticloadbalancing:DescribeTargetGroups",
+    "elasticloadbalancing:DescribeTargetHealth",
+    ...(hitsZone ? managedReadActions.ecs : []),
+  ];
 }
 
 /** What a fault needs where the mesh is installed. A sidecar is in the selected pod, so for a proxy it is optional. */

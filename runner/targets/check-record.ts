@@ -98,6 +98,7 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly s
       return { absent: [], evidence: "answered" };
     case "managed":
     case "ecs-service":
+    case "target-group":
       return { absent: [], evidence: "reported" };
     case "job":
       return snapshot.found.get(keyOf(requirement)!)

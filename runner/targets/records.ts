@@ -15,6 +15,7 @@ import type { World } from "../platform/index.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { lookupRequirements, type LookupInput } from "./lookups.ts";
+import { MachineServices } from "./machine-services.ts";
 import { clusterOfMachines } from "./unplanned-pods.ts";
 import { openRecords, type OpenInput } from "./open-record.ts";
 import { indexPods, ownerKey } from "./serving.ts";
@@ -82,6 +83,7 @@ interface Hit {
 export class TargetRecords {
   readonly #input: RecordsInput;
   readonly #healthChecks: HealthChecks;
+  readonly #services: MachineServices;
   readonly #sinceMs: number;
   readonly #faults: { readonly source: RecordedFault; readonly byId: ReadonlyMap<string, Tracked> }[] = [];
   readonly #noted = new Set<string>();
@@ -94,6 +96,7 @@ export class TargetRecords {
   constructor(input: RecordsInput) {
     this.#input = input;
     this.#healthChecks = new HealthChecks(input.world, input.clock);
+    this.#services = new MachineServices(input);
     this.#sinceMs = input.clock.wall();
   }
 
@@ -115,6 +118,7 @@ export class TargetRecords {
     const hosts = all.filter((one) => one.code === "host");
     for (const error of await this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal))
       if (!signal.aborted) this.#noteOnce({ code: "unreadable", what: "health checks", why: messageOf(error) });
+    await this.#services.preflight(faults, inventory, signal);
     return [...owners].flatMap((key) => indexPods(inventory.kubernetes).byOwner.get(key) ?? []);
   }
 
@@ -211,9 +215,13 @@ export class TargetRecords {
         world,
         signal,
         healthChecks: this.#healthChecks,
+        services: this.#services,
         requirements: due.flatMap(({ tracked }) => tracked.record.requires),
         targets: due.map(({ target }) => target),
-        killed: new Set(killed.flatMap(({ target, tracked }) => [target.id, ...tracked.pods])),
+        killed: new Set([
+          ...killed.flatMap(({ target, tracked }) => [target.id, ...tracked.pods]),
+          ...this.#services.lostTasks(this.#hits().map(({ target }) => target)),
+        ]),
         excused: this.#hits().flatMap(({ target, tracked, source }) =>
           !source.isOver() || (tracked.record.notReplaced && target.kind !== "pod") ? [target] : [],
         ),
@@ -248,7 +256,8 @@ export class TargetRecords {
       }
       tracked.atRestMs = finding.absent.length === 0 ? (tracked.atRestMs ?? clock.now()) : undefined;
       if (isBack({ finding })) tracked.backMs ??= clock.now();
-      else {
+      // An unconfirmed target may have been back all along.
+      else if (!isBack({ finding: { absent: finding.absent.filter(({ code }) => code !== "target-unconfirmed") } })) {
         if (tracked.backMs !== undefined) tracked.hasRelapsed = true;
         Object.assign(tracked, { notYetMs: askedMs, backMs: undefined });
       }
@@ -299,7 +308,7 @@ export class TargetRecords {
       lookups: this.#lookups(plan, spec, live),
       hasOwnCheck: kinds.faults[plan.kind]?.missing !== undefined,
       listed: new Set(world.environment.machines?.map(({ name }) => name)),
-    });
+    }).map((record, index) => this.#services.addTo(record, plan.targets[index]!, live));
   }
 
   #lookups(plan: OpenedPlan, spec: LookupInput["spec"], live: Inventory): (target?: Target) => Requirement[] {

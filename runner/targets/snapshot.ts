@@ -15,6 +15,7 @@ import {
 } from "../platform/index.ts";
 import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-record.ts";
 import type { HealthChecks } from "./health-checks.ts";
+import type { MachineServices } from "./machine-services.ts";
 import { needsNoMoreMachines } from "./pool-demand.ts";
 import { indexPods, isReady, ownerKey, runningIn } from "./serving.ts";
 import { isLookup, lookupAbsences, settingsOf } from "./lookups.ts";
@@ -23,6 +24,7 @@ import { managedAbsences } from "./managed.ts";
 export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly world: World;
   readonly healthChecks: HealthChecks;
+  readonly services: MachineServices;
   readonly requirements: readonly Requirement[];
   readonly targets: readonly Target[];
   /** The targets that needn't answer lookups: their fault is still in force, or they are gone for good. */
@@ -55,11 +57,12 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
   const completed = pods.filter(
     ({ uid, apart, phase }) => apart && phase === "Succeeded" && before.get(uid)?.phase !== "Succeeded",
   );
-  const [answers, failingGroups, shrunkPools, aftermath] = await Promise.all([
+  const [answers, failingGroups, shrunkPools, aftermath, registered] = await Promise.all([
     healthChecks.askPods(inDoubt(pods, inventory, input), signal),
     failingAmong(requirements, inventory, input),
     shrunkAmong(requirements, inventory, input),
     aftermathOf(requirements, inventory, input),
+    input.services.check(requirements, { ...input, inventory }, signal),
   ]);
   return {
     inventory,
@@ -68,7 +71,7 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
     answers,
     failingGroups,
     shrunkPools,
-    found: new Map([...found, ...aftermath]),
+    found: new Map([...found, ...aftermath, ...registered]),
     completed: new Set(completed.map(({ uid }) => uid)),
   };
 }

@@ -98,7 +98,8 @@ export class NotServed extends ExpectedError {
 
 /** Whether an AWS emulator lacks this service or call. */
 export function isNotServed(error: unknown): boolean {
-  return /UnknownOperation|InvalidAction|NotImplemented|NoSuchVersion|NotServed/.test(codeOf(error));
+  const codes = [error, error instanceof ExpectedError && error.cause].filter(Boolean).map(codeOf);
+  return codes.some((code) => /UnknownOperation|InvalidAction|NotImplemented|NoSuchVersion|NotServed/.test(code));
 }
 
 /** The service carries out dry runs for real, so it must not be sent any more of them. */
@@ -145,3 +146,6 @@ export function ruleText({ number, egress, action, cidr, only = {} }: AclRule): 
   const ports = PortRange ? ` ports ${PortRange.From}-${PortRange.To}` : "";
   return `${egress ? "out" : "in"} ${number} ${action} ${cidr} protocol ${Protocol}${ports}`;
 }
+
+/** For a target group that doesn't report its `noticedMs`: AWS's default of two checks, 30 seconds apart. */
+export const usuallyNoticedMs = 65_000;

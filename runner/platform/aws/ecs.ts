@@ -10,6 +10,17 @@ const maxPerCall = { tasks: 100, services: 10, containerInstances: 100 };
 /** A task with an interface of its own only reports its subnet, not its VPC. */
 type ListedTask = ManagedResource & { readonly subnet: string | undefined };
 
+type ServiceRef = Pick<EcsService, "cluster" | "name" | "hasHealthCheck">;
+
+interface EcsServiceState {
+  /** Zero if it has been deleted. */
+  readonly desired: number;
+  /** Where it may start tasks; empty if they use their hosts' network. */
+  readonly subnets: readonly string[];
+  /** Those that run, and are healthy if they have a health check. */
+  readonly tasks: readonly { readonly arn: string; readonly zone: string }[];
+}
+
 /** The tasks of ECS, on Fargate or EC2. */
 export async function connectEcs(aws: AwsEnvironment, hooks: AwsHooks) {
   const sdk = await import("@aws-sdk/client-ecs");
@@ -23,6 +34,13 @@ export function ecsClient(sdk: typeof Sdk, { send, close }: Connection) {
       maxPerCall.tasks,
       async (tasks) => (await send(new sdk.DescribeTasksCommand({ cluster, tasks, include: ["TAGS"] }), signal)).tasks,
     );
+  const describeServices = (cluster: string, names: readonly string[], signal?: AbortSignal) =>
+    inBatches(
+      names,
+      maxPerCall.services,
+      async (services) =>
+        (await send(new sdk.DescribeServicesCommand({ cluster, services, include: ["TAGS"] }), signal)).services,
+    );
   const running = async (cluster: string, signal?: AbortSignal, serviceName?: string): Promise<Task[]> => {
     const arns = await allPages<string>(async (nextToken) => {
       const page = await send(new sdk.ListTasksCommand({ cluster, serviceName, nextToken }), signal);
@@ -35,11 +53,10 @@ export function ecsClient(sdk: typeof Sdk, { send, close }: Connection) {
   const tasksOf = async (cluster: string, signal?: AbortSignal): Promise<ListedTask[]> => {
     const tasks = await running(cluster, signal);
     const [owners, hosts] = await Promise.all([
-      inBatches(
+      describeServices(
+        cluster,
         tasks.flatMap((task) => serviceNameOf(task) ?? []),
-        maxPerCall.services,
-        async (services) =>
-          (await send(new sdk.DescribeServicesCommand({ cluster, services, include: ["TAGS"] }), signal)).services,
+        signal,
       ),
       inBatches(
         tasks.flatMap((task) => task.containerInstanceArn ?? []),
@@ -79,15 +96,27 @@ export function ecsClient(sdk: typeof Sdk, { send, close }: Connection) {
       const tasks = await describe(cluster, arns, signal);
       return new Map(tasks.map(({ taskArn = "", lastStatus = "" }) => [taskArn, lastStatus]));
     },
-    /** The ARNs of the tasks that serve. A service's own running count includes those that are about to stop. */
-    async serving(
-      service: Pick<EcsService, "cluster" | "name" | "hasHealthCheck">,
-      signal?: AbortSignal,
-    ): Promise<string[]> {
-      const tasks = (await ignoring("ServiceNotFound", running(service.cluster, signal, service.name))) ?? [];
-      return tasks
-        .filter((task) => serviceNameOf(task) === service.name && isHealthy(task, service.hasHealthCheck))
-        .map(({ taskArn = "" }) => taskArn);
+    /** These services now, in the same order. A service's own running count includes tasks that are about to stop. */
+    async services(wanted: readonly ServiceRef[], signal?: AbortSignal): Promise<EcsServiceState[]> {
+      const found = new Map<ServiceRef, EcsServiceState>();
+      const clusters = [...Map.groupBy(wanted, ({ cluster }) => cluster)].map(async ([cluster, some]) => {
+        const names = some.map(({ name }) => name);
+        const [services, tasks = []] = await Promise.all([
+          describeServices(cluster, names, signal),
+          ignoring("ServiceNotFound", running(cluster, signal, names.length === 1 ? names[0] : undefined)),
+        ]);
+        for (const one of some) {
+          const service = services.find(({ serviceName, status }) => serviceName === one.name && status === "ACTIVE");
+          const own = tasks.filter((task) => serviceNameOf(task) === one.name && isHealthy(task, one.hasHealthCheck));
+          found.set(one, {
+            desired: service?.desiredCount ?? 0,
+            subnets: service?.networkConfiguration?.awsvpcConfiguration?.subnets ?? [],
+            tasks: own.map(({ taskArn = "", availabilityZone = "" }) => ({ arn: taskArn, zone: availabilityZone })),
+          });
+        }
+      });
+      await Promise.all(clusters);
+      return wanted.map((one) => found.get(one)!);
     },
     /** Idempotent, so it may be retried. */
     async stop(cluster: string, task: string, reason: string, signal: AbortSignal): Promise<void> {
@@ -127,6 +156,7 @@ function toService(
 
 function toTask(task: Task, cluster: string, service: Service | undefined): Omit<ListedTask, "vpc"> {
   const { taskArn: arn = "", availabilityZone: zone = "", attachments = [] } = task;
+  const network = attachments.flatMap(({ details = [] }) => details);
   return {
     service: "ecs",
     type: "task",
@@ -135,10 +165,8 @@ function toTask(task: Task, cluster: string, service: Service | undefined): Omit
     name: `${service?.serviceName ?? cluster}/${lastPart(arn).slice(0, 8)}`,
     status: isHealthy(task) ? "available" : "unhealthy",
     tags: tagsIn(task),
-    subnet: valueOf(
-      attachments.flatMap(({ details = [] }) => details),
-      "subnetId",
-    ),
+    subnet: valueOf(network, "subnetId"),
+    address: valueOf(network, "privateIPv4Address"),
     owners: [
       { name: cluster },
       ...(service

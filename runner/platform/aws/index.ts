@@ -5,6 +5,7 @@ export {
   isDenied,
   isLook,
   isNotServed,
+  usuallyNoticedMs,
   missingRight,
   readOnlyInWebAcl,
   ruleText,

@@ -1,10 +1,7 @@
 import { BlockList, isIP } from "node:net";
 import type { Instance, Target } from "../../../core/index.ts";
 import type { HitTarget, ProbeContext } from "../../../kinds/index.ts";
-import type { RegisteredTarget, TargetGroup } from "../../../platform/index.ts";
-
-/** For groups that don't report it: AWS's default of two checks, 30 seconds apart. */
-const usuallyNoticedMs = 65_000;
+import { usuallyNoticedMs, type RegisteredTarget, type TargetGroup } from "../../../platform/index.ts";
 
 export type TargetStanding = "good" | "bad" | "unknown";
 

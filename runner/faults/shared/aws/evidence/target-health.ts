@@ -1,6 +1,7 @@
 /** A load balancer's own health checks: slow, but they need no way into the VPC. */
 import { z } from "zod";
 import { listed, type Group } from "../../../../core/index.ts";
+import { usuallyNoticedMs } from "../../../../platform/index.ts";
 import type { ReadContext, Reading, Source, Survey } from "./source.ts";
 
 export const targetHealthBaseline = z.object({
@@ -33,7 +34,7 @@ export async function surveyTargetHealth(
     .sort((a, b) => Number(attached.has(b.arn)) - Number(attached.has(a.arn)));
   const targets = new Map<string, Baseline["targets"][number]>();
   let slowestMs = 0;
-  for (const { arn, name: group, noticedMs = 65_000 } of candidates.slice(0, maxGroups)) {
+  for (const { arn, name: group, noticedMs = usuallyNoticedMs } of candidates.slice(0, maxGroups)) {
     if (targets.size === machines.length) break;
     for (const { id: registeredAs, state, checkPort } of await client.targets(arn, signal)) {
       const id = machines.find((one) => [one.id, one.address].includes(registeredAs))?.id;
