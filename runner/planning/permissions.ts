@@ -109,6 +109,7 @@ export function rightsOf(
     if (kubernetes) add({ iam: [], rbac: reachingRules }, kubernetes.namespace, undefined);
   };
   const walls = environment && wallsOf(environment).probes;
+  const checksOnMachines = withLooks && Object.values(environment?.healthChecks ?? {}).some((one) => one.onMachine);
   for (const scenario of scenarios) {
     const { probes, limits } = scenario;
     const allowed = allowedNamespaces(environment, limits);
@@ -118,6 +119,7 @@ export function rightsOf(
       if (lookupOf(spec.select?.notRole ?? spec.select?.role, environment)?.onMachine) addReach();
       const { undo, observesFromNodes } = kinds.faults[kind]!;
       const { permissions, needs = [] } = requirementsOf(kinds.faults[kind], select);
+      if (checksOnMachines && kinds.faults[kind]!.selects.includes("tags") && !select?.namespace) addReach();
       if (needs.includes("reach") || (observesFromNodes && withLooks && environment?.reach)) addReach();
       for (const part of ["commands", "events", "etcd"] as const) if (needs.includes(part)) platforms.add(part);
       add(permissions, select?.namespace, allowed);

@@ -16,6 +16,7 @@ import {
 import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-record.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import type { MachineServices } from "./machine-services.ts";
+import { oldPods } from "./old-pods.ts";
 import { needsNoMoreMachines } from "./pool-demand.ts";
 import { indexPods, isReady, ownerKey, runningIn } from "./serving.ts";
 import { isLookup, lookupAbsences, settingsOf } from "./lookups.ts";
@@ -105,18 +106,6 @@ async function aftermathOf(requirements: readonly Requirement[], inventory: Inve
     .filter((one) => one.code === "old-pods")
     .map((one) => [keyOf(one)!, oldPods(one, inventory, input.baseline)] as const);
   return [...ofPods, ...(await Promise.all(ofLookups))];
-}
-
-/** Leaves out the pods of dead nodes, which stay listed until their node is deleted. */
-function oldPods(owner: RequirementOf<"old-pods">, { kubernetes }: Inventory, baseline: Inventory): Absence[] {
-  const before = indexPods(baseline.kubernetes).byUid;
-  const nodes = kubernetes?.nodes ?? [];
-  const pods = (indexPods(kubernetes).byOwner.get(ownerKey(owner)) ?? [])
-    .filter((pod) => pod.terminating && !pod.isStopped && pod.phase === "Running" && !before.get(pod.uid)?.terminating)
-    .filter((pod) => nodes.length === 0 || nodes.some(({ name, ready }) => ready && name === pod.node));
-  return pods.length === 0
-    ? []
-    : [{ code: "old-pods", namespace: owner.namespace, pods: pods.map(({ name }) => name) }];
 }
 
 /** The ready pods that are new, were hit, or are on a node that was. Nothing has happened to the others. */

@@ -65,6 +65,21 @@ describe("asking a candidate for a role", () => {
       }
     });
 
+  it("finds a pattern in several lines of output, here and on the machine", async () => {
+    const run = ["printf", String.raw`role:slave\r\nlink:%s\r\n`, "$name"];
+    const sections = { commands: { ask: { use: "lookup", run } }, reach: { local: {} } };
+    for (const onMachine of [false, true]) {
+      const ask = await askerFor({ command: "ask", matches: "^role:slave link:up$", onMachine }, sections);
+      assert.deepEqual([(await ask("up")).holds, (await ask("down")).holds], [true, false]);
+    }
+  });
+
+  it("rejects a health check among a role that doesn't exist", () => {
+    const healthChecks = { db: { among: { role: "bd" }, url: "http://{address}/" } };
+    const { error } = environmentSchema.safeParse({ name: "staging", healthChecks });
+    assert.deepEqual(error?.issues[0]?.path, ["healthChecks", "db", "among", "role"]);
+  });
+
   it("rejects lookups that could not tell the candidates apart", () => {
     const url = "http://{address}/";
     for (const [lookup, sections, problem] of [

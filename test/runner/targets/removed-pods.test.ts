@@ -21,7 +21,7 @@ describe("a pod that others remove during a measurement", () => {
       } as unknown as RecordsInput);
       assert.deepEqual(
         records.openRemoved("command", podTarget(pod)).requires.map(({ code }) => code),
-        expected,
+        [...expected, "old-pods"],
       );
     });
   }
