@@ -22,7 +22,8 @@ function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): strin
   if (has("member")) return [`${the("member")} following etcd's leader`];
   if (has("workload", "job")) return ["the pods were ready"];
   if (has("node")) return [`${the("node")} ready`];
-  if (has("managed", "ecs-service")) return [`${the(kind)} reported as available`];
+  if (has("target-group")) return ["the load balancers reported their targets as healthy"];
+  if (kind !== "instance" && has("managed", "ecs-service")) return [`${the(kind)} reported as available`];
   if (kind === "process")
     return [`${the("process", "processes")} ${evidence === "answered" ? "listening" : "running"}`];
   if (has("machine", "group", "pool", "host")) return [`${the("machine")} running`];

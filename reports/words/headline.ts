@@ -4,7 +4,7 @@ import { roughTime, time } from "../../runner/core/durations.ts";
 import type { JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { whatBroke } from "./broken-slo.ts";
 import { whatWasChecked } from "./checks.ts";
-import { partsOfEnding, reasonOfEnd } from "./endings.ts";
+import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
 import { longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
@@ -191,7 +191,9 @@ function held(run: RunFacts, withinMs = 0): string[] {
       ...causes,
       ...caveatsOf(run),
       ...silentCandidates(run),
-      ...run.notes.flatMap(({ fact }) => (fact.code === "warning" && fact.isCaveat ? [fact.text] : [])),
+      ...run.notes.flatMap(({ fact }) =>
+        "isCaveat" in fact && fact.isCaveat ? [fact.code === "warning" ? fact.text : noteInWords(fact)] : [],
+      ),
     ].map(sentence),
   ];
 }

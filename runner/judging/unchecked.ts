@@ -28,7 +28,10 @@ export function uncheckedOf(
     {
       code: "service",
       key: "probes",
-      names: [...named((one) => has(one, "managed", "ecs-service")), ...planned.flatMap(({ alsoHit = [] }) => alsoHit)],
+      names: [
+        ...named(({ kind }) => kind === "database" || kind === "cache" || kind === "task"),
+        ...planned.flatMap(({ alsoHit = [] }) => alsoHit),
+      ],
     },
     {
       code: "command",
@@ -48,7 +51,8 @@ function has({ before }: TargetFacts, ...codes: Requirement["code"][]): boolean 
 
 /** An etcd member or a node speaks for its machine, unless that is known to run a database too. */
 function lacksHealthCheck(record: TargetFacts): boolean {
-  if ((record.kind !== "instance" && record.kind !== "process") || has(record, "health-check")) return false;
+  if ((record.kind !== "instance" && record.kind !== "process") || has(record, "health-check", "target-group"))
+    return false;
   const isNode = has(record, "node", "workload") || record.before.some((one) => "nodes" in one && one.nodes);
   return !isNode && (has(record, "role") || !has(record, "member"));
 }

@@ -151,7 +151,7 @@ async function byCommand(lookup: RoleLookup, { commands = {} }: Environment, lin
     return async (candidate, signal) => {
       // Both outputs come back as one, and a warning must not turn a yes into a no.
       const script = `out=$(${wordsFor(candidate).map(quoted).join(" ")} < /dev/null) && code=0 || code=$?
-printf '\\nlookup %s %s\\n' "$code" "$(printf %s "$out" | tr '\\n' ' ')"`;
+printf '\\nlookup %s %s\\n' "$code" "$(printf %s "$out" | tr '\\r\\n' '  ')"`;
       const { output } = await machines.run(candidate, script, { signal });
       const [line, code, stdout] = /^lookup (\d+) ?(.*)$/m.exec(output) ?? [];
       if (line === undefined) return { holds: undefined, says: output || "no output" };

@@ -9,7 +9,7 @@ import { everySection, otherChoices } from "../runner/environment/every-section.
 import { put, setVariable, tempFolder } from "../scratch.ts";
 
 /** Sections which that version did not have. */
-const newer = { roleLookups: undefined, postgres: undefined };
+const newer = { roleLookups: undefined, healthChecks: undefined, postgres: undefined };
 
 // The hashes were made by that version's code. It wrongly hashed Datadog's keys, so that section is left out.
 describe("approvals and trust stored by version 0.2", () => {

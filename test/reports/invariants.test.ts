@@ -43,9 +43,9 @@ const contradictions: Record<keyof typeof invariants, () => JudgedRun | Promise<
     ...judge(journalOfWrites(payments((ms) => ms === 100 && { copies: 0 }))),
     verdict: judge(journalOfWrites(payments())).verdict,
   }),
-  normalOnlyAfterUndo: () => edited("frozen-pod", [/normal within \S+/g, "normal within 1.6"]),
+  normalOnlyAfterUndo: () => edited("frozen-pod", [/Within \S+/g, "Within 1.6"]),
   normalOnlyWithEverythingBack: () => edited("frozen-pod", [/"whole":/g, '"forGood":"nothing replaces it","whole":']),
-  normalOnlyAfterLastOutage: () => edited("zones-split", [/normal within \S+/g, "normal within 10"]),
+  normalOnlyAfterLastOutage: () => edited("zones-split", [/Within \S+/g, "Within 10"]),
 };
 
 describe("the invariants of a report", function () {
