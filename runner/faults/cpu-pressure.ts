@@ -48,7 +48,7 @@ while [ "$amount" -gt 0 ]; do
 done`,
       // One process only waits for the others.
       seen: `  amount=$(cat "$d/amount")
-  busy=$(cat /proc/[0-9]*/status 2>/dev/null | awk -v load="$load" '/^State:/ { state = $2 } /^NSpgid:/ && $2 == load && state != "Z" { count++ } END { print count - 1 }')
+  busy=$(cat /proc/[0-9]*/status 2>/dev/null | awk -v group="$load" '/^State:/ { state = $2 } /^NSpgid:/ && $2 == group && state != "Z" { count++ } END { print count - 1 }')
   if [ "$busy" -ge "$amount" ]; then echo "took $busy of $amount busy loops are running"; else echo "not $busy of $amount busy loops are running"; fi`,
     });
   },

@@ -44,7 +44,7 @@ export default changesMachines<{ take: number }>({
   amount=$((amount - part))
 done`,
       seen: `  amount=$(cat "$d/amount")
-  held=$(cat /proc/[0-9]*/status 2>/dev/null | awk -v load="$load" '/^NSpgid:/ { ours = $2 == load } /^VmRSS:/ && ours { kb += $2 } END { print int(kb / 1024) }')
+  held=$(cat /proc/[0-9]*/status 2>/dev/null | awk -v group="$load" '/^NSpgid:/ { ours = $2 == group } /^VmRSS:/ && ours { kb += $2 } END { print int(kb / 1024) }')
   if [ "$held" -ge $((amount * 9 / 10)) ]; then echo "took $held MB are allocated"; else echo "not $held of $amount MB are allocated"; fi`,
     });
   },

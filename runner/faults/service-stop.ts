@@ -27,6 +27,23 @@ for pid in $(pids); do
 done
 [ -z "$units" ] || echo "fact: units $units"`;
 
+/**
+ * A start may take minutes, as with a database's state transfer. The undo only waits for five seconds, to report one
+ * that fails at once. The rest is recovery: the target is not back until all its units are active.
+ */
+const startsUnits = `now() { IFS=. read -r now rest < /proc/uptime; }
+is_starting() { systemctl list-jobs --no-legend "$@" | grep -Eq ' start +(running|waiting)'; }
+start_units() {
+  systemctl start --no-block "$@" || return
+  now; deadline=$((now + 5))
+  while is_starting "$@" && now && [ "$now" -lt "$deadline" ]; do nap; done
+}
+is_up() {
+  for unit; do
+    is_starting "$unit" || systemctl is-active --quiet "$unit" || return
+  done
+}`;
+
 export default changesMachines<object>({
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that depend on them.",
@@ -54,13 +71,14 @@ export default changesMachines<object>({
       // Stopping may take a while; `seen` checks for it.
       begin: `systemctl stop --no-block ${units}`,
       // If someone has started the service in the meantime, its socket would stay closed.
-      restore: `${triggers && `systemctl start ${triggers} || { systemctl stop ${services}; systemctl start ${triggers}; }`}
-systemctl start ${services}
+      restore: `${startsUnits}
+${triggers && `{ start_units ${triggers} && is_up ${triggers}; } || { systemctl stop ${services}; start_units ${triggers}; }`}
+start_units ${services}
+is_up ${units} || { echo "$unit is $(systemctl is-active "$unit"): see journalctl -u $unit"; exit 1; }
+if is_starting ${units}; then echo ${units} is starting; else echo ${units} is running again; fi`,
+      seen: `${startsUnits}
+if is_starting ${units}; then echo not ${services} is starting; exit; fi
 for unit in ${units}; do
-  systemctl is-active --quiet "$unit" || { echo "$unit is $(systemctl is-active "$unit")"; exit 1; }
-done
-echo ${units} is running again`,
-      seen: `for unit in ${units}; do
   state=$(systemctl is-active "$unit")
   case $state in inactive | failed) ;; *) echo "not $unit is $state"; exit ;; esac
 done

@@ -142,7 +142,7 @@ export async function undoFault({
       if (conflicts > 0 && conflicts <= mostConflicts) continue;
       const isOver = error instanceof DeadlineExceeded;
       // A timeout says less than what was being waited for, or how the previous attempt failed.
-      const said = (isOver ? awaited : undefined) ?? messageOf(error);
+      const said = isOver ? (awaited ?? `${error.message} (recovery.undoTimeout)`) : messageOf(error);
       if (isOver && awaited === undefined && failure !== "") continue;
       if (said !== failure) note(`undo of ${id} failed${isOver ? "" : ", trying again"}: ${said}`);
       failure = said;

@@ -3,6 +3,7 @@ import clockSkew from "../../runner/faults/clock-skew.ts";
 import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { withTools } from "../toolsets.ts";
 
 // The clock is shared by the whole machine, so it is only set under a separate kernel.
 if (ownKernelFor("clock-skew")) {
@@ -26,29 +27,19 @@ if (ownKernelFor("clock-skew")) {
     const states = (): Promise<string> =>
       machine.sh('systemctl is-active chrony.service | xargs; sed "s/.*) //; s/ .*//" /proc/$(cat /run/by-hand)/stat');
 
-    for (const [date, prefix] of [
-      ["GNU", ""],
-      ["busybox", "PATH=/run/busybox:$PATH\n"],
+    for (const [date, toolset] of [
+      ["GNU", "gawk"],
+      ["busybox", "busybox"],
     ] as const) {
       it(`sets the clock back and restores it, with the date command of ${date}`, async () => {
         await machine.sh(`systemctl start chrony
-mkdir -p /run/busybox
-cat > /run/busybox/date <<'end'
-#!/bin/sh
-case "$*" in
-  +%s%N) exec /bin/date +%s%%N ;;
-  *@*.*) echo "date: invalid date"; exit 1 ;;
-  *) exec /bin/date "$@" ;;
-esac
-end
-chmod +x /run/busybox/date
 cp /run/shared/units/chronyd /run/ntpd
 setsid /run/ntpd > /dev/null 2>&1 < /dev/null &
 echo $! > /run/by-hand`);
         const was = await offset();
         const machines = clientOf({
           run: async (_machine, script, signal) =>
-            machine.machines.run({ id: "it", name: "it" }, prefix + script, signal ? { signal } : {}),
+            machine.machines.run({ id: "it", name: "it" }, withTools(script, toolset), signal ? { signal } : {}),
         });
         const fault = faultHere(clockSkew, machines);
         const plan = await fault.plan({ behind: "10m", for: 600_000 });

@@ -6,6 +6,14 @@ import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
 import { samplePlatform } from "../runner/sample-platform.ts";
 import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
+import { withTools } from "../toolsets.ts";
+
+const local = reachLocal(process.env);
+/** The test machine. */
+export const thisMachine = clientOf({
+  ...local,
+  run: (machine, script, signal) => local.run(machine, withTools(script), signal),
+});
 
 /** The clock for a fault on a real machine. */
 export const realTime = (): SimulatedClock => ({
@@ -24,7 +32,7 @@ export const realTime = (): SimulatedClock => ({
 export function faultHere(
   // oxlint-disable-next-line typescript/no-explicit-any
   fault: Fault<any>,
-  machines = clientOf(reachLocal(process.env)),
+  machines = thisMachine,
   instances = samplePlatform().instances.slice(0, 1),
 ): UnderTest {
   const aws = new FakeAws(instances);

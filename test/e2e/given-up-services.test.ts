@@ -15,6 +15,10 @@ const limit = "StartLimitIntervalSec=1h";
 const units = {
   "db.service": unit(`${writes}\nRestart=on-failure`, limit),
   "shop.service": unit("ExecStart=/bin/sleep 1000", "BindsTo=db.service\nAfter=db.service"),
+  "slow.service": unit(
+    `${writes}\nRestart=on-failure\nTimeoutStartSec=1h\nExecStartPre=/bin/sh -c "[ ! -e /run/busy ] || exec sleep 1000"`,
+    limit,
+  ),
   "once.service": unit(writes),
   "mail.service": unit("ExecStart=/bin/sleep 1000\nRestart=always", `${limit}\nStartLimitBurst=1`),
   "etcd.service": unit(
@@ -124,6 +128,16 @@ if (ownKernelFor("services that systemd gives up on")) {
       );
       await machine.sh("rmdir /run/data/db; systemctl reset-failed db; systemctl start db");
       await undo();
+    });
+
+    it("one that takes long to start doesn't hold up the undo, and the run is not held", async () => {
+      await machine.sh("systemctl start slow");
+      const { fault, undo } = await filled();
+      await untilFailed("slow");
+      await machine.sh("touch /run/busy");
+      await undo();
+      assert.equal(await states("slow"), "activating");
+      assert.match(fault.missed.join(), /given up on slow\.service/);
     });
 
     it("under two faults they are restarted when the last is undone", async () => {

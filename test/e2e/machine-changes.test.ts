@@ -3,12 +3,11 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
-import { reachLocal } from "../../runner/platform/machines/local.ts";
 import { runThrough } from "../../runner/platform/machines/shell.ts";
 import { clientOf } from "../../runner/platform/machines/client.ts";
 import type { MachineChange } from "../../runner/platform/machines/changes.ts";
+import { thisMachine as machines } from "./fault-here.ts";
 
-const machines = clientOf(reachLocal(process.env));
 const here = { id: "here", name: "here" };
 
 /** Only this change's marks: other tests may be running on this computer. */
@@ -75,6 +74,19 @@ describe("a change on a machine", () => {
     await machines.begin(here, change);
     while (stateOf(child) === "T") await wait(50);
     while ((await marksOf(change)).length > 0) await wait(50);
+  });
+
+  it("keeps what its timer printed for an undo that comes late, and then leaves nothing", async () => {
+    const change = { ...stops(child, 0), restore: `kill -CONT ${child.pid}; echo 7 attempts`, keepsOutput: true };
+    await machines.begin(here, change);
+    while ((await marksOf(change)).length > 0) await wait(50);
+    assert.equal((await machines.restore(here, change)).timerOutput, "7 attempts");
+    assert.equal((await machines.restore(here, change)).timerOutput, undefined);
+  });
+
+  it("shows the error of a check that fails", async () => {
+    const { says } = await machines.see(here, { key: "none", seen: `gawk -v load=1 'BEGIN {}' || echo not no load` });
+    assert.match(says, /^no load \(stderr: gawk: fatal: .*load/);
   });
 
   it("is restored even if making it took longer than its duration", async () => {

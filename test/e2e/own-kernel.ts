@@ -10,6 +10,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import type { Ran } from "../../runner/platform/machines/way.ts";
 import { clientOf, type MachinesClient } from "../../runner/platform/machines/client.ts";
 import { noteUntested } from "../notes.ts";
+import { withTools } from "../toolsets.ts";
 
 const usr = resolve(import.meta.dirname, "../programs/bookworm/usr");
 const program = join(usr, "bin/linux.uml");
@@ -158,7 +159,7 @@ systemctl poweroff --force --force
     return { exitCode, output: (await readFile(join(folder, `${n}.out`), "utf8")).trimEnd() };
   };
   return {
-    machines: clientOf({ run }),
+    machines: clientOf({ run: (machine, script, signal) => run(machine, withTools(script), signal) }),
     async sh(script) {
       const { exitCode, output } = await run(undefined, script);
       if (exitCode !== 0) throw new Error(output || `it ended with ${exitCode}`);

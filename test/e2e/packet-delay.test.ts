@@ -5,6 +5,7 @@ import { clientOf, type MachinesClient } from "../../runner/platform/machines/cl
 import { realTime } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 import { addresses, onTwoMachines } from "./two-machines.ts";
+import { withTools } from "../toolsets.ts";
 
 const dnsPort = 53;
 const otherPort = 7000;
@@ -61,7 +62,7 @@ function bridged(machine: OwnMachine): MachinesClient {
     run: (_target, script) =>
       machine.exec(
         ["sh", "-s"],
-        `PATH=/run/bridged:$PATH\n${script.replaceAll(/(table|element) inet /g, "$1 bridge ")}`,
+        withTools(`PATH=/run/bridged:$PATH\n${script.replaceAll(/(table|element) inet /g, "$1 bridge ")}`),
       ),
   });
 }

@@ -6,6 +6,7 @@ import { processLibrary } from "../../runner/faults/shared/machines/processes.ts
 import { samplePlatform } from "../runner/sample-platform.ts";
 import { faultHere } from "./fault-here.ts";
 import { freePorts } from "./local-etcd.ts";
+import { withTools } from "../toolsets.ts";
 
 /** Several machines may be one computer, each with its own address and the same port. */
 describe("a process selected by its port", () => {
@@ -27,7 +28,7 @@ describe("a process selected by its port", () => {
 
   const found = (address?: string): number[] => {
     const script = `${processLibrary({ port, address })}\npids`;
-    return execFileSync("/bin/sh", ["-c", script], { encoding: "utf8" })
+    return execFileSync("/bin/sh", ["-c", withTools(script)], { encoding: "utf8" })
       .split("\n")
       .flatMap((pid) => (pid === "" ? [] : [Number(pid)]))
       .toSorted((a, b) => a - b);

@@ -3,6 +3,7 @@ import { execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_pr
 import { once } from "node:events";
 import { goOn, lookInto, sending } from "../../runner/faults/shared/kubernetes/container-processes.ts";
 import type { KubernetesClient } from "../../runner/platform/index.ts";
+import { withTools } from "../toolsets.ts";
 
 /** Two containers of a pod with a shared process namespace; each has its own mounts. */
 const pod = `
@@ -50,7 +51,7 @@ describe("container-signal where the containers of a pod share their processes",
         "--mount",
         "--pid",
         "--",
-        ...command,
+        ...command.map((word, index) => (command[index - 1] === "-c" ? withTools(word) : word)),
       ],
       { encoding: "utf8" },
     );

@@ -7,6 +7,7 @@ import { clientOf, type MachinesClient } from "../../runner/platform/machines/cl
 import { FakeAws } from "../runner/faults/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
+import { withTools, type Toolset } from "../toolsets.ts";
 
 export const addresses = { here: "10.9.0.1", there: "10.9.0.2" } as const;
 export type Machine = keyof typeof addresses;
@@ -29,7 +30,7 @@ export interface TwoMachines {
   end(): Promise<void>;
 }
 
-export async function twoMachines(): Promise<TwoMachines> {
+export async function twoMachines(toolset?: Toolset): Promise<TwoMachines> {
   // Root of a user namespace may do less than root.
   const isRoot = process.getuid?.() === 0;
   const inside = (pid: number | undefined): string[] => [
@@ -74,7 +75,7 @@ export async function twoMachines(): Promise<TwoMachines> {
       const variables = { ...process.env, SSH_CONNECTION: from && `${from} 50000 ${addresses.here} 22` };
       const client = clientOf({
         run: ({ name }, script, signal) =>
-          runThrough(...on(name as Machine, "/bin/sh", "-s"), script, { signal, variables }),
+          runThrough(...on(name as Machine, "/bin/sh", "-s"), withTools(script, toolset), { signal, variables }),
       });
       return onTwoMachines(fault, client, undefined, more, listed);
     },

@@ -12,6 +12,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import { eventually } from "../eventually.ts";
 import type { AnyFault } from "../runner/faults/fault-under-test.ts";
 import { faultHere } from "./fault-here.ts";
+import { withTools } from "../toolsets.ts";
 
 /** PID 1 is `sleep`, as in many CI containers: it never reaps the orphans that it inherits. */
 const init = "mount -t tmpfs run /run; echo up; exec sleep 1000";
@@ -52,7 +53,7 @@ describe("in a container where processes that exit stay zombies", () => {
     await untilStatus(pid, /^State:\s+Z/m);
   }
   async function injected(kind: AnyFault, spec: Record<string, unknown>) {
-    const fault = faultHere(kind, clientOf({ run }));
+    const fault = faultHere(kind, clientOf({ run: (machine, script) => run(machine, withTools(script)) }));
     const plan = await fault.plan({ process: { name: "shop" }, ...spec });
     assert.deepEqual(plan.objections, []);
     await fault.inject(plan);

@@ -30,6 +30,7 @@ const notesServices = (aimedAt: string): string => `if [ -d /run/systemd/system 
 fi`;
 
 const startedAgain = "started again:";
+const timerPrinted = "the timer printed:";
 
 /**
  * After a change is restored: starts, once, the units that failed in the meantime and those that went down with them,
@@ -85,7 +86,11 @@ if [ -e "$d.started" ]; then
     [ -n "$unsteady" ] || break
   done
 fi
-down=$(echo "$unsteady" | sed -n 's/^${startedAgain} \\(.*\\)/\\1 failed during the fault, and is still starting/p'
+down=$(echo "$unsteady" | sed -n 's/^${startedAgain} //p' | while read -r unit; do
+  # One long start is recovery, and no crash loop: reset-failed has set the count of restarts to 0.
+  units | cut -d ' ' -f 1-3 | grep -qxF -- "$unit activating 0" && [ "$(systemctl show --property=Result --value -- "$unit")" = success ] ||
+    echo "$unit failed during the fault, and is still starting"
+done
 changed | while read -r unit state by; do
   if [ "$state" != failed ]; then continue; fi
   if was_started "$unit"; then
@@ -109,6 +114,8 @@ export interface MachineChange {
   readonly lastsMs: number;
   /** The systemd services whose processes it hits. */
   readonly services?: readonly string[] | undefined;
+  /** If the machine restores it by itself, it keeps the last line that `restore` printed until we ask. */
+  readonly keepsOutput?: boolean;
   /** Makes the change. If it fails, `restore` is run. */
   readonly begin: string;
   /**
@@ -160,7 +167,7 @@ const file = (name: string, text: string): string => `printf '%s\\n' ${quoted(te
  * that takes longer to make than it lasts would stay forever. A second caller waits for the first, which the lock's
  * link names.
  */
-const restoringFile = ({ key, restore }: MachineChange): string => `${inFolder(key)}
+const restoringFile = ({ key, restore, keepsOutput }: MachineChange): string => `${inFolder(key)}
 cd "$d" 2>/dev/null || exit 0
 while read -r pid since 2>/dev/null < maker && runs "$pid" "$since"; do nap; done
 start_of "$$"
@@ -184,6 +191,7 @@ if [ "$1" != timer ] && read -r timer 2>/dev/null < timer; then
     *) kill -- "-$timer" ;;
   esac 2>/dev/null
 fi
+${keepsOutput ? `[ "$1" != timer ] || echo "${timerPrinted} $(echo "$said" | tail -n 1)" > "$d.output"` : ""}
 cd /
 rm -rf "$d"
 rmdir "$home" 2>/dev/null
@@ -232,19 +240,25 @@ fi`;
 
 export const restoringScript = (key: string): string => `${inFolder(key)}
 if [ -e "$d/restore.sh" ]; then sh "$d/restore.sh" now || exit; else echo '${restoredBefore}'; fi
-if [ -e "$d.started" ]; then cat "$d.started"; rm "$d.started"; rmdir "$home" 2>/dev/null || :; fi`;
+for kept in "$d.started" "$d.output"; do
+  if [ -e "$kept" ]; then cat "$kept"; rm -f "$kept"; rmdir "$home" 2>/dev/null || :; fi
+done`;
 
 export interface Restored {
   readonly said: string;
-  /** The units that systemd had given up on, and that run again. */
+  /** The units that systemd had given up on, and that were started again. */
   readonly started: readonly string[];
+  /** See {@link MachineChange.keepsOutput}. */
+  readonly timerOutput?: string;
 }
 
 export function restoredIn(output: string): Restored {
-  const { started = [], said = [] } = Object.groupBy(output.split("\n"), (line) =>
-    line.startsWith(startedAgain) ? "started" : "said",
-  );
-  return { said: said.join("\n").trim(), started: started.map((line) => line.slice(startedAgain.length).trim()) };
+  const lines = output.split("\n");
+  const after = (prefix: string): string[] =>
+    lines.flatMap((line) => (line.startsWith(prefix) ? line.slice(prefix.length).trim() : []));
+  const said = lines.filter((line) => !line.startsWith(startedAgain) && !line.startsWith(timerPrinted));
+  const [timerOutput] = after(timerPrinted);
+  return { said: said.join("\n").trim(), started: after(startedAgain), ...(timerOutput && { timerOutput }) };
 }
 
 export const seeingScript = ({ key, seen }: Pick<MachineChange, "key" | "seen">): string => `${inFolder(key)}

@@ -14,6 +14,7 @@ import {
 import type { KubernetesClient } from "../kubernetes/index.ts";
 import { reachByKubernetes } from "./kubernetes.ts";
 import { reachLocal } from "./local.ts";
+import { markingErrors, withErrors } from "./script-errors.ts";
 import type { MachineRef, MachineWay, Ran } from "./way.ts";
 import { reachBySsh } from "./ssh.ts";
 import { reachBySsm } from "./ssm.ts";
@@ -68,13 +69,13 @@ export function clientOf(way: MachineWay) {
     change: Pick<MachineChange, "key" | "seen">,
     options: Options = {},
   ): Promise<MachineSighting> => {
-    const said = await succeed(machine, seeingScript(change), options);
+    const said = await succeed(machine, markingErrors(seeingScript(change)), options);
     const [, how, says] = /^(took|idle|not) (.*)$/m.exec(said) ?? [];
     if (how === undefined || says === undefined)
       throw new Error(
         `cannot tell whether it took effect on ${machine.name}: the check printed ${said === "" ? "nothing; make sure that the output of commands there gets back to firedrill" : `“${said}”`}`,
       );
-    return { took: how === "took", inForce: how !== "not", says };
+    return { took: how === "took", inForce: how !== "not", says: how === "took" ? says : withErrors(says, said) };
   };
   return {
     ...(way.isOneMachine && { isOneMachine: way.isOneMachine }),

@@ -20,3 +20,4 @@ export {
   type MachineRef,
 } from "./way.ts";
 export { printable } from "./output-tail.ts";
+export { markingErrors, withErrors } from "./script-errors.ts";

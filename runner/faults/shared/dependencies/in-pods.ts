@@ -8,7 +8,16 @@ import {
   type Fault,
   type PlanContext,
 } from "../../../kinds/index.ts";
-import { isConflict, isGone, networkImage, ownerOf, resources, type V1Pod } from "../../../platform/index.ts";
+import {
+  isConflict,
+  isGone,
+  networkImage,
+  ownerOf,
+  markingErrors,
+  resources,
+  withErrors,
+  type V1Pod,
+} from "../../../platform/index.ts";
 import {
   alreadyAnnotated,
   annotationsFor,
@@ -23,7 +32,15 @@ import { allFinished, helpersIn, helperStartMs, tryHelper } from "../kubernetes/
 import { podNames, readPod } from "../kubernetes/pods.ts";
 import { timerSeconds } from "../kubernetes/signal-way.ts";
 import { destinationSchema, findDestination, type Destination } from "./destination.ts";
-import { helperKey, helperSpec, removeRules, runInHelper, startHelper, withTimer } from "./network-helper.ts";
+import {
+  helperKey,
+  helperSpec,
+  removeRules,
+  runInHelper,
+  startHelper,
+  timerOutput,
+  withTimer,
+} from "./network-helper.ts";
 import {
   pickLeastRestarted,
   planRestart,
@@ -148,10 +165,15 @@ export const inPods = {
         if (pod.restart && restartOutcome(live, pod.restart).start === "not-restarted")
           return { id, took: false, isUnderway: true, says: `${pod.restart.container} of ${name} has not restarted` };
         const { seen } = dependencyScripts(key, storedFailure.parse(settings), destinations[pod.namespace]!);
-        const output = await runInHelper(helper.name, pod, seen, context, true);
+        const output = await runInHelper(helper.name, pod, markingErrors(seen), context, true);
         const [, state, says] = /^(took|idle|not) (.*)$/m.exec(output) ?? [];
         if (says === undefined) throw new Error(`the check in ${name} printed ${output || "nothing"}`);
-        return { id, took: state === "took", inForce: state !== "not", says: `${name}: ${says}` };
+        return {
+          id,
+          took: state === "took",
+          inForce: state !== "not",
+          says: `${name}: ${state === "took" ? says : withErrors(says, output)}`,
+        };
       }),
     );
   },
@@ -198,7 +220,9 @@ export const inPods = {
           context.hadEnded?.(`the rules in ${name} were already gone`, {
             endsItselfAfterMs: timerSeconds(planned) * 1_000 + helperStartMs,
           });
-        else context.recordUse?.({ id: uid, name, attempts, ...(restart && restartOutcome(live, restart)) });
+        const counted = attempts ?? attemptsIn(timerOutput(live, helperKey(run.id, fault)));
+        if (counted !== undefined)
+          context.recordUse?.({ id: uid, name, attempts: counted, ...(restart && restartOutcome(live, restart)) });
         if (marked) await client.merge(marked.ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
         return `${name}: ${attempts === undefined ? "no rules were left" : output}`;
       }),

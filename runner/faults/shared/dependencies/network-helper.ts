@@ -22,7 +22,8 @@ const prelude = "cd /tmp || exit; export LC_ALL=C\nnow() { IFS=. read -r now res
 
 /**
  * The helper's own process is the timer: at the time in the file `deadline`, or on TERM, it removes the rules, and exits
- * with 0 if that worked. It never adds them, so one that starts after its run has ended is harmless.
+ * with 0 if that worked. It never adds them, so one that starts after its run has ended is harmless. Its termination
+ * message keeps the count of attempts for an undo that comes later.
  */
 const timerProgram = (key: string): string => `${prelude}
 for tool in awk bash getent ip nft timeout; do
@@ -36,7 +37,8 @@ until [ -e ended ] || [ "$now" -gt "$deadline" ]; do
   if [ -s deadline ]; then read -r deadline < deadline; fi
 done
 : > ended
-${restoreScript(key)}`;
+output=$(${restoreScript(key)}) || exit
+echo "$output" | tee /dev/termination-log || :`;
 
 export function helperSpec(key: string, number: number, image: string): V1Container {
   return {
@@ -87,6 +89,11 @@ set_timer() { now; echo $((now + ${seconds})) > deadline.new; mv deadline.new de
 set_timer
 ${begin}
 set_timer`;
+
+/** What {@link restoreScript} printed when the helper ended by itself. */
+export function timerOutput(live: V1Pod, key: string): string {
+  return helpersIn(live, key).at(-1)?.state?.terminated?.message ?? "";
+}
 
 /**
  * Removes the rules and ends the helper. If that was killed, another one does it.

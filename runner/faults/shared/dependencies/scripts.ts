@@ -197,6 +197,7 @@ export function dependencyScripts(table: string, failure: Failure, destination: 
     check: [
       checksRules({}),
       'for tool in bash getent ip setpriv timeout; do command -v $tool > /dev/null || echo "refused: $tool is missing; install it"; done',
+      `if setpriv --help 2>&1 | grep -q BusyBox; then echo "refused: BusyBox's setpriv can't change groups; install that of util-linux"; fi`,
       ...destination.names.map(
         (name) => `getent ahosts ${quoted(name)} > /dev/null || echo ${quoted(`refused: ${unknownName(name)}`)}`,
       ),

@@ -56,7 +56,7 @@ interface MachineFault<P extends object, S extends object> extends Pick<
   says(settings: S, names: string): string;
   /** Whether the fault may miss the work that its targets do, even while it is in effect. */
   mayMiss?(settings: S): boolean;
-  /** Gets what the script `restore` printed. */
+  /** Gets what the script `restore` printed, also if the machine's timer ran it. */
   onRestored?(output: string, target: Pick<Target, "id" | "name">, context: FaultContext): void;
   /** Objections that don't come from checking a machine. */
   objections?(settings: S, places: readonly Looked[]): readonly string[];
@@ -179,6 +179,7 @@ export function changesMachines<P extends object, S extends object = P>(
           ...scripts,
           key: keyFor(context, fault, one),
           services: one.facts?.["services"]?.split(" "),
+          keepsOutput: kind.onRestored !== undefined,
           lastsMs,
           tags: ownershipTagsFor(fault, lastsMs, { place: one, settings }, context),
         };
@@ -219,7 +220,7 @@ export function changesMachines<P extends object, S extends object = P>(
         const { machine } = one;
         const key = keyFor(context, fault, one);
         try {
-          const { said, started } = await machines.restore(
+          const { said, started, timerOutput } = await machines.restore(
             machine,
             { key, seen: scriptsFor(one.settings ?? settings, key, one).seen },
             { signal: context.signal },
@@ -228,7 +229,7 @@ export function changesMachines<P extends object, S extends object = P>(
             context.hadEnded?.(`the change was no longer present on ${machine.name}`, {
               endsItselfAfterMs: restoresItselfAfterMs(lastsMs),
             });
-          kind.onRestored?.(said, { id: one.target, name: machine.name }, context);
+          kind.onRestored?.(timerOutput ?? said, { id: one.target, name: machine.name }, context);
           // The platform did not recover by itself.
           const helped =
             started.length === 0 ? [] : [`systemd had given up on ${started.join(", ")}, which firedrill restarted`];
@@ -257,6 +258,7 @@ export function changesMachines<P extends object, S extends object = P>(
                   machine,
                   process,
                   services: facts?.["services"],
+                  stoppedUnits: facts?.["units"],
                   footprint: footprintsSchema.parse(before?.["footprints"])[target]!,
                 },
               ]

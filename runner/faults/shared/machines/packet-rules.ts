@@ -58,10 +58,13 @@ case $from in *:*) family=ip6 ;; *) family=ip ;; esac`;
 
 /**
  * `default_lines` prints the devices of the default routes; `lines_to` reads addresses and prints the devices that lead
- * to them.
+ * to them. BusyBox's `ip` has no batches, and takes `default` for all routes.
  */
-const findsLines = `lines_to() { sed 's/^/route get /' | ip -o -force -batch - 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | grep -vx lo | sort -u; }
-default_lines() { { ip -o route show default; ip -o -6 route show default; } 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | sort -u; }`;
+const findsLines = `routes_to() {
+  if ip -batch /dev/null; then sed 's/^/route get /' | ip -o -force -batch -; else xargs -n 1 ip -o route get; fi
+}
+lines_to() { routes_to 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | grep -vx lo | sort -u; }
+default_lines() { { ip -o route show default; ip -o -6 route show default; } 2>/dev/null | sed -n '/default /s/.* dev \\([^ ]*\\).*/\\1/p' | sort -u; }`;
 
 export const checksDefaultRoute = (instead: string): string => `
 ${findsLines}

@@ -3,7 +3,14 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { shortName } from "../../../core/index.ts";
 import type { MissingTarget, ObserveContext } from "../../../kinds/index.ts";
-import { asRoot, MachineUnreachable, onMachineByHand, type MachineRef } from "../../../platform/index.ts";
+import {
+  asRoot,
+  MachineUnreachable,
+  markingErrors,
+  onMachineByHand,
+  withErrors,
+  type MachineRef,
+} from "../../../platform/index.ts";
 import { describesTree, readTree, mainPids, whyNotBack, type Footprint } from "./process-tree.ts";
 
 const processShape = {
@@ -179,6 +186,8 @@ export interface HitProcesses {
   readonly process: ProcessRef;
   /** As reported by `findsProcesses`. */
   readonly services?: string | undefined;
+  /** The units that the fault stopped, separated by spaces. All have to be active again. */
+  readonly stoppedUnits?: string | undefined;
   readonly footprint: Footprint;
 }
 
@@ -189,25 +198,27 @@ export interface HitProcesses {
 export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<MissingTarget[]> {
   const { world, signal } = context;
   const machines = await world.machines();
-  const looks = all.map(async ({ target: id, machine, process, services, footprint }): Promise<MissingTarget[]> => {
-    const failed =
-      services === undefined
-        ? ""
-        : `for unit in ${services.split(" ").map(quoted).join(" ")}; do if systemctl is-failed --quiet "$unit"; then echo "failed: $unit"; fi; done`;
+  const looks = all.map(async (hit): Promise<MissingTarget[]> => {
+    const { target: id, machine, process, services, footprint } = hit;
+    const stopped = hit.stoppedUnits?.split(" ") ?? [];
+    const unitStates = [...new Set([...(services?.split(" ") ?? []), ...stopped])]
+      .map((unit) => `printf 'unit: %s %s\\n' ${quoted(unit)} "$(systemctl is-active ${quoted(unit)})"`)
+      .join("\n");
     const script = `${processLibrary(process)}
 found=$(processes)
 echo "$found" | sed 's/^/process: /'
 ${describesFamily(process)}
-${failed}`;
+${unitStates}`;
     let output: string;
     try {
-      ({ output } = await machines.run(machine, script, { signal }));
+      ({ output } = await machines.run(machine, markingErrors(script), { signal }));
     } catch (error) {
       if (await isEnded(machine, error, context)) return [];
       throw error;
     }
     const name = shortName(machine.name);
-    const units = [...output.matchAll(/^failed: (.*)$/gm)].map(([, unit]) => quoted(unit!)).join(" ");
+    const states = [...output.matchAll(/^unit: (\S+) ?(.*)$/gm)].map(([, unit, state]) => ({ unit: unit!, state }));
+    const units = states.flatMap(({ unit, state }) => (state === "failed" ? quoted(unit) : [])).join(" ");
     if (units !== "")
       return [
         {
@@ -215,13 +226,18 @@ ${failed}`;
           says: `systemd has given up on ${units} on ${name} (start it with: ${onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`)})`,
         },
       ];
+    const down = states.find(
+      ({ unit, state }) => stopped.includes(unit) && state !== "active" && state !== "reloading",
+    );
+    if (down)
+      return [{ id, says: withErrors(`${down.unit} is ${down.state || "in an unknown state"} on ${name}`, output) }];
     const tree = readTree(output);
     const gone =
       process.port === undefined
         ? `${processWords(process)} has no process on ${name}`
         : `nothing listens on port ${process.port} of ${name}`;
     const says = tree.processes.size > 0 ? whyNotBack(footprint, tree, name) : gone;
-    if (says !== undefined) return [{ id, says }];
+    if (says !== undefined) return [{ id, says: withErrors(says, output) }];
     const pids = mainPids(tree, footprint.ports);
     return pids === footprint.mainPids ? [] : [{ id, restartedAs: pids }];
   });

@@ -26,6 +26,8 @@ import {
   parseAddresses,
   usesPorts,
   type MachineRef,
+  markingErrors,
+  withErrors,
 } from "../../../platform/index.ts";
 import { findsMembers, nameTheProcess, verifiesMember } from "./etcd-processes.ts";
 import { footprintOf, readTree, type Footprint, type ProcessTree } from "./process-tree.ts";
@@ -132,7 +134,7 @@ export async function choosePlaces(
         // Last, since it may exit early.
         check(one.process),
       ].join("\n");
-      const { output } = await client.run(machine, script).catch((error: unknown) => {
+      const { output } = await client.run(machine, markingErrors(script)).catch((error: unknown) => {
         throw new ExpectedError(`fault ${spec.id}: ${messageOf(error)}`, undefined, { cause: error });
       });
       const said = (what: string): string[] =>
@@ -143,7 +145,11 @@ export async function choosePlaces(
         ? [one.member]
         : (machines.etcd?.members ?? []).filter((member) => said("member").includes(member.id));
       const others = there.filter((member) => !members.includes(member));
-      const refused = [...said("refused"), ...severalMembers(members), ...forwardsFor(others, processes, said("is"))];
+      const refused = [
+        ...said("refused").map((why) => withErrors(why, output)),
+        ...severalMembers(members),
+        ...forwardsFor(others, processes, said("is")),
+      ];
       const facts = Object.fromEntries(
         said("fact").map((fact) => [fact.split(" ", 1)[0]!, fact.slice(fact.indexOf(" ") + 1)]),
       );
