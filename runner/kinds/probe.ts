@@ -300,7 +300,7 @@ interface Guarded<P> {
    * The hosts that it sends requests to, and how many per second, so that the guard can check them against the
    * environment.
    */
-  traffic?(spec: P, observers?: number): Pick<TrafficDemand, "hosts" | "perSecond">;
+  traffic?(spec: P, observers?: number): Omit<TrafficDemand, "who">;
   /**
    * What it does beyond reading, such as `publishes events`: a drill with it is then guarded like one with faults. Keys
    * and Leases of its own, which it removes again, don't count.
@@ -390,6 +390,8 @@ export interface TrafficDemand {
   /** The `host:port` of every destination, including proxies. */
   readonly hosts: readonly string[];
   readonly perSecond: number;
+  /** Each address of its `host:port` gets that rate. */
+  readonly isPerAddress?: boolean;
 }
 
 /** What a fault has hit or is about to hit. Until the call returns, or if the injection failed, that is uncertain. */

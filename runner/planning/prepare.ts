@@ -32,7 +32,7 @@ import { mayStandIn } from "./affected-resources.ts";
 import { fingerprint, isSameFault, type GivenApproval } from "./approval.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
-import { demandsOf, etcdDemandsOf, footprints, loadWarnings } from "./traffic.ts";
+import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
 import { changesByProbes, refusalsFor, tlsNotVerified } from "./guard.ts";
 import { observerRefusals, observersInWords, suitObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
@@ -170,6 +170,7 @@ export async function prepare(input: {
     : { lagMs: 0, extraMs: 0, caveats: [], probeWarnings: [] };
   const caveats = [...resolved.caveats, ...ofProbes, ...(input.described ? [] : await meshedPortCaveats(plan, world))];
   const atEtcd = await lacksAtEtcd(input.described ? [] : [scenario], world, kinds);
+  const demands = resolved.refusals.length > 0 ? [] : demandsOf(scenario, kinds, plan);
   const span = {
     wallMs: clock.wall(),
     takesMs:
@@ -200,7 +201,7 @@ export async function prepare(input: {
       unverified,
       planHash,
       approval,
-      traffic: resolved.refusals.length > 0 ? [] : demandsOf(scenario, kinds, plan),
+      traffic: input.described ? demands : await forAllAddresses(demands, world),
       probeChanges: changesByProbes(scenario, kinds, world.environment),
       asksEtcd: etcdDemandsOf(scenario, kinds, plan),
       ownPlace: world.ownPlace,

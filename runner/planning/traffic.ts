@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { pathAndQuery } from "../../scenarios/placeholders.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Load } from "../../scenarios/traffic.ts";
@@ -5,7 +6,7 @@ import { formatRate } from "../../scenarios/values.ts";
 import { matchesPattern, observersOf, time, type Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { routeOf, serviceNamedBy, type Kinds, type TrafficDemand } from "../kinds/index.ts";
-import { hostsOfRequest, requestWarnings, type RequestSpec } from "../platform/index.ts";
+import { hostsOfRequest, requestWarnings, type RequestSpec, type World } from "../platform/index.ts";
 
 const lessOr = "send less, or raise the limit";
 
@@ -88,6 +89,25 @@ export function demandsOf(
     };
   });
   return [...ofProbes, ...ofLoads];
+}
+
+/** Multiplies each rate that is per address by the addresses that its name has now, as this machine resolves it. */
+export function forAllAddresses(demands: readonly TrafficDemand[], world: World): Promise<TrafficDemand[]> {
+  const allowed = world.environment.traffic?.hosts ?? [];
+  return Promise.all(
+    demands.map(async (demand) => {
+      const [host = ""] = demand.hosts;
+      const [, name] = /^([^:]+):\d+$/.exec(host) ?? [];
+      if (!demand.isPerAddress || !name || isIP(name) || !allowed.some((one) => matchesHost(host, one))) return demand;
+      // The probe itself reports a name that doesn't resolve.
+      const addresses = await (await world.dns()).addresses(name).catch(() => []);
+      // localhost is one server.
+      const { length } = addresses.filter((address) => address !== "::1");
+      return length > 1
+        ? { ...demand, who: `${demand.who} (${length} addresses)`, perSecond: length * demand.perSecond }
+        : demand;
+    }),
+  );
 }
 
 /** The data that a drill's probes write if it takes this long, one line each. */

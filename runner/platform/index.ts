@@ -56,7 +56,7 @@ export {
   type KnownAs,
 } from "./identity.ts";
 export { listManaged, managedReadActions } from "./managed.ts";
-export { knock, linesOf, QueryRefused } from "./network.ts";
+export { knock, linesOf, QueryRefused, workingFamilies, type AddressFilter } from "./network.ts";
 export * from "./postgres/index.ts";
 export type { Variables } from "./proxy.ts";
 export type { TcpResult } from "./tcp.ts";

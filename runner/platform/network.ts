@@ -1,6 +1,6 @@
 /** What all clients need of the network: hosts and ports, DNS, whether a port is open, and reading responses. */
 import { BlockList, connect, isIP, type LookupFunction } from "node:net";
-import { messageOf, type Clock } from "../core/index.ts";
+import { messageOf, withDeadline, type Clock } from "../core/index.ts";
 
 /** The host of a URL, IPv6 without its brackets. */
 export function hostOf({ hostname }: URL): string {
@@ -89,6 +89,30 @@ export async function knock(address: string, port: number, signal: AbortSignal):
     signal.removeEventListener("abort", abort);
     socket.destroy();
   }
+}
+
+/** Of a name's addresses, those that a probe has to ask. */
+export type AddressFilter = (addresses: readonly string[]) => Promise<readonly string[]>;
+
+const knockTimeoutMs = 2_000;
+
+/**
+ * Leaves out IPv4 or IPv6 if only the other one worked at the start. A name such as `localhost` has both, while its
+ * server often listens on one, and clients fall back without a failure.
+ */
+export function workingFamilies(port: number, clock: Clock): AddressFilter {
+  const working = new Set<number>();
+  let trying: Promise<unknown> | undefined;
+  const tryAddress = async (address: string): Promise<void> => {
+    await withDeadline(clock, knockTimeoutMs, address, (signal) => knock(address, port, signal));
+    working.add(isIP(address));
+  };
+  return async (addresses) => {
+    if (addresses.every((address) => isIP(address) === isIP(addresses[0]!))) return addresses;
+    // If nothing accepts, the request goes ahead and reports why, and the next connection tries again.
+    await (trying ??= Promise.any(addresses.map(tryAddress)).catch(() => (trying = undefined)));
+    return working.size === 0 ? addresses : addresses.filter((address) => working.has(isIP(address)));
+  };
 }
 
 const loopback = new BlockList();

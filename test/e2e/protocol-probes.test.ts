@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { Server, ServerCredentials, status, type handleUnaryCall } from "@grpc/grpc-js";
 import { realClock } from "../../runner/core/index.ts";
 import { loadKinds, type ProbeContext } from "../../runner/kinds/index.ts";
+import { forAllAddresses } from "../../runner/planning/traffic.ts";
 import type { observerKinds } from "../../runner/probes/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, listen, put, root, tempFolder } from "../scratch.ts";
@@ -46,6 +47,9 @@ const zone = `$ORIGIN drill.test.
 @ TXT "Role=" "primary"
 db A 127.0.0.1
 db AAAA 2001:db8::1
+all A 127.0.0.1
+all A 127.0.0.2
+all A 127.0.0.3
 alias CNAME db
 dangling CNAME drill.test.
 _pg._tcp SRV 0 0 5432 db
@@ -101,6 +105,35 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", function () {
       assert.equal(await ask(kind, { address: plain.replace("127.0.0.1", "db.drill.test") }, sections), "good");
       assert.equal(await ask(kind, { address: "gone.drill.test:1" }, sections), "bad: the name has no address");
     }
+  });
+
+  it("tcp and grpc ask every address of a name in each check, and name those that fail", async () => {
+    const address = plain.replace("127.0.0.1", "all.drill.test");
+    for (const kind of ["tcp", "grpc"])
+      assert.equal(
+        await ask(kind, { address }, { dns: { server } }),
+        "bad: connection refused at 127.0.0.2, 127.0.0.3",
+      );
+  });
+
+  it("tcp and grpc reach localhost if its server has only one address family", async () => {
+    assert.equal(await ask("grpc", { address: plain.replace("127.0.0.1", "localhost") }), "good");
+    const onlyIpv6 = createServer((socket) => socket.destroy()).listen(0, "::1");
+    afterTest(() => void onlyIpv6.close());
+    await once(onlyIpv6, "listening");
+    assert.equal(await ask("tcp", { address: `localhost:${(onlyIpv6.address() as AddressInfo).port}` }), "good");
+  });
+
+  it("each address counts towards the environment's rate", async () => {
+    const world = worldFor({ traffic: { ...traffic, hosts: ["*.drill.test", "localhost"] }, dns: { server } });
+    const demands = ["all.drill.test:1", "gone.drill.test:1", "localhost:1"].map((address) => ({
+      who: "p",
+      ...probes["tcp"]!.traffic!({ address }),
+    }));
+    assert.deepEqual(
+      (await forAllAddresses(demands, world)).map(({ perSecond }) => perSecond),
+      [15, 5, 5],
+    );
   });
 
   it("all are bad at a closed port", async () => {

@@ -3,13 +3,15 @@ import { z } from "zod";
 import { observersSchema } from "../../../scenarios/observers.ts";
 import type { Path } from "../../../scenarios/yaml-tree.ts";
 import { ExpectedError, messageOf, truncated, type ProbeWording } from "../../core/index.ts";
-import type { CheckResult, ProbePlugin } from "../plugin.ts";
+import { workingFamilies } from "../../platform/index.ts";
+import { hostPort, splitHostPort, type CheckResult, type ProbePlugin } from "../plugin.ts";
 import { defineProbe, type Probe, type ProbeContext } from "../probe.ts";
 import { withService } from "../service-probes.ts";
 import { protocolServices } from "../service-requests.ts";
 import { defineWritesProbe, writesDefaults } from "../writes/define.ts";
 import { asStore, type OpenPlugin } from "./as-store.ts";
 import { credentialSource, type CredentialSource, type IssuedCredentials } from "./credentials.ts";
+import { askingEachAddress } from "./each-address.ts";
 import type { Description } from "./protocol.ts";
 import {
   inspect,
@@ -32,6 +34,7 @@ interface OpenSession extends Session {
 interface Implementation extends Omit<Description, "schema"> {
   readonly shape: z.ZodRawShape;
   readonly runsInObservers: boolean;
+  readonly asksEachAddress?: true;
   inspect(settings: Settings, path: Path): Inspection;
   open(settings: Settings, context: ProbeContext): Promise<OpenSession>;
 }
@@ -45,7 +48,12 @@ export function builtInKind(probe: ProbePlugin<any>): Probe {
     hasAddresses: probe.addresses !== undefined,
     runsInObservers: true,
     inspect: (settings, path) => inspect(probe, settings, path),
-    open: async (settings, { world }) => openSession(probe, settings, world.environment.dns?.server),
+    asksEachAddress: true,
+    async open(settings, { world, clock }) {
+      const session = openSession(probe, settings, world.environment.dns?.server);
+      const server = hostPort.safeParse(inspect(probe, settings, []).addresses[0]).data;
+      return server ? askingEachAddress(session, workingFamilies(splitHostPort(server).port, clock)) : session;
+    },
   });
   const service = protocolServices[probe.name];
   return service ? withService(kind, service) : kind;
@@ -105,6 +113,7 @@ export function asKind(probe: Implementation): Probe {
       traffic: (spec, observers = 1) => ({
         hosts: inspected(spec).addresses,
         perSecond: (Math.max(1, observers) * 1000) / Number(spec.every ?? defaults.everyMs),
+        ...(probe.asksEachAddress && { isPerAddress: true }),
       }),
     }),
     sideEffect: (spec) => (inspected(spec).writes ? "writes" : undefined),

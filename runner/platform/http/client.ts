@@ -8,9 +8,9 @@ import {
 } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { readsBody } from "../../../scenarios/traffic.ts";
-import { messageOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
+import { messageOf, type Clock, type Mask } from "../../core/index.ts";
 import type { Credentials, Login, LoginHeaders } from "../credentials/index.ts";
-import { hostOf, knock, lookupBy, portOf, type DnsClient } from "../network.ts";
+import { hostOf, lookupBy, portOf, workingFamilies, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
 import { acrossAddresses } from "./addresses.ts";
 import { bodyOf, maxBodyBytes, tooLarge } from "./body.ts";
@@ -75,7 +75,6 @@ export interface SenderOptions extends SharedOptions {
 
 /** Enough of a response with an unexpected status to quote its error. */
 const maxErrorBytes = 16_384;
-const knockTimeoutMs = 2_000;
 const noLogin = { outcome: "unknown", why: "no valid login" } as const;
 
 /** Sends one kind of request over connections of its own. Redirects are not followed. */
@@ -216,9 +215,7 @@ function connectionsFor(
       : openConnections({ ...pool, method: spec.method, serialize: serializer(spec) });
   };
   const { port } = targetOf(url, spec.proxy);
-  return acrossAddresses(lookup, openPool, (address) =>
-    withDeadline(clock, knockTimeoutMs, address, (signal) => knock(address, port, signal)),
-  );
+  return acrossAddresses(lookup, openPool, workingFamilies(port, clock));
 }
 
 function connector(
