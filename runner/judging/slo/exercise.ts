@@ -1,5 +1,5 @@
 /** `exercises`: requests that never use a dependency succeed without it, and prove nothing by that. */
-import { failedIn, type RequestWindow } from "../../platform/index.ts";
+import { failedIn, spacingOf, type RequestWindow } from "../../platform/index.ts";
 import { faultBar } from "../history.ts";
 import type { SloFacts } from "../judged-run.ts";
 import type { History, ProbeHistory } from "../run-history.ts";
@@ -12,6 +12,8 @@ type Exercise = NonNullable<SloFacts["exercise"]>;
 const minDelayMs = 40;
 /** Fewer failed or delayed requests than this may be chance. */
 const minRequests = 3;
+/** A single shorter wait may be a packet that was sent again, which takes Linux 200 ms. */
+const minBreakerTimeoutMs = 250;
 
 /** Adds what the fault did to the requests. An SLO that held without their using the dependency is inconclusive. */
 export function allowingForExercise(facts: SloFacts, probe: ProbeHistory | undefined, history: History): SloFacts {
@@ -41,9 +43,31 @@ function exerciseOf(id: string, probe: ProbeHistory | undefined, history: Histor
   // The packets may be those of a poller or of other callers. Only our requests' own wait ties them to the fault.
   const before = latenciesIn(windows.filter(({ endMs }) => endMs <= fromMs));
   if (before.count === 0 || latencies.count === 0) return { value: "unknown" };
-  if (!wereDelayed(before, latencies)) return { value: "not-waited-for" };
+  const isWaitedFor =
+    wereDelayed(before, latencies) || (history.rules >= 4 && openedBreaker(before, during, fault.injectedMs));
+  if (!isWaitedFor) return { value: "not-waited-for" };
   // A request that would have waited forever is answered after the undo.
   return { value: toMs - fault.injectedMs > probe.timeoutMs ? "exercised" : "too-short", ...wait };
+}
+
+/**
+ * Whether the first requests under the fault ran into one timeout, as with a circuit breaker that opens at once. So
+ * few could be chance, unless they began with the fault, and all other requests were far quicker.
+ */
+function openedBreaker(before: Latencies, during: readonly RequestWindow[], injectedMs: number): boolean {
+  const timeoutMs = latenciesIn(during).maxMs;
+  const spacingMs = spacingOf(during);
+  // With a longer spacing, a stall would also delay just one request.
+  if (timeoutMs < Math.max(minBreakerTimeoutMs, 3 * before.maxMs, 2 * spacingMs)) return false;
+  const slow = during.flatMap((window) => {
+    const own = latenciesIn([window]);
+    if (own.count === 0 || own.maxMs <= timeoutMs / 3) return [];
+    const waitsMs = Array.from({ length: own.count }, (_, rank) => own.quantile((rank + 0.5) / own.count).max);
+    return waitsMs.filter((ms) => ms > timeoutMs / 3).map((waitMs) => ({ dueMs: window.fromMs, waitMs }));
+  });
+  return (
+    slow.some(({ dueMs }) => dueMs <= injectedMs + spacingMs) && slow.every(({ waitMs }) => waitMs >= 0.8 * timeoutMs)
+  );
 }
 
 function waitOfFailure({ bad }: RequestWindow): number {

@@ -6,7 +6,7 @@ import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
 
 /** An SLO that held, on 20 good requests a second. @param delayAt by the time since the fault */
-function judged(delayAt: (ms: number) => number, { attempts = [500], lastsMs = 10_000 } = {}): string {
+function judged(delayAt: (ms: number) => number, { attempts = [500], lastsMs = 10_000, rules = 4 } = {}): string {
   const encoder = latencyEncoder();
   const windows = Array.from({ length: 240 }, (_, index) => {
     const dueMs = 50 * index - 2_000;
@@ -28,7 +28,7 @@ function judged(delayAt: (ms: number) => number, { attempts = [500], lastsMs = 1
   const { verdict, exercise } = allowingForExercise(
     { verdict: "held", slo: { exercises: "db" } } as SloFacts,
     { timeoutMs: 8_000, streams: [{ requests: { windows } }] } as unknown as ProbeHistory,
-    { faults: [fault], phases: [] } as unknown as History,
+    { faults: [fault], phases: [], rules } as unknown as History,
   );
   return `${verdict}: ${exercise?.value}`;
 }
@@ -41,6 +41,24 @@ describe("an SLO that has to exercise a dependency", () => {
           judged((ms) => (waits(ms) ? timeoutMs : 0)),
           "held: exercised",
         );
+  });
+
+  it("holds if a circuit breaker opens after the first timeout, except in a run from before that rule", () => {
+    const first = (ms: number): number => (ms === 0 ? 500 : 0);
+    assert.equal(judged(first), "held: exercised");
+    assert.equal(judged(first, { rules: 3 }), "inconclusive: not-waited-for");
+  });
+
+  it("doesn't hold on one slow request that came later, or that waited only briefly", () => {
+    for (const [atMs, waitMs] of [
+      [300, 500],
+      [4_000, 2_000],
+      [0, 200],
+    ] as const)
+      assert.equal(
+        judged((ms) => (ms === atMs ? waitMs : 0)),
+        "inconclusive: not-waited-for",
+      );
   });
 
   it("doesn't hold on background traffic, even if the service stalls meanwhile", () => {
