@@ -19,6 +19,8 @@ export interface Answer {
    * neither is it a steady state or a recovery.
    */
   readonly inProgress?: true;
+  /** It is unknown because firedrill never sent the check. */
+  readonly skipped?: true;
 }
 
 /** The reason of a probe that ran into its timeout, which is written as in the drill. */

@@ -59,6 +59,7 @@ export function asker(asking: Asking) {
         ...opened,
         delayMs: lagOf(stream),
         hasLongChecks: stream?.hasLongChecks,
+        indirect: stream?.indirect,
       });
       const by = part && { observer: part.observer, target, clockMs: 0 };
       return { state, recorder: recordTo(asking, state, by, stream) };
@@ -69,7 +70,20 @@ export function asker(asking: Asking) {
       const startAtMs = gridMs() + (isWall ? 0 : everyMs * ((phase++ * goldenStep + turn / of) % 1));
       // The drill didn't ask for walls to be checked, so their connections must not pile up on a slow platform.
       const limit = isWall && { mostInFlight: 1 };
-      const running = startStream({ stream, everyMs, timeoutMs, clock, startAtMs, blind, ...limit, ...recorder });
+      const onStall = (fromMs: number, toMs: number): void => {
+        state.skip(fromMs, toMs);
+        blind(fromMs, toMs);
+      };
+      const running = startStream({
+        stream,
+        everyMs,
+        timeoutMs,
+        clock,
+        startAtMs,
+        blind: onStall,
+        ...limit,
+        ...recorder,
+      });
       return { state, recorder, running, unfollow: stream.subscribe?.(recorder.turned) };
     });
     // If all probes were due at the same instant, a busy machine would always skip the requests of the last ones.
@@ -148,27 +162,30 @@ function recordTo(
     // All streams flush at the same moments, so that they share a write.
     takeBack ??= clock.schedule((Math.floor(clock.now() / flushEveryMs) + 1) * flushEveryMs, flush);
   };
+  /** Updates the state. A lone skip is marked for the journal, so that the judge leaves out the same checks. */
+  const observed = (startMs: number, endMs: number, answer: Answer): Answer => {
+    if (answer.skipped && state.skip(startMs)) return { ...answer, detail: { ...answer.detail, loneSkip: true } };
+    state.observe(startMs, endMs, answer.value, answer.why ?? "", answer.forGood);
+    if (answer.inProgress) state.markInProgress();
+    return answer;
+  };
   let askedMs = -Infinity;
   let turnsUntilMs = -Infinity;
   let turns = 0;
   return {
     record(startMs: number, endMs: number, answer: Answer): void {
-      state.observe(startMs, endMs, answer.value, answer.why ?? "", answer.forGood);
-      if (answer.inProgress) state.markInProgress();
       askedMs = Math.max(askedMs, startMs);
-      write(startMs, endMs, answer);
+      write(startMs, endMs, observed(startMs, endMs, answer));
     },
     counted(window: RequestWindow, answer: Answer): void {
-      state.observe(
-        window.bad && answer.value === "bad" ? window.bad.firstMs : window.fromMs,
-        window.endMs,
-        answer.value,
-        answer.why ?? "",
-      );
+      const startMs = window.bad && answer.value === "bad" ? window.bad.firstMs : window.fromMs;
+      // A window that closes later has waited for a request that was sent.
+      const isPrompt = window.endMs - window.toMs < window.toMs - window.fromMs;
+      const isSkipped = answer.value === "unknown" && !window.bad && window.whyUnknown === undefined && isPrompt;
       write(
         window.fromMs,
         window.endMs,
-        answer,
+        observed(startMs, window.endMs, isSkipped ? { ...answer, skipped: true } : answer),
         rawWindow(window, (ms) => journal.runTime(ms)),
       );
     },

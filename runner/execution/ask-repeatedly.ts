@@ -93,7 +93,7 @@ export function startStream(options: StreamOptions): RunningStream {
   function ask(): void {
     if (inFlight.size >= mostInFlight) {
       const nowMs = clock.now();
-      record(nowMs, nowMs, { value: "unknown", why: "too many questions in flight" });
+      record(nowMs, nowMs, { value: "unknown", why: "too many questions in flight", skipped: true });
       return;
     }
     const controller = new AbortController();
@@ -227,6 +227,10 @@ export class StreamState {
   readonly #handoverMs: number;
   #restartedMs = -Infinity;
   readonly #hasLongChecks: boolean;
+  readonly #everyMs: number;
+  readonly #indirect: boolean;
+  /** When the latest skipped check was due, and for how much longer than usual the answer after it may take. */
+  #skip = { dueMs: -Infinity, extraMs: 0 };
 
   constructor(
     probe: string,
@@ -241,6 +245,7 @@ export class StreamState {
       readonly delayMs?: number | undefined;
       readonly handoverMs?: number;
       readonly hasLongChecks?: boolean | undefined;
+      readonly indirect?: boolean | undefined;
     },
   ) {
     this.delayMs = pace.delayMs ?? 0;
@@ -248,6 +253,8 @@ export class StreamState {
     this.isWall = pace.isWall ?? false;
     this.#handoverMs = pace.handoverMs ?? 0;
     this.#hasLongChecks = pace.hasLongChecks ?? false;
+    this.#everyMs = pace.everyMs;
+    this.#indirect = pace.indirect ?? false;
     this.#kind = pace.kind ?? "";
     this.#wording = pace.wording;
     this.#isAlert = pace.isAlert ?? false;
@@ -263,9 +270,12 @@ export class StreamState {
     this.value = value;
     this.why = why;
     const knewNothing = startMs - this.#knownMs > this.#toleratedMs;
+    const followsSkip = this.#knownMs < this.#skip.dueMs && startMs > this.#skip.dueMs;
     if (value !== "unknown") this.#knownMs = Math.max(this.#knownMs, startMs);
     if (value === "good") {
-      const waitedOut = endMs - this.#goodUntil > this.#lateMs;
+      // To the judge, a direct check that took a whole interval may show an outage.
+      const isExcused = followsSkip && (this.#indirect || endMs - startMs < this.#everyMs);
+      const waitedOut = endMs - this.#goodUntil > this.#lateMs + (isExcused ? this.#skip.extraMs : 0);
       if (knewNothing || waitedOut || (this.goodSince ?? Infinity) < this.#restartedMs) this.goodSince = undefined;
       // The judge doesn't count a check that was sent before the fault, however late it was answered.
       if (startMs >= this.#restartedMs || this.#hasLongChecks) this.goodSince ??= endMs;
@@ -277,6 +287,19 @@ export class StreamState {
     if (value !== "bad") return;
     this.badSince ??= startMs;
     this.lastBadMs = endMs;
+  }
+
+  /**
+   * Takes a period in which firedrill sent none of the checks that were due.
+   *
+   * @returns whether that was a lone check, with two others since the last skip. Only that leaves a streak intact: an
+   * outage has to span two checks to be found anyway.
+   */
+  skip(dueMs: number, untilMs = dueMs + this.#everyMs): boolean {
+    const lostMs = untilMs - dueMs;
+    const isLone = !this.isWall && lostMs < 2 * this.#everyMs && dueMs - this.#skip.dueMs > 2.5 * this.#everyMs;
+    this.#skip = { dueMs, extraMs: isLone ? lostMs : 0 };
+    return isLone;
   }
 
   /** Its latest answer was good, but a change is in progress: that starts no streak, and trips no stop condition. */

@@ -25,6 +25,8 @@ export interface StreamHistory extends Outages {
   readonly isLost?: true;
   /** The same answers, with those given while a change was in progress counted as bad; absent if there are none. */
   readonly settled?: StreamHistory;
+  /** The starts of single checks that firedrill skipped. They are unknown, but don't interrupt a recovery. */
+  readonly loneSkips?: ReadonlySet<number>;
   /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
   /** For a probe with observers. The outages allow for `clockMs`; those in `own` are on the observer's clock. */

@@ -24,6 +24,7 @@ export interface StreamRead {
   isLost: boolean;
   /** See {@link StreamHistory.settled}. */
   settled?: ObservationColumns;
+  loneSkips?: Set<number>;
   by?: AskedBy;
 }
 
@@ -64,6 +65,7 @@ export function readObservation(
   if (window) windows.push({ window, value });
   // A bad window is bad from its first failure on: it may have begun before the fault.
   const startMs = (value === "bad" ? window?.bad?.firstMs : undefined) ?? start - zeroMs;
+  if (detail?.["loneSkip"] === true) (stream.loneSkips ??= new Set()).add(startMs);
   const inProgress = detail?.["inProgress"] === true;
   if (inProgress) stream.settled ??= ObservationColumns.of(observations.toArray());
   stream.settled?.add(startMs, end - zeroMs, inProgress ? "bad" : value, why ?? "");
@@ -96,11 +98,13 @@ export function probesOf(
       ...(delayMs > 0 ? { delayMs } : {}),
       ...(expectsAlert(scenario, name) && { expectsAlert: true }),
       ...(name in walls ? { wall: name.slice(name.indexOf(" ") + 1) } : {}),
-      streams: streams.map(([stream, { observations: all, settled, windows, members, told, indirect, isLost, by }]) => {
+      streams: streams.map(([stream, read]) => {
+        const { observations: all, settled, windows, members, told, indirect, isLost, loneSkips, by } = read;
         const historyOf = (observations: ObservationColumns): StreamHistory =>
           withClockOf(by, {
             name: stream,
             observations,
+            ...(loneSkips && { loneSkips }),
             ...(isLost ? { isLost } : {}),
             ...(indirect ? { indirect } : {}),
             // As long as etcd has a quorum, fewer than half of its members are silent.

@@ -89,7 +89,11 @@ export default defineProbe<Settings>({
           name,
           async check(signal) {
             if (running.size >= maxConcurrent)
-              return { value: "unknown", why: `earlier checks are still running (maxConcurrent is ${maxConcurrent})` };
+              return {
+                value: "unknown",
+                why: `earlier checks are still running (maxConcurrent is ${maxConcurrent})`,
+                skipped: true,
+              };
             const startMs = clock.now();
             const checking = check(client, command, spec, signal);
             running.add(checking);

@@ -62,9 +62,10 @@ export function merging(journal: Pick<Journal, "append" | "runTime">, clock: Clo
       const { state, target, everyMs, of } = streams.get(body.stream) ?? {};
       if (!state) throw new Error(`it sent answers of ${body.stream}, which is not its probe`);
       const { raw } = body;
-      for (const [start, end, letter, why = "", , requests] of raw) {
+      for (const [start, end, letter, why = "", detail, requests] of raw) {
         const startMs = (letter === "b" ? requests?.bad?.[0] : undefined) ?? start;
-        state.observe(startMs + originMs, end + originMs, valueOf[letter], why);
+        if (detail?.["loneSkip"] === true) state.skip(startMs + originMs);
+        else state.observe(startMs + originMs, end + originMs, valueOf[letter], why);
         if (requests && of! > mostObserversApart) pool(`${Math.round(requests.to / everyMs!)} ${target!}`, requests);
       }
       const entry = { probe: state.probe, stream: state.name, by: { observer, target: target!, clockMs }, raw };

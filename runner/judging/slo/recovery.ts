@@ -147,7 +147,7 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
     caught.forEach(visit);
     asked((one) => {
       while (next < gaps.length && gaps[next]!.start < one.start) visit(gaps[next++]!);
-      visit(one);
+      if (one.value !== "unknown" || !stream.loneSkips?.has(one.start)) visit(one);
     });
     gaps.slice(next).forEach(visit);
   };

@@ -110,6 +110,7 @@ describe("the command probe", function () {
     assert.deepEqual(await probe.streams[0]!.check(never), {
       value: "unknown",
       why: "earlier checks are still running (maxConcurrent is 1)",
+      skipped: true,
     });
     await eventually("its start", () => existsSync(join(folder, "pid")));
     ended.abort();
