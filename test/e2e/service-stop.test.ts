@@ -14,7 +14,8 @@ describe("service-stop", () => {
 });
 
 if (ownKernelFor("service-stop")) {
-  describe("service-stop on a machine with systemd", () => {
+  describe("service-stop on a machine with systemd", function () {
+    this.timeout("5m");
     const service = (more = ""): string =>
       `[Unit]\nDefaultDependencies=no\n${more}[Service]\nExecStart=/bin/sleep 1000\nRestart=always\n`;
     const units = {
@@ -51,7 +52,7 @@ if (ownKernelFor("service-stop")) {
       assert.deepEqual(await fault.missing(plan), []);
       await machine.sh("systemctl stop after");
       assert.deepEqual(await fault.missing(plan), ["after.service is inactive on peer-1"]);
-    }).timeout("2m");
+    });
 
     it("is not undone if the start fails at once", async () => {
       await machine.sh("systemctl start frail; touch /run/broken");
@@ -61,7 +62,7 @@ if (ownKernelFor("service-stop")) {
       );
       await machine.sh("rm /run/broken");
       await fault.undo(plan);
-    }).timeout("2m");
+    });
 
     it("stops a service with its triggers and dependents, and restarts them all", async () => {
       await machine.sh("systemctl start db.socket && systemctl start shop mail");

@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { existsSync, symlinkSync } from "node:fs";
 import { knockedIn, knockingScript, type FarEnd } from "../../../runner/platform/machines/knocking.ts";
 import { scratchFolder } from "../scratch.ts";
+import { toolsets, withTools } from "../../toolsets.ts";
 
 const run = promisify(execFile);
 
@@ -58,6 +59,12 @@ describe("the script that tries connections", () => {
       assert.deepEqual([open, doubt !== undefined], hasAll ? [[ends[0], ends[2]], false] : [[], true], stdout);
     });
   }
+
+  for (const toolset of toolsets)
+    it(`distinguishes open from refused on a machine with ${toolset}`, async () => {
+      const { stdout } = await run("/bin/sh", ["-c", withTools(knockingScript(ends), toolset)]);
+      assert.deepEqual(knockedIn(stdout, ends), { open: [ends[0], ends[2]], doubt: undefined });
+    });
 
   for (const tools of [["bash", "timeout", "cat"], ["nc", "timeout", "sleep"], ["curl"]]) {
     it(`behind a mesh's proxy, takes only the far end's answer for a breach, with ${tools[0]}, if installed`, async () => {
