@@ -73,7 +73,7 @@ export const commandsSchema = z.record(
       inForce: words
         .optional()
         .describe(
-          "A read-only check: exits with 0 while the effect of `run` lasts, otherwise with 1. It verifies the effect and the undo",
+          "A read-only check: exits with 0 while the effect of `run` lasts, otherwise with 1. It verifies the effect and the undo; with `$names` or `$ids`, also for each target alone",
         )
         .register(keys, { is: "command" }),
       timeout: positiveDuration
@@ -99,10 +99,14 @@ export const commandsSchema = z.record(
       path: ["hits"],
       error: "it takes $names or $ids, so it hits what a drill selects: remove hits",
     })
-    .refine(({ run, undo = [], inForce = [] }) => takesTargets(run) || !takesTargets([...undo, ...inForce]), {
-      path: ["run"],
-      error: "undo or inForce uses $names or $ids, but run does not",
-    })
+    .refine(
+      ({ run, undo = [], inForce = [], hits }) =>
+        takesTargets(run) || !takesTargets([...undo, ...(hits ? [] : inForce)]),
+      {
+        path: ["run"],
+        error: "undo or inForce uses $names or $ids, but run does not",
+      },
+    )
     .superRefine((command, context) => {
       const { use = "fault" } = command;
       const reject = (key: string, message: string) => context.addIssue({ code: "custom", path: [key], message });

@@ -19,7 +19,7 @@ const lastLookMs = 1_500;
 
 export interface EffectWatchInput {
   readonly id: string;
-  readonly fault: Pick<Fault, "observe" | "leavesTrace" | "finalCheck">;
+  readonly fault: Pick<Fault, "observe" | "observeTimeoutMs" | "leavesTrace" | "finalCheck">;
   /** Without the targets that were spared. */
   readonly plan: FaultPlan;
   /** When it is to be undone; left out where the drill doesn't say. */
@@ -37,6 +37,8 @@ export interface EffectWatch {
   /** False once the effect was seen on all targets, or can no longer be seen. Nobody waits for one that may never show. */
   isLooking(): boolean;
   isSeen(): boolean;
+  /** The clock time at which it had been seen on all targets. */
+  seenMs(): number | undefined;
   /** The undo begins: effects that leave no trace can't be seen after this. */
   undo(): Promise<void>;
   /** Stops checking: any effect not seen by now counts as not seen. */
@@ -46,7 +48,7 @@ export interface EffectWatch {
 /** Checks from outside that a fault takes effect on all its targets and stays in force until it is undone. */
 export function watchEffect({
   id: fault,
-  fault: { observe, leavesTrace, finalCheck },
+  fault: { observe, observeTimeoutMs = lookDeadlineMs, leavesTrace, finalCheck },
   plan,
   untilMs: endMs = Infinity,
   maxWaitMs = 0,
@@ -63,6 +65,7 @@ export function watchEffect({
     plan.targets.map((target) => [target.id, { target: target.name, lastMs: beganMs }]),
   );
   const seen = new Set<string>();
+  let seenMs: number | undefined;
   /** Targets on which the effect is still in force: when that was last seen, and when it first seemed to have ended. */
   const inForce = new Map<string, { lastMs: number; goneMs?: number }>();
 
@@ -124,10 +127,10 @@ export function watchEffect({
     while (clock.now() < untilMs && !stopping.signal.aborted) {
       const askedMs = clock.now();
       try {
-        const sightings = await lookOnce(Math.min(lookDeadlineMs, untilMs - askedMs), undone);
+        const sightings = await lookOnce(Math.min(observeTimeoutMs, untilMs - askedMs), undone);
         failure = "";
         for (const sighting of sightings) if (!seen.has(sighting.id)) take(sighting, askedMs);
-        if (waiting.size === 0 && seen.size > 0) return;
+        if (waiting.size === 0 && seen.size > 0) return void (seenMs = clock.now());
         if (sightings.some(({ isUnderway }) => isUnderway))
           untilMs = Math.max(untilMs, Math.min(clock.now() + usualMs, beganMs + maxWaitMs));
       } catch (error) {
@@ -162,7 +165,7 @@ export function watchEffect({
       if (stopping.signal.aborted) return;
       const askedMs = clock.now();
       try {
-        const sightings = await lookOnce(lookDeadlineMs);
+        const sightings = await lookOnce(observeTimeoutMs);
         isUnsure = sightings.map((sighting) => check(sighting, askedMs)).includes(true);
       } catch {
         // A failed check adds nothing: the fault was in force when it was last seen.
@@ -183,6 +186,7 @@ export function watchEffect({
   return {
     isLooking: () => looking && plan.unobservable === undefined,
     isSeen: () => waiting.size === 0 && seen.size > 0,
+    seenMs: () => seenMs,
     async undo() {
       if (!leavesTrace || !looking) return stop();
       undone = { undoneMs: clock.wall() };

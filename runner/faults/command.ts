@@ -42,6 +42,8 @@ const record = left.extend({ fault: z.string(), lastsMs: z.number(), marks: tags
 
 /** Extra time on top of a command's own timeout. */
 const graceMs = 30_000;
+/** sshd drops connections once ten are logging in, as they would on a jump host. */
+const maxChecksAtOnce = 8;
 
 export default defineFault<{ run: string }>({
   summary: "runs a command defined in the environment file",
@@ -67,8 +69,8 @@ export default defineFault<{ run: string }>({
     const client = await world.commands();
     const undo = command.undo ? textOf(command.undo, given) : "";
     const objections = await commandObjections(command, given, world);
-    if (objections.length === 0 && (await isInForce(client, command, given, context.signal))?.took)
-      objections.push(`${spec.run} is already in effect: the drill would prove nothing`);
+    const where = objections.length === 0 ? await whereInForce(client, command, given, context.signal) : undefined;
+    if (where !== undefined) objections.push(`${spec.run} is already in effect${where}: the drill would prove nothing`);
     return {
       targets,
       says: [
@@ -79,6 +81,9 @@ export default defineFault<{ run: string }>({
             ? []
             : ["; no limit applies to it, because the environment file does not say what it hits (hits)"]),
         undo === "" ? " (not undone)" : ` (undone: ${undo})`,
+        given.length > 1 && command.inForce && !takesTargets(command.inForce)
+          ? "; its inForce check can't tell the targets apart, so give it $names or $ids"
+          : "",
       ].join(""),
       undo: {
         fault: spec.id,
@@ -118,13 +123,17 @@ export default defineFault<{ run: string }>({
     );
   },
 
-  async observe({ targets, undo }, { world, signal }) {
+  observeTimeoutMs: 30_000,
+  async observe({ undo }, { world, signal }) {
     const known = record.parse(undo);
     const command = commandNamed(`fault ${known.fault}`, known.command, world.environment);
-    const seen = await isInForce(await world.commands(), command, known.targets, signal);
-    const things = targets.length > 0 ? targets.map(({ id }) => id) : [known.command];
-    // Without an undo, the fault cannot be ended early.
-    return seen ? things.map((id) => ({ id, ...seen, inForce: seen.took || !command.undo })) : [];
+    const answers = await checkEach(await world.commands(), command, known.targets, signal);
+    return answers.map((answer, index) => ({
+      id: known.targets[index]?.id ?? known.command,
+      ...answer,
+      // Without an undo, the fault cannot be ended early.
+      inForce: answer.took || !command.undo,
+    }));
   },
 
   undoWithinMs: (undoRecord) => (undoRecord ? record.parse(undoRecord).timeoutMs : 60_000) + graceMs,
@@ -158,12 +167,14 @@ export default defineFault<{ run: string }>({
       });
       if (ended.exitCode !== 0)
         throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
-      if (command.inForce)
+      const check = () => whereInForce(client, command, targets, signal);
+      const where = await check();
+      if (where !== undefined)
         await waitUntil(
           context,
           command.timeout,
-          `${text} has finished, but ${name} is still in effect`,
-          async () => !(await isInForce(client, command, targets, signal))!.took,
+          `${text} has finished, but ${name} is still in effect${where}`,
+          async () => (await check()) === undefined,
         );
       return `ran ${text}${changed}`;
     }
@@ -210,19 +221,49 @@ function givenAs({ name, host = name, id }: Target): Given[number] {
   return { name: host, id };
 }
 
-/** Undefined when there is no check. @throws Error when the check answers neither yes nor no */
-async function isInForce(
+/** Undefined if nowhere, or there is no check; empty if on all targets; otherwise ` on m2`. */
+async function whereInForce(...check: Parameters<typeof checkEach>): Promise<string | undefined> {
+  const answers = await checkEach(...check);
+  if (!answers.some(({ took }) => took)) return undefined;
+  const [, , targets] = check;
+  const names = targets.flatMap(({ name }, index) => (answers[index]!.took ? name : []));
+  return names.length === targets.length ? "" : ` on ${names.join(", ")}`;
+}
+
+/**
+ * One answer of `inForce` for each target, or one if there are no targets; none without that check. A single answer
+ * can't do, since an effect needs "all" and an undo "none".
+ *
+ * @throws Error when the check answers neither yes nor no
+ */
+async function checkEach(
   client: CommandsClient,
   command: CommandSettings,
   targets: Given,
   signal?: FaultContext["signal"],
-): Promise<{ took: boolean; says: string } | undefined> {
-  if (!command.inForce) return undefined;
-  const { exitCode, said } = await client.run(asOwn(command, command.inForce, targets), signal ? { signal } : {});
-  const text = textOf(command.inForce, targets);
-  if (exitCode > 1)
-    throw new Error(`${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`);
-  return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
+): Promise<{ took: boolean; says: string }[]> {
+  const { inForce } = command;
+  if (!inForce) return [];
+  const ask = async (some: Given) => ({
+    ...(await client.run(asOwn(command, inForce, some), signal ? { signal } : {})),
+    text: textOf(inForce, some),
+  });
+  // Asked first, so that a change between the calls only delays the awaited answer.
+  const together = await ask(targets);
+  const each: (typeof together)[] = [];
+  if (targets.length > 1 && takesTargets(inForce))
+    for (let from = 0; from < targets.length; from += maxChecksAtOnce)
+      each.push(...(await Promise.all(targets.slice(from, from + maxChecksAtOnce).map((one) => ask([one])))));
+  // A script that needs all its targets, such as both ends of a link, says the same about each of them alone.
+  const differ = each.some(({ exitCode }) => exitCode !== each[0]!.exitCode);
+  const answers = differ ? each : Array.from({ length: Math.max(1, targets.length) }, () => together);
+  return answers.map(({ exitCode, said, text }) => {
+    if (exitCode > 1)
+      throw new Error(
+        `${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`,
+      );
+    return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
+  });
 }
 
 /** Selects pods if the selection uses pod keys, otherwise machines. */

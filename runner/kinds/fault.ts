@@ -42,7 +42,10 @@ export interface PlanContext {
   readonly inventory: Inventory;
   readonly rng: Rng;
   readonly world: World;
-  /** The longest the fault may last: its `for`, or what the drill and environment allow. */
+  /**
+   * The longest the fault may last: its `for`, or what the drill and environment allow.
+   * Keep it under this name in the undo record, where a run raises it if the fault may have to wait for others.
+   */
   readonly lastsMs: number;
   /** For deadlines; absent where plans are only sampled. */
   readonly clock?: Clock | undefined;
@@ -236,6 +239,8 @@ interface Observable {
    * @throws when it can't check right now
    */
   observe?(plan: FaultPlan, context: ObserveContext): Promise<readonly EffectCheck[]>;
+  /** How long one call of `observe` may take, if that is longer than usual. */
+  readonly observeTimeoutMs?: number;
   /** If the environment gives access to machines, nodes can help to check whether it took effect. */
   readonly observesFromNodes?: true;
   /** The platform records the fault's effects, so they can still be seen for a while after the undo. */

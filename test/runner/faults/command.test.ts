@@ -43,6 +43,57 @@ describe("command", () => {
     assert.deepEqual([...one.aws.commands.off], []);
   });
 
+  describe("with several targets", () => {
+    type Check = (isOff: boolean[]) => number;
+    const all: Check = (isOff) => (isOff.every(Boolean) ? 0 : 1);
+    const any: Check = (isOff) => (isOff.some(Boolean) ? 0 : 1);
+
+    /** @param misses the action that exits with 0, but leaves out the last target */
+    function scripted(check: Check, misses?: "off" | "on"): UnderTest {
+      const aws = new FakeAws();
+      const client = aws.commands.client();
+      const run: typeof client.run = async (call, options) =>
+        call.words[1] === "is-off"
+          ? { exitCode: check(call.words.slice(2).map((id) => aws.commands.off.has(id))), said: "" }
+          : client.run(call.words[1] === misses ? { ...call, words: call.words.slice(0, -1) } : call, options);
+      return underTest(command, aws, { ...aws.world(), commands: async () => ({ ...client, run }) });
+    }
+
+    for (const [name, check] of Object.entries({ all, any })) {
+      it(`names the one that the undo missed, if inForce asks about ${name} of them`, async () => {
+        const one = scripted(check, "on");
+        const plan = await one.plan(power);
+        await one.inject(plan);
+        await assert.rejects(one.undo(plan), /power-off is still in effect on peer-3/);
+        assert.match((await one.plan(power)).objections.join(), /already in effect on peer-3/);
+      });
+
+      it(`sees no effect on the one that was missed, if inForce asks about ${name} of them`, async () => {
+        const one = scripted(check, "off");
+        const plan = await one.plan(power);
+        await one.inject(plan);
+        assert.deepEqual(await one.took(plan), [true, false]);
+      });
+    }
+
+    for (const exitCode of [0, 1, 2])
+      it(`works with a check that needs both, and exits with ${exitCode} for one alone`, async () => {
+        const one = scripted((isOff) => (isOff.length === 2 ? all(isOff) : exitCode));
+        const plan = await one.plan(power);
+        assert.deepEqual(plan.objections, []);
+        await one.inject(plan);
+        assert.deepEqual(await one.took(plan), [true, true]);
+        await one.undo(plan);
+      });
+
+    it("says if inForce can't tell fixed targets apart, which it can with $names", async () => {
+      const says = async (...inForce: string[]) =>
+        (await named({ a: { run: ["x"], inForce, hits: power.select } }).plan({ run: "a" })).says;
+      assert.match(await says("x", "is-off"), /can't tell the targets apart, so give it \$names/);
+      assert.doesNotMatch(await says("x", "is-off", "$names"), /apart/);
+    });
+  });
+
   it("takes a command's fixed machines or pods from the environment file", async () => {
     const plan = await named({ a: { run: ["x"], hits: { leader: true } } }).plan({ run: "a" });
     assert.deepEqual(
