@@ -18,7 +18,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "Undo it after this time. By default it stays for as long as an SLO allows an outage to last, and is undone at once if none names such a time; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment",
+      "Undo it after this time, or up to a minute later if a fault that is to overlap with it is late. By default it stays for as long as an SLO allows an outage to last, and is undone at once if none names such a time; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment",
     ),
   minDuration: positiveDuration
     .optional()

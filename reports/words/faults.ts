@@ -16,6 +16,7 @@ import { absenceInWords } from "./endings.ts";
 import { aside, because, clauses, firstClauses, was } from "./sentences.ts";
 import { failedLoginInWords } from "./logins.ts";
 import { holderInWords, missedFailoverInWords } from "./roles.ts";
+import { missedOverlapInWords, tooShortInWords } from "./timing.ts";
 
 export function faultInWords<Fault extends FaultFacts>(
   fault: Fault,
@@ -127,6 +128,11 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
       return `it couldn't be checked that ${inProse(fault!, run)} stayed in force until its undo`;
     case "unnoticed":
       return `there is no sign that ${inProse(fault!, run)} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
+    case "not-together":
+    case "back-too-soon":
+      return missedOverlapInWords(doubt, run);
+    case "too-short":
+      return tooShortInWords(doubt, inProse(fault!, run));
     case "idle-responses":
       return `${listedInProse(doubt.responses.map((id) => `response “${id}”`))} had nothing to fix, as no check failed (probe ${listed(doubt.probes)}); hit something that the probes depend on`;
     case "left-missing": {
@@ -171,7 +177,8 @@ export function whatWasHit(run: RunFacts): { readonly clause: string; readonly r
   const groups = [
     ...Map.groupBy(
       run.faults.filter(({ injectedMs }) => injectedMs !== null),
-      ({ kind }) => kind,
+      // One kind may do different things, such as kill one pod and delay another.
+      ({ id, kind }) => `${kind} ${run.plan?.faults.find((one) => one.id === id)?.participle}`,
     ).values(),
   ];
   const all = groups.map((faults) => deedOf(faults, run));
@@ -193,9 +200,10 @@ function isRolling(id: string): boolean {
 }
 
 function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
-  const [{ kind, id, lastsMs: plannedMs, lastedMs }] = faults as [FaultFacts];
+  const [{ kind, id, lastsMs: plannedMs }] = faults as [FaultFacts];
   const lastsMs =
-    plannedMs ?? (lastedMs === undefined ? undefined : Math.min(...faults.map((fault) => fault.lastedMs ?? lastedMs)));
+    durationOf(faults[0]!) === undefined ? undefined : Math.min(...faults.flatMap((one) => durationOf(one) ?? []));
+  const ids = [...new Set(faults.map((fault) => `“${fault.id.split("/")[0]!}”`))];
   const targets = mainTargets(faults);
   const { who, isOne } = targets.length === 0 ? { who: "the platform", isOne: true } : whoIn(targets, faults, run);
   const { participle, lastingParticiple = participle, clause } = faultTraits(kind, run).wording ?? {};
@@ -204,7 +212,7 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const deed =
     done === undefined
       ? (clause?.replaceAll(/\{([^{|}]*)\|([^{|}]*)\}/g, isOne ? "$1" : "$2").replaceAll("{targets}", () => who) ??
-        `fault “${id}” hit ${who}`)
+        `${ids.length === 1 ? "fault" : "faults"} ${listedInProse(ids)} hit ${who}`)
       : `${who} ${was(isOne ? 1 : 2)} ${done}`;
   const tookMs = faults.flatMap((fault) => fault.tookMs ?? []);
   if (tookMs.length > 0)
@@ -214,6 +222,11 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const where =
     ports.length === 0 ? "" : ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}`;
   return `${deed}${where}${isRolling(id) && targets.length > 1 ? " one at a time" : ""}${lasted ? ` for ${roughTime(lastsMs)}` : ""}`;
+}
+
+/** Its `for`, unless it has none or was kept much longer. */
+function durationOf({ lastsMs, lastedMs }: FaultFacts): number | undefined {
+  return lastsMs === undefined || (lastedMs ?? 0) > 1.25 * lastsMs ? lastedMs : lastsMs;
 }
 
 /** Empty unless all targets were hit on some ports only. */

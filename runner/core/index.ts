@@ -137,6 +137,17 @@ export {
   type UndoRecord,
 } from "./plan.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
+export {
+  hasNoDuration,
+  isKill,
+  maxExtensionMs,
+  overlapsOf,
+  shortfallOf,
+  slotsOf,
+  startsWithEffect,
+  type Probed,
+  type Slot,
+} from "./fault-timing.ts";
 export { isProcessAlive, keepHeapSmall, seesProcesses, startTimeOf, thisMachine } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
 export {

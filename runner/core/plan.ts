@@ -43,6 +43,8 @@ export interface FaultPlan {
   readonly meshNamespaces?: readonly string[];
   /** Its undo brings no target back, and only removes what another tool needed to kill them. */
   readonly undoOnlyCleansUp?: true;
+  /** Another system ends it on its own schedule, so it is never kept beyond its `for`. */
+  readonly hasFixedEnd?: true;
   /** By its settings it hits a service as a whole, which leaves no replica to fail over to. */
   readonly hitsWholeService?: true;
   /** Overrides the wording of its kind in headlines: `killed`. */
@@ -86,7 +88,7 @@ export interface FaultPlan {
   readonly ports?: Readonly<Record<string, readonly number[]>>;
   /** Whether its targets outlive it is not known: either they or their replacements have to serve afterwards. */
   readonly maySurvive?: true;
-  /** How long after the injection its effect may take to show, if that is longer than usual. */
+  /** How long after the injection its effect may take to show, if it shows late by nature. */
   readonly effectWithinMs?: number;
 }
 

@@ -31,6 +31,7 @@ import { markedIn } from "../undoing/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 import { awaitedAlerts, holdFaults } from "./hold-faults.ts";
 import { Injection, type InjectionInput } from "./injection.ts";
+import { extendedRecord, Overlaps } from "./overlaps.ts";
 import { noteFact } from "./record.ts";
 import { StalePlan, watchForStalls, type Stalls } from "./stalls.ts";
 
@@ -82,6 +83,7 @@ const nothing = (): void => {};
 export class Injector {
   readonly #input: InjectorInput;
   readonly #injections: Injection[] = [];
+  readonly #overlaps: Overlaps;
   readonly #leftBroken: LeftBroken[] = [];
   readonly #cancelLimit = new Map<Injection, () => void>();
   /** Settles with the last queued injection. They run one at a time, so the guard's totals can't change during one. */
@@ -98,6 +100,7 @@ export class Injector {
 
   constructor(input: InjectorInput) {
     this.#input = input;
+    this.#overlaps = new Overlaps(input, this.#injections);
   }
 
   /**
@@ -121,16 +124,19 @@ export class Injector {
       await (before && injectOnce(before));
       const dueMs = (before ? clock.now() : startMs) + (spec.at ?? 0);
       await clock.sleep(dueMs - clock.now(), signal);
+      await this.#overlaps.waitForEarlier(spec, signal);
       await (spec.rolling ? this.#injectOneByOne(spec, signal) : this.#inject(spec, signal));
     };
     const all = actsOf(scenario).map(async (spec) => {
       await injectOnce(spec);
-      const isOpen = this.#injections.some((one) => one.spec.id === spec.id && one.isOpen);
-      if (isOpen && spec.minDuration !== undefined) await clock.sleep(spec.minDuration, signal);
+      const injection = this.#injections.find((one) => one.spec.id === spec.id);
+      if (injection?.isOpen && spec.minDuration !== undefined) await clock.sleep(spec.minDuration, signal);
       if (spec.for === undefined) return;
       await clock.sleep(spec.for, signal);
-      await this.#undo(this.#injections.find((one) => one.spec.id === spec.id));
+      if (injection) await this.#overlaps.extend(injection, signal);
+      await this.#undo(injection);
     });
+    all.push(...scenario.faults.map((spec) => injectOnce(spec).then(() => this.#overlaps.checkKills(spec, signal))));
     try {
       await Promise.all(all);
     } catch (error) {
@@ -219,7 +225,8 @@ export class Injector {
       signal.throwIfAborted();
       if (renewal && (this.#stalls?.since(renewal.askedMs) || lookedMs - renewal.answeredMs > maxRenewalAgeMs))
         return false;
-      const injection = new Injection(spec, fault, this.#input, {
+      const undo = fault.undo && extendedRecord(fault.undo, this.#overlaps.maxExtensionMs(spec));
+      const injection = new Injection(spec, { ...fault, undo }, this.#input, {
         requireFreshPlan: () => {
           if (this.#stalls?.since(lookedMs)) throw new StalePlan(spec.id);
         },
@@ -273,6 +280,7 @@ export class Injector {
       const { identity, inventory } = await discover(world, clock, needs, signal);
       const fault = await this.#plan(spec, inventory, signal);
       const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;
+      const takesMs = longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery);
       const refusals = refusalsFor({
         scenario,
         environment,
@@ -289,7 +297,7 @@ export class Injector {
         planHash,
         approval,
         ownPlace: world.ownPlace,
-        span: { wallMs: clock.wall(), takesMs: longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery) },
+        span: { wallMs: clock.wall(), takesMs: takesMs + this.#overlaps.maxExtensionMs(spec) },
       });
       const planned = this.#input.plan.faults.find(({ id }) => id === spec.id)?.targets ?? [];
       refusals.push(...droppedSincePlan(spec, planned, [...this.hit(), ...fault.targets], inventory));

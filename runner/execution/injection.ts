@@ -2,15 +2,15 @@ import { isResponse, type FaultSpec, type Scenario } from "../../scenarios/schem
 import {
   DeadlineExceeded,
   messageOf,
+  startsWithEffect,
   withDeadline,
   type Clock,
   type Inventory,
   type PlannedFault,
-  type Target,
   type UndoRecord,
 } from "../core/index.ts";
 import type { Journal, JournalWords } from "../journal/index.ts";
-import type { Fault, HitTarget, InjectContext, Kinds } from "../kinds/index.ts";
+import type { Fault, InjectContext, Kinds } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import type { RecordedFault, TargetRecords } from "../targets/index.ts";
@@ -18,12 +18,14 @@ import { undoFault } from "../undoing/index.ts";
 import { watchEffect, type EffectWatch } from "./effect-watch.ts";
 import { noteFact, Stop } from "./record.ts";
 import { StalePlan } from "./stalls.ts";
+import { Strikes } from "./strikes.ts";
 
 const injectDeadlineMs = 30_000;
 /** Undoing waits for the injection, so once the run is stopping, an injection may only take this much longer. */
 const stoppedDeadlineMs = 5_000;
 /** The undo waits for this check. */
 const finalCheckMs = 5_000;
+const lateCheckMs = 30_000;
 
 export interface InjectionInput {
   readonly scenario: Scenario;
@@ -57,9 +59,11 @@ export class Injection {
   /** From the end of the injection until the undo begins. */
   inForce: { readonly fromMs: number; toMs: number } | undefined;
   effect: EffectWatch | undefined;
+  beganMs = 0;
+  /** How long it was kept beyond its `for`, to overlap with other faults. */
+  extendedMs = 0;
   readonly #input: InjectionInput;
   readonly #checks: LateChecks;
-  #beganMs = 0;
   /** When the injection timed out, with a call in flight whose outcome will never be known. */
   #cutShortMs: number | undefined;
   #stopFollowing: (() => Promise<void>) | undefined;
@@ -117,7 +121,7 @@ export class Injection {
     const { journal, clock, words } = this.#input;
     const { spec, plan, kind, strikes } = this;
     const fault = spec.id;
-    this.#beganMs = clock.now();
+    this.beganMs = clock.now();
     this.isOpen = Boolean(plan.undo);
     try {
       await this.#withinDeadline((deadline) =>
@@ -143,6 +147,34 @@ export class Injection {
     this.#follow();
   }
 
+  /** When it came into force; undefined while its injection or its effect is awaited. */
+  startedMs(): number | undefined {
+    if (this.kind.traits?.isChore) return this.beganMs;
+    const effect = startsWithEffect(this.plan) ? this.effect : undefined;
+    return effect?.isLooking() ? undefined : (effect?.seenMs() ?? this.inForce?.fromMs);
+  }
+
+  /** For a kill whose return no watch would show: records whether its targets are away, now that `other` has started. */
+  async checkStillAway(other: string, stop: AbortSignal): Promise<void> {
+    const { journal, world, clock, run } = this.#input;
+    const { kind, spec } = this;
+    const plan = { ...this.plan, targets: this.strikes.hit() };
+    const check = async (signal: AbortSignal): Promise<boolean | undefined> => {
+      const context = { world, clock, run, signal };
+      if (plan.maySurvive && this.effect) return (await kind.observe!(plan, context)).every(({ took }) => took);
+      const missing = await kind.missing?.(plan, context);
+      if (missing?.some(({ says }) => says === undefined)) return false;
+      return missing?.length === plan.targets.length ? true : undefined;
+    };
+    try {
+      const isAway = await withDeadline(clock, finalCheckMs, `check of ${spec.id}`, check, stop);
+      if (isAway !== undefined) journal.append("kill.checked", { fault: spec.id, other, isAway });
+    } catch (error) {
+      stop.throwIfAborted();
+      noteFact(this.#input, { code: "not-watched", what: "fault", name: spec.id, why: messageOf(error) });
+    }
+  }
+
   /** @param responses the drill's responses to this fault */
   async undo(responses: readonly Injection[]): Promise<{ readonly verified: boolean; readonly said: string }> {
     const { journal, scenario, world, clock, run } = this.#input;
@@ -154,6 +186,7 @@ export class Injection {
     const checked = this.kind.finalCheck && this.inForce ? await this.#finalCheck() : [];
     // A response that took effect after this point would have nothing to respond to.
     for (const response of responses) await response.effect?.stop();
+    const undoneMs = clock.wall();
     strikes.undoing();
     const beganMs = clock.now();
     const undone = await undoFault({
@@ -164,20 +197,21 @@ export class Injection {
       clock,
       run,
       timeoutMs: scenario.recovery.undoTimeout,
-      ...(this.inForce && { injection: { beganMs: this.#beganMs, isSeen } }),
+      ...(this.inForce && { injection: { beganMs: this.beganMs, isSeen } }),
       cutShortMs: this.#cutShortMs,
       note: this.#note,
       markRestarted: (ids) => strikes.markRestarted(ids),
     });
     await this.#stopFollowing?.();
     // A late check may count what only followed the undo, but that is better than a false held.
-    const found = checked ?? (await this.#finalCheck());
+    const found = checked ?? (await this.#finalCheck({ undoneMs }));
     if (!found && !this.#input.stopping.aborted) noteFact(this.#input, { code: "not-confirmed", fault: spec.id });
     const lapses = found ?? [];
     journal.append("fault.undone", {
       fault: spec.id,
       ...undone,
       ...(lapses.length > 0 && { hadEnded: [...lapses, ...(undone.hadEnded ?? [])] }),
+      ...(this.extendedMs > 0 && { extendedMs: Math.ceil(this.extendedMs) }),
       tookMs: Math.ceil(clock.now() - beganMs),
     });
     if (undone.verified) strikes.restored();
@@ -185,12 +219,12 @@ export class Injection {
   }
 
   /** Undefined if the check failed. */
-  async #finalCheck(): Promise<readonly string[] | undefined> {
+  async #finalCheck(late?: { readonly undoneMs: number }): Promise<readonly string[] | undefined> {
     const { world, clock, run, stopping } = this.#input;
     const { id: name } = this.spec;
-    const check = (signal: AbortSignal) => this.kind.finalCheck!(this.plan, { world, clock, run, signal });
+    const check = (signal: AbortSignal) => this.kind.finalCheck!(this.plan, { world, clock, run, signal, ...late });
     try {
-      return await withDeadline(clock, finalCheckMs, `check of ${name}`, check, stopping);
+      return await withDeadline(clock, late ? lateCheckMs : finalCheckMs, `check of ${name}`, check, stopping);
     } catch (error) {
       if (!stopping.aborted) noteFact(this.#input, { code: "not-watched", what: "fault", name, why: messageOf(error) });
       return undefined;
@@ -287,108 +321,6 @@ export class Injection {
     this.#stopFollowing = async () => {
       undone.abort(new Error("the fault is undone"));
       await following;
-    };
-  }
-}
-
-/**
- * What one injection has hit so far, each target from the time of its own call. Times are clock times, in milliseconds.
- */
-export class Strikes {
-  readonly #targets: readonly Target[];
-  readonly #now: () => number;
-  readonly #isEffectSeen: () => boolean;
-  readonly #hits = new Map<string, { fromMs: number; toMs: number | undefined }>();
-  readonly #spared = new Map<string, string>();
-  readonly #alive = new Set<string>();
-  #ended: "injected" | "failed" | undefined;
-  #undoingMs: number | undefined;
-  #restoredMs: number | undefined;
-
-  constructor(targets: readonly Target[], now: () => number, isEffectSeen = () => false) {
-    this.#targets = targets;
-    this.#now = now;
-    this.#isEffectSeen = isEffectSeen;
-  }
-
-  async strike<T>(ids: readonly string[], call: () => Promise<T>): Promise<T> {
-    const fromMs = this.#now();
-    for (const id of ids) this.#hits.set(id, { fromMs, toMs: undefined });
-    try {
-      const result = await call();
-      for (const id of ids) this.#hits.set(id, { fromMs, toMs: this.#now() });
-      return result;
-    } catch (error) {
-      for (const id of ids) this.#hits.delete(id);
-      throw error;
-    }
-  }
-
-  spare(ids: readonly string[], why = ""): void {
-    for (const id of ids) this.#spared.set(id, why);
-  }
-
-  /** These were presumed lost but survived after all. */
-  markRestarted(ids: readonly string[]): void {
-    for (const id of ids) this.#alive.add(id);
-  }
-
-  /**
-   * Ends the injection: everything not spared counts as hit. If it failed, targets without a completed call are only
-   * possibly hit.
-   */
-  end(how: "injected" | "failed"): void {
-    this.#ended = how;
-  }
-
-  undoing(): void {
-    this.#undoingMs = this.#now();
-  }
-
-  /** Surviving targets can answer again. */
-  restored(): void {
-    this.#restoredMs = this.#now();
-  }
-
-  get isRestored(): boolean {
-    return this.#restoredMs !== undefined;
-  }
-
-  hit(): HitTarget[] {
-    const hit = this.#targets.filter(
-      ({ id }) => !this.#spared.has(id) && (this.#ended !== undefined || this.#hits.has(id)),
-    );
-    return hit.map((target) => {
-      const { fromMs: sentMs, toMs } = this.#hits.get(target.id) ?? {};
-      const isUnsure = this.#ended !== "injected" && toMs === undefined;
-      return {
-        ...target,
-        ...(isUnsure ? { isUnsure } : {}),
-        ...(target.kind === "pod" && target.isCutOff && !this.#isEffectSeen() && { isUnconfirmed: true }),
-        ...(sentMs === undefined ? {} : { sentMs }),
-        ...(this.#undoingMs === undefined ? {} : { undoingMs: this.#undoingMs }),
-        ...(this.#restoredMs === undefined ? {} : { restoredMs: this.#restoredMs }),
-        ...(this.#alive.has(target.id) ? { survives: true } : {}),
-      };
-    });
-  }
-
-  recorded(runTime: (clockMs: number) => number): {
-    spared?: string[];
-    why?: Record<string, string>;
-    hits?: Record<string, [number, number]>;
-  } {
-    const spared = this.#targets.flatMap(({ id }) => (this.#spared.has(id) ? [id] : []));
-    const why = spared.flatMap((id) => (this.#spared.get(id) ? [[id, this.#spared.get(id)!] as const] : []));
-    const hits = [...this.#hits].flatMap(([id, { fromMs, toMs }]) =>
-      toMs === undefined || this.#spared.has(id)
-        ? []
-        : [[id, [runTime(fromMs), runTime(toMs)] as [number, number]] as const],
-    );
-    return {
-      ...(spared.length > 0 ? { spared } : {}),
-      ...(why.length > 0 ? { why: Object.fromEntries(why) } : {}),
-      ...(hits.length > 0 ? { hits: Object.fromEntries(hits) } : {}),
     };
   }
 }

@@ -89,6 +89,8 @@ export default defineFault<{ acl: string; url: string }>({
       targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
       says: `add a rule to web ACL ${acl.name} that blocks the requests of this run to ${picked.map(({ ref }) => ref).join(", ")} (UpdateWebACL, undone by removing the rule)`,
       undo: { fault: spec.id, lastsMs: context.lastsMs, acl: acl.name, id: acl.id, own: [] },
+      // A rule spreads gradually, and how long that takes is what a drill measures.
+      effectWithinMs: 60_000,
       settings: { url: spec.url },
       objections: [
         ...rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${acl.name}`, tags) ?? []),

@@ -282,6 +282,8 @@ const entrySchemas = {
   }),
   /** The effect on one thing has ended, though firedrill didn't undo it. */
   "fault.over": z.object({ fault: text, id: text, says: text, ...between }),
+  /** Whether all targets of a kill were still away once another fault had come into force. */
+  "kill.checked": z.object({ fault: text, other: text, isAway: z.boolean() }),
   /** While firedrill only measures: somebody else is removing something. */
   "others.took": z.object({ fault: text, target: targetSchema, record: targetRecord.optional(), ...between }),
   /** The targets whose check had a different result than before. */
@@ -289,7 +291,12 @@ const entrySchemas = {
   /** Replaces the fault's undo record. */
   "fault.amended": z.object({ fault: text, undo }),
   "fault.failed": z.object({ fault: text, error: text }),
-  "fault.undone": undoneSchema.extend({ fault: text, tookMs: number.optional() }),
+  "fault.undone": undoneSchema.extend({
+    fault: text,
+    tookMs: number.optional(),
+    /** How long it was kept beyond its `for`, to overlap with other faults. */
+    extendedMs: number.optional(),
+  }),
   /**
    * What was still missing once all probes were good again, or time was up: as clauses, and as facts in `absent`.
    * `unknown`: why the check failed.

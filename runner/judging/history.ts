@@ -32,6 +32,8 @@ import { readCheck, readRecord } from "./target-history.ts";
 import { readWindow } from "./traffic/window.ts";
 import { WriteCollector } from "./write-history.ts";
 
+type Between = Pick<EntryBodies["fault.over"], "notYet" | "seen">;
+
 /**
  * When a fault began to take effect: during its first destructive call or, if none is recorded, between its intent and
  * the end of its injection.
@@ -68,6 +70,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   const { first, zero, all } = beginningOf(entries);
   const zeroMs = zero?.t ?? first.t;
 
+  const barOf = ({ notYet, seen }: Between): Bar => ({ min: notYet - zeroMs, max: seen - zeroMs });
   const faults = new Map<string, FaultHistory>();
   const phases: { phase: PhaseName; fromMs: number; toMs: number }[] = [];
   const raw = new Map<string, Map<string, StreamRead>>();
@@ -158,6 +161,7 @@ export function readHistory(entries: Iterable<Entry>): History {
           observed: entry.observed,
           sightings: [],
           over: [],
+          awayAt: new Map(),
         });
         break;
       case "fault.injected": {
@@ -184,24 +188,22 @@ export function readHistory(entries: Iterable<Entry>): History {
           partly: entry.partly === true,
           mayMiss: entry.mayMiss === true,
           exitCode,
-          at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs },
+          at: barOf(entry),
         });
         break;
       }
       case "fault.over":
-        faults
-          .get(entry.fault)
-          ?.over.push({ id: entry.id, says: entry.says, at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs } });
+        faults.get(entry.fault)?.over.push({ id: entry.id, says: entry.says, at: barOf(entry) });
+        break;
+      case "kill.checked":
+        faults.get(entry.fault)?.awayAt?.set(entry.other, entry.isAway);
         break;
       case "others.took": {
         const work = faults.get(entry.fault);
         if (!work) break;
         work.targets = [...work.targets, entry.target];
         if (entry.record) (work.records ??= new Map()).set(entry.target.id, readRecord(entry.record));
-        work.hits = new Map([
-          ...work.hits,
-          [entry.target.id, { min: entry.notYet - zeroMs, max: entry.seen - zeroMs }],
-        ]);
+        work.hits = new Map([...work.hits, [entry.target.id, barOf(entry)]]);
         break;
       }
       case "targets.checked":
@@ -216,16 +218,17 @@ export function readHistory(entries: Iterable<Entry>): History {
         const fault = faults.get(entry.fault);
         const { verified, said, notAsBefore, hadEnded, tookMs } = entry;
         if (entry.lostProxy) notes.push({ atMs, fact: { code: "no-proxy", pods: entry.lostProxy } });
-        if (fault && tookMs !== undefined) fault.undoingMs = atMs - tookMs;
-        if (fault)
-          fault.undone = {
-            atMs,
-            verified,
-            said,
-            ...(notAsBefore ? { notAsBefore } : {}),
-            ...(hadEnded ? { hadEnded } : {}),
-            ...(entry.dependencyUse && { dependencyUse: entry.dependencyUse }),
-          };
+        if (fault?.lastsMs !== undefined) fault.lastsMs += entry.extendedMs ?? 0;
+        if (!fault) break;
+        if (tookMs !== undefined) fault.undoingMs = atMs - tookMs;
+        fault.undone = {
+          atMs,
+          verified,
+          said,
+          ...(notAsBefore ? { notAsBefore } : {}),
+          ...(hadEnded ? { hadEnded } : {}),
+          ...(entry.dependencyUse && { dependencyUse: entry.dependencyUse }),
+        };
         break;
       }
       case "observations": {

@@ -1,5 +1,6 @@
 import { dirname, join } from "node:path";
 import { runsOnce } from "../../scenarios/once.ts";
+import { actsOf } from "../../scenarios/schema.ts";
 import { loadChecks, noLimit, type HistoryCheck, type JudgedConsistency } from "../consistency/index.ts";
 import { ExpectedError, faultTraits } from "../core/index.ts";
 import { reportUrl, wallsOf } from "../environment/index.ts";
@@ -109,7 +110,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
     ...(responses ? { responses } : {}),
     ...(measured ? { measured } : {}),
     targets: records,
-    probes: history.probes.map(judgedProbe),
+    probes: history.probes.map((probe) => judgedProbe(probe, history)),
     ...(observers && { observers }),
     ...holderTimelines(milestones, endMs),
     ...(failovers.length > 0 && { failovers }),
@@ -194,7 +195,8 @@ function judgeSlos(
 }
 
 function judgedFault(fault: FaultHistory, history: History): FaultFacts {
-  const { id, kind, says, sum, targets, spared, lastsMs, intentMs, injectedMs, error, undone } = fault;
+  const { id, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone } = fault;
+  const lastsMs = actsOf(history.started.scenario).find((spec) => spec.id === id)?.for;
   const [effect, among] = [effectOf(fault), podsAmong(fault, history)];
   return {
     id,
@@ -209,7 +211,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     undone,
     open: isOpen(fault),
     ...(lastsMs !== undefined && { lastsMs }),
-    ...(lastsMs === undefined &&
+    ...((lastsMs === undefined || lastsMs !== fault.lastsMs) &&
       fault.undoingMs !== undefined &&
       injectedMs !== null && { lastedMs: Math.max(0, fault.undoingMs - injectedMs) }),
     ...(faultTraits(kind, history.started).isChore &&

@@ -148,7 +148,11 @@ const fault = part({
   facts: {
     spared: sparedSchema.describe("The targets that weren't hit after all"),
     lastsMs: number.optional().describe("How long it was meant to last"),
-    lastedMs: number.optional().describe("For a fault without `for`: how long it was in force"),
+    lastedMs: number
+      .optional()
+      .describe(
+        "For a fault without `for`, or one that was kept longer to overlap with others: how long it was in force",
+      ),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),
     among: number.optional().describe("How many pods the workload had, if it hit pods of just one"),
   },

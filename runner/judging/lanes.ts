@@ -11,16 +11,10 @@ import { countedRequests } from "./traffic/latencies.ts";
 /** A chart can't show more than this, and the report would only grow. */
 const maxSlices = 300;
 
-export function judgedProbe({
-  name,
-  kind,
-  everyMs,
-  streams,
-  stands,
-  destination,
-  expectsAlert,
-  traits,
-}: ProbeHistory): JudgedProbe {
+export function judgedProbe(
+  { name, kind, everyMs, streams, stands, destination, expectsAlert, traits }: ProbeHistory,
+  { rules, faults }: Pick<History, "rules" | "faults">,
+): JudgedProbe {
   if (expectsAlert)
     return { name, kind, everyMs, expectsAlert, streams: streams.map((one) => judgedAlert(one, everyMs)) };
   return {
@@ -32,10 +26,21 @@ export function judgedProbe({
     streams.some(({ requests }) => requests)
       ? [together(name, streams, everyMs)]
       : streams
-    ).map((stream) => judgedStream(stream, everyMs, traits.hidesLatency)),
+    ).map((stream) => {
+      const badBefore = rules >= 4 && faults.length > 0 ? badBeforeFault(stream) : 0;
+      return { ...judgedStream(stream, everyMs, traits.hidesLatency), ...(badBefore > 0 && { badBefore }) };
+    }),
     ...(stands === undefined ? {} : { stands }),
     ...destination,
   };
+}
+
+/** What was still in flight at the first fault may have failed because of it, and is left out. */
+function badBeforeFault({ observations, requests }: StreamHistory): number {
+  if (requests)
+    return requests.windows.reduce((sum, one) => sum + (one.bad && one.bad.settledMs < 0 ? failedIn(one) : 0), 0);
+  const range = observations.range(-Infinity, 0);
+  return range.end.filter((endMs, index) => endMs < 0 && range.valueAt(index) === "bad").length;
 }
 
 function judgedAlert(stream: StreamHistory, everyMs: number): JudgedStream {

@@ -70,8 +70,10 @@ export interface FaultHistory {
   readonly says: string;
   readonly sum: string;
   readonly respondsTo?: string | undefined;
-  /** Its `for`, if the drill gives one. */
-  readonly lastsMs?: number | undefined;
+  /** Its `for`, if the drill gives one, plus the time that it was kept for other faults. */
+  lastsMs?: number | undefined;
+  /** For a kill, by the id of a later fault: whether its targets were still away when that one came into force. */
+  readonly awayAt?: Map<string, boolean>;
   /** Without the spared ones. */
   targets: readonly Target[];
   /** By target id: what it was before. Undefined in runs of older rules. */

@@ -19,6 +19,7 @@ import {
 import { windowOf } from "./slo/finding.ts";
 import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
 import { uncheckedOf } from "./unchecked.ts";
+import { notTogether, tooShort } from "./timing.ts";
 import { sloMet } from "./waterfall.ts";
 
 /**
@@ -47,6 +48,9 @@ export function verdictOf(history: History, slos: readonly SloFacts[], records: 
       unnoticed(history),
       idleResponses(history),
       worst === "broken" ? [] : leftMissing({ ...history, probes }, records),
+      // An SLO that did not hold has its own reason.
+      worst === "held" ? notTogether(history, records) : [],
+      worst === "held" ? tooShort(history) : [],
       worst === "held" && outcome === "finished" ? missedFailovers(history) : [],
       history.notes.flatMap(({ fact }): Doubt[] =>
         fact.code === "proxies-unchecked" ? [{ code: "return-unknown", why: fact.why }] : [],

@@ -1,7 +1,15 @@
 import { beginOf, days, endOf, type Calendar, type Day, type Window } from "../../scenarios/calendar.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
-import { rollingSteps, utcOf, wallTimeAt, type PlannedFault, type WallTime } from "../core/index.ts";
+import {
+  maxExtensionMs,
+  rollingSteps,
+  slotsOf,
+  utcOf,
+  wallTimeAt,
+  type PlannedFault,
+  type WallTime,
+} from "../core/index.ts";
 
 export type { Blackout, Calendar, Window } from "../../scenarios/calendar.ts";
 
@@ -113,6 +121,11 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
   const { baseline, observe = 0, recovery } = drill;
   const specs = actsOf(drill);
   const plannedAs = new Map(faults.map((fault) => [fault.id, fault]));
+  const slots = slotsOf(drill, { faults });
+  // An extension delays the faults that are to start after its end.
+  const extendedEnds = new Map(
+    slots.map(({ spec, endMs }) => [endMs, maxExtensionMs(spec.id, slots)] as const).filter(([, ms]) => ms > 0),
+  );
   const injectedMs = (spec: FaultSpec): number => {
     const before = spec.after === undefined ? undefined : specs.find(({ id }) => id === spec.after);
     return (before ? injectedMs(before) : 0) + (spec.at ?? 0) + injectionMs(plannedAs.get(spec.id), recovery);
@@ -123,6 +136,7 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
       observe,
       ...specs.map((spec) => injectedMs(spec) + (spec.for ?? plannedAs.get(spec.id)?.hold?.maxMs ?? 0)),
     ) +
+    [...extendedEnds.values()].reduce((sum, ms) => sum + ms, 0) +
     recovery.timeout
   );
 }

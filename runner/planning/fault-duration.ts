@@ -1,7 +1,16 @@
 import { formatDuration } from "../../scenarios/duration.ts";
+import { runsOnce } from "../../scenarios/once.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
-import { needsFailover, outageLimitMs, type Plan, type PlannedFault } from "../core/index.ts";
+import {
+  hasNoDuration,
+  needsFailover,
+  outageLimitMs,
+  shortfallOf,
+  type Plan,
+  type PlannedFault,
+} from "../core/index.ts";
 import { maxFaultDurationMs, type Environment } from "../environment/index.ts";
+import type { Kinds } from "../kinds/index.ts";
 
 type Planned = Pick<Plan, "faults" | "targetProbes">;
 
@@ -45,9 +54,37 @@ export function withHolds(plan: Planned, scenario: Scenario, environment: Enviro
   });
 }
 
-/** Warns of faults that are too short to prove a failover or an alert, and says how long those without `for` last. */
-export function durationWarnings(scenario: Scenario, plan: Planned): string[] {
-  return [...failoverWarnings(scenario, plan), ...plan.faults.flatMap((fault) => alertWarning(fault, scenario))];
+/** Warns of faults that are too short to test an SLO, and says how long those without `for` last. */
+export function durationWarnings(scenario: Scenario, plan: Planned, kinds: Kinds): string[] {
+  return plan.faults.flatMap((fault) => [
+    ...(shortfallWarning(fault, scenario, plan, kinds) ?? failoverWarning(fault, scenario, plan)),
+    ...alertWarning(fault, scenario),
+  ]);
+}
+
+function shortfallWarning(fault: PlannedFault, scenario: Scenario, plan: Planned, kinds: Kinds): string[] | undefined {
+  if (kinds.faults[fault.kind]?.traits?.isChore) return undefined;
+  // Other faults or a failing probe may keep one without `for` for longer, but only its minimum is certain.
+  const heldMs =
+    fault.hold && Math.max(fault.hold.minMs, scenario.recovery.stableFor, alertLimit(fault.id, scenario)?.limitMs ?? 0);
+  const lastsMs = specOf(fault, scenario).for ?? heldMs ?? Infinity;
+  const shortfall = shortfallOf(fault, lastsMs, { scenario, plan }, ({ probe }) => {
+    const spec = scenario.probes[probe];
+    return !spec || runsOnce(spec) ? {} : { missedIntervalMs: spec.every ?? kinds.probes[spec.kind]?.defaults.everyMs };
+  });
+  if (!shortfall) return undefined;
+  const { slo, reason, neededMs = 0 } = shortfall;
+  if (reason === "no-duration")
+    return [
+      `fault ${fault.id} has no "for", so it is undone as soon as it has taken effect, too soon to test SLO "${slo}", which makes the run inconclusive; add "for" to keep it in force`,
+    ];
+  const undone = `fault ${fault.id} ${fault.hold ? "may be" : "is"} undone after ${formatDuration(lastsMs)}`;
+  const longer = `make the fault last longer than ${formatDuration(neededMs)}`;
+  return [
+    reason === "no-check"
+      ? `${undone}, so it may fall between two checks for SLO "${slo}", which proves nothing; ${longer}, or lower the probe's "every"`
+      : `${undone}, too soon to exceed the limit of SLO "${slo}", which makes the run inconclusive${reason === "within-rpo" ? "" : " unless a failover is seen"}; ${longer}`,
+  ];
 }
 
 function alertWarning(fault: PlannedFault, scenario: Scenario): string[] {
@@ -59,39 +96,26 @@ function alertWarning(fault: PlannedFault, scenario: Scenario): string[] {
   ];
 }
 
-function failoverWarnings(scenario: Scenario, plan: Planned): string[] {
-  return plan.faults.flatMap((fault) => {
-    const { id, undo, hold, movesTargets } = fault;
-    if (undo === null || fault.undoOnlyCleansUp) return [];
-    const lastsMs = specOf(fault, scenario).for ?? hold?.maxMs;
-    if (lastsMs === undefined)
-      return movesTargets || isOutlasted(fault, scenario)
-        ? []
-        : [`fault ${id} has no "for", so it is undone as soon as it has taken effect; add "for" to keep it in force`];
-    const [longest] = failoverLimits(id, scenario, plan);
-    if (!longest) return [];
-    const limit = `the ${formatDuration(longest.limitMs)} that SLO "${longest.slo}" allows`;
-    if (lastsMs < longest.limitMs)
-      return [
-        `fault ${id} is undone after ${formatDuration(lastsMs)}, within ${limit}, so an outage that lasts until then is inconclusive; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
-      ];
-    return hold && !movesTargets && (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
-      ? [`fault ${id} has no "for", so it stays in force for ${limit}, and at most ${formatDuration(hold.maxMs)}`]
+function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned): string[] {
+  const { id, undo, hold, movesTargets } = fault;
+  if (undo === null || fault.undoOnlyCleansUp) return [];
+  const lastsMs = specOf(fault, scenario).for ?? hold?.maxMs;
+  if (lastsMs === undefined)
+    return hasNoDuration(fault, scenario)
+      ? [`fault ${id} has no "for", so it is undone as soon as it has taken effect; add "for" to keep it in force`]
       : [];
-  });
+  const [longest] = failoverLimits(id, scenario, plan);
+  if (!longest) return [];
+  const limit = `the ${formatDuration(longest.limitMs)} that SLO "${longest.slo}" allows`;
+  if (lastsMs < longest.limitMs)
+    return [
+      `fault ${id} is undone after ${formatDuration(lastsMs)}, within ${limit}, so an outage that lasts until then is inconclusive; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
+    ];
+  return hold && !movesTargets && (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
+    ? [`fault ${id} has no "for", so it stays in force for ${limit}, and at most ${formatDuration(hold.maxMs)}`]
+    : [];
 }
 
 function specOf({ id }: PlannedFault, { faults }: Scenario): FaultSpec {
   return faults.find((spec) => spec.id === id)!;
-}
-
-/** A fault without `for` stays until all other faults and responses have had their time. */
-function isOutlasted(fault: PlannedFault, scenario: Scenario): boolean {
-  const all: readonly FaultSpec[] = [...scenario.faults, ...(scenario.respond ?? [])];
-  const startMs = (spec: FaultSpec | undefined): number =>
-    spec ? startMs(all.find(({ id }) => id === spec.after)) + (spec.at ?? 0) : 0;
-  return all.some(
-    (other) =>
-      other.rolling || startMs(other) + (other.for ?? other.minDuration ?? 0) > startMs(specOf(fault, scenario)),
-  );
 }

@@ -218,7 +218,7 @@ export async function prepare(input: {
     ...namespacedWarnings(inventory),
     ...loginWarnings(scenario, world.environment),
     ...vantageWarnings(scenario, plan),
-    ...durationWarnings(scenario, plan),
+    ...durationWarnings(scenario, plan, kinds),
     ...leaderWarnings(scenario, plan),
     ...optedInWarnings(planning, plan.zones),
     ...caveats,

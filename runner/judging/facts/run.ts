@@ -61,6 +61,7 @@ const stream = z.object({
   good: number.describe("Answers; for a probe that counts requests, requests"),
   bad: number,
   unknown: number,
+  badBefore: number.optional().describe("How many of the bad ones came before the first fault"),
   segments,
   outages: list(outage),
   latency: list(latencySlice).describe("Of good answers, in slices of at least one second"),
@@ -185,6 +186,25 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
   fact("ended-by-others", "Somebody else ended a fault early", { fault: text }),
   fact("not-confirmed", "It couldn't be checked that a fault stayed in force", { fault: text }),
   fact("unnoticed", "A fault's effect can't be seen directly, and no probe noticed it", { fault: text, why: recorded }),
+  fact("not-together", "A fault overlapped with another, late one for less time than the drill says", {
+    fault: text,
+    other: text,
+    lateMs: number,
+    plannedMs: number,
+    togetherMs: number,
+  }),
+  fact("back-too-soon", "A kill's target may have been back before another, late fault took effect", {
+    fault: text,
+    other: text,
+    lateMs: number,
+  }),
+  fact("too-short", "A fault was undone too soon to test an SLO", {
+    fault: text,
+    slo: text,
+    reason: z.enum(["no-duration", "within-rpo", "within-outage-limit", "no-check"]),
+    lastedMs: number,
+    neededMs: number.optional(),
+  }),
   fact("idle-responses", "Responses had nothing to fix", { responses: list(text), probes: list(text) }),
   fact(
     "left-missing",

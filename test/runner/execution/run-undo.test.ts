@@ -126,7 +126,7 @@ describe("a run", () => {
     assert.ok(second!.t - first!.t >= 9_500, "what b has asked for may be done late");
   });
 
-  it("undoes a fault on time during another's slow injection, once that has marked its targets", async () => {
+  it("undoes a fault at its time limit during another's slow injection, once that has marked its targets", async () => {
     const faults = [
       { id: "a", kind: "stop", at: 0, for: 5_000 },
       { id: "b", kind: "stop", at: 1_000 },
@@ -137,14 +137,17 @@ describe("a run", () => {
       const { of } = await runDrill(
         service,
         { faults },
-        { during: (clock) => clock.schedule(clock.now() + 1_500, () => void (service.injectTakesMs = 20_000)) },
+        {
+          environment: { maxFaultMinutes: 0.1 },
+          during: (clock) => clock.schedule(clock.now() + 1_500, () => void (service.injectTakesMs = 20_000)),
+        },
       );
       const [injected, undone] = [of("fault.injected"), of("fault.undone")].map(
         (entries) => entries.find(({ fault }) => fault === "a")!.t,
       );
       return undone! - injected!;
     };
-    assert.ok(Math.abs((await lastedMs(true)) - 5_000) < 200);
+    assert.ok(Math.abs((await lastedMs(true)) - 6_000) < 200);
     assert.ok((await lastedMs(false)) > 20_000, "what is not marked yet could be taken for the original");
   });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Strikes } from "../../../runner/execution/injection.ts";
+import { Strikes } from "../../../runner/execution/strikes.ts";
 import { podTarget } from "../probes/sample-cluster.ts";
 
 describe("the targets hit by an injection", () => {
