@@ -23,7 +23,7 @@ const chosen = process.env["FIREDRILL_TEST_TOOLS"] as Toolset | undefined;
 const folders = new Map<Toolset, string>();
 
 /** A folder for PATH. It isn't in /tmp or /run, as the tests' machines have their own. */
-export function toolFolder(toolset: Toolset): string {
+function toolFolder(toolset: Toolset): string {
   if (folders.has(toolset)) return folders.get(toolset)!;
   const folder = mkdtempSync("/var/tmp/firedrill-tools-");
   process.once("exit", () => rmSync(folder, { recursive: true }));
@@ -36,6 +36,9 @@ export function toolFolder(toolset: Toolset): string {
   folders.set(toolset, folder);
   return folder;
 }
+
+/** For firedrill's own ways to a machine, which get the chosen tools but keep this machine's shell. */
+export const pathWithTools = (): string => `${chosen ? `${toolFolder(chosen)}:` : ""}${process.env["PATH"]}`;
 
 /** Makes a script, and those that it starts, use a toolset: by default that in `FIREDRILL_TEST_TOOLS`, if any. */
 export function withTools(script: string, toolset = chosen): string {

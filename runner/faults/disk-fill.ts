@@ -56,8 +56,10 @@ export default changesMachines<{ path: string; to: number }>({
   scripts: ({ path, to }) => ({
     check: `${measure(path, to)}
 if ! [ -d "$path" ]; then echo "refused: there is no folder $path"; exit; fi
-if ! [ -w "$path" ]; then echo "refused: not allowed to write to $path: log in as root, or as a user with passwordless sudo"; exit; fi
 measure
+# To BusyBox's test, root may write anywhere.
+if awk -v mount="$mount" '$2 == mount { options = $4 } END { exit (options !~ /^ro(,|$)/) }' /proc/mounts; then echo "refused: not allowed to write to $path: $mount is read-only"; exit; fi
+if ! [ -w "$path" ]; then echo "refused: not allowed to write to $path: log in as root, or as a user with passwordless sudo"; exit; fi
 type=$(awk -v mount="$mount" '$2 == mount { type = $3 } END { print type }' /proc/mounts)
 memory=$(awk '/^MemAvailable:/ { print int($2 / 2) }' /proc/meminfo)
 if [ "$size" = 0 ]; then echo "refused: $mount is a $type, which has no size limit and cannot be filled"

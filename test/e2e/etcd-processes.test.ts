@@ -7,6 +7,7 @@ import { eventually } from "../eventually.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { outerEtcds } from "./etcds.ts";
 import { freePorts, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { pathWithTools } from "../toolsets.ts";
 
 const { faults } = await loadKinds();
 
@@ -71,7 +72,7 @@ for (const { name, program, etcdctl } of outerEtcds)
         version: "0",
         clock: realClock,
         mask: createMask(),
-        variables: process.env,
+        variables: { ...process.env, PATH: pathWithTools() },
       });
       try {
         const found = await takeInventory(world, { kubernetes: false });

@@ -122,6 +122,10 @@ export class RunsFolder {
     return JSON.parse(readFileSync(join(this.newest(), "report.json"), "utf8")) as JudgedRun;
   }
 
+  journal(): string {
+    return readFileSync(join(this.newest(), "journal.ndjson"), "utf8");
+  }
+
   remove(): void {
     rmSync(this.path, { recursive: true });
     if (this.#drills !== undefined) rmSync(this.#drills, { recursive: true });

@@ -25,9 +25,10 @@ for (const toolset of toolsets)
     let machines: TwoMachines;
     before(async () => {
       machines = await twoMachines(toolset);
-      // The control groups would be this computer's.
-      const mounts =
-        "mount -t tmpfs none /sys/fs/cgroup && mkdir /run/disk && mount -t tmpfs -o size=4m disk /run/disk";
+      // The control groups would be this computer's. These are read-only, as in a container.
+      const mounts = `set -e; mount -t tmpfs none /sys/fs/cgroup; cd /sys/fs/cgroup
+        echo cpu memory | tee cgroup.controllers cgroup.subtree_control; mount -o remount,bind,ro /sys/fs/cgroup
+        mkdir /run/disk; mount -t tmpfs -o size=4m disk /run/disk`;
       assert.ok(machines.can("here", mounts));
       for (const one of ["here", "there"] as const)
         await once(machines.start(one, process.execPath, "-e", server).stdout!, "data");

@@ -4,6 +4,8 @@ import { existsSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { keyOf } from "../../runner/platform/observers/way.ts";
+import { setVariable } from "../scratch.ts";
+import { pathWithTools } from "../toolsets.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 import { waiter } from "./until.ts";
 
@@ -16,6 +18,7 @@ describe("an observer on a machine", () => {
     observers: { node: process.execPath },
   };
   beforeEach(async () => {
+    setVariable("PATH", pathWithTools());
     service = await startSmallService();
     service.environment(platform);
     for (const drill of ["short.json", "long.json"].map((name) => join(service.folder, name)))

@@ -11,6 +11,7 @@ import { eventually } from "../eventually.ts";
 import { afterTest, freePort, listen, put, root, tempFolder } from "../scratch.ts";
 import { freePorts } from "./local-etcd.ts";
 import { makeSshKeys, sshServer } from "./ssh-keys.ts";
+import { pathWithTools } from "../toolsets.ts";
 
 const keysOf = (name: string) => ({ accessKeyId: `key-of-${name}`, secretAccessKey: `secret-of-the-${name}` });
 export const [writer, reader] = [keysOf("writer"), keysOf("reader")];
@@ -106,7 +107,16 @@ export async function startSshd(): Promise<object> {
   const [folder, port] = [tempFolder(), await freePort()];
   const config = makeSshKeys(folder);
   if (process.getuid?.() === 0) mkdirSync("/run/sshd", { recursive: true, mode: 0o755 });
-  await serve(port, [...sshServer(folder), "-De", "-o", `ListenAddress=127.0.0.1:${port}`, "-o", "MaxStartups=50"]);
+  await serve(port, [
+    ...sshServer(folder),
+    "-De",
+    "-o",
+    `ListenAddress=127.0.0.1:${port}`,
+    "-o",
+    "MaxStartups=50",
+    "-o",
+    `SetEnv="PATH=${pathWithTools()}"`,
+  ]);
   return {
     machines: [{ name: "bastion", address: "127.0.0.1" }],
     reach: { ssh: { config, port, user: userInfo().username } },

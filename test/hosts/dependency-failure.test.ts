@@ -87,6 +87,6 @@ describe("a host's dependency", () => {
     assert.equal(await curl("m1", url), 7);
     await hosts.until("m1", `curl -sm 2 ${url}`);
     await user.expectExit(0, "recover", ...env);
-    assert.ok(user.runs.report().faults[0]!.undone!.dependencyUse![0]!.attempts > 0, "the timer kept the count");
+    assert.match(user.runs.journal(), /"dependencyUse":.*"attempts":[1-9]/, "the timer kept the count");
   });
 });

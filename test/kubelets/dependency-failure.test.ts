@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { RunsFolder } from "../e2e/firedrill.ts";
 import { all } from "../e2e/sample.ts";
 import {
   createNamespace,
@@ -186,8 +187,13 @@ describe("a pod's dependency", function () {
       await answers("call/db", /ECONNREFUSED/);
       running.child.kill("SIGKILL");
       await running.ended;
-      if (lasts === "5s") await answers("call/db", /new/);
-      else {
+      if (lasts === "5s") {
+        await answers("call/db", /new/);
+        await until(
+          "the helper's end",
+          async () => (await pod()).status!.ephemeralContainerStatuses![0]!.state!.terminated !== undefined,
+        );
+      } else {
         const { spec, status } = await pod();
         const id = status!
           .ephemeralContainerStatuses!.find(({ state }) => state?.running)!
@@ -197,6 +203,8 @@ describe("a pod's dependency", function () {
         assert.equal(await ask("web", "call/db"), "ECONNREFUSED");
       }
       await user.expectExit(0, "recover", "--env", env, ...(lasts === "5s" ? [] : ["--sweep"]));
+      if (lasts === "5s")
+        assert.match(new RunsFolder(join(user.folder, "runs")).journal(), /"dependencyUse":.*"attempts":[1-9]/);
       await expectNothingLeft();
     }
   });

@@ -8,6 +8,8 @@ const groupLibrary = `
 groups=/sys/fs/cgroup
 # Prints nothing for a process that has exited.
 group_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || :; }
+# To BusyBox's test -w, root may write even to a read-only mount.
+may_change() { true 2>/dev/null >> "$groups/cgroup.subtree_control"; }
 offer() {
   at=$groups
   rest=\${2#/}
@@ -43,7 +45,7 @@ export const lowersLimit = ({ process, controller, limit, lower, heldBack }: Low
   check: `${findsProcesses(process)}${groupLibrary}
 if [ ! -e "$groups/cgroup.controllers" ] || ! grep -qw ${controller} "$groups/cgroup.controllers"; then
   echo 'refused: it has no cgroup v2 controller for ${controller}; remove process to load the whole machine instead'
-elif [ ! -w "$groups/cgroup.subtree_control" ]; then
+elif ! may_change; then
   echo 'refused: not allowed to change cgroups: log in as root, or as a user with passwordless sudo'
 else
   for pid in $(pids); do
@@ -126,7 +128,7 @@ export const loadsMachine = (key: string, { controller, size, bounds, work, seen
   begin: `${groupLibrary}
 ${size}
 grouped=
-if grep -qsw ${controller} "$groups/cgroup.controllers" && [ -w "$groups/cgroup.subtree_control" ]; then
+if grep -qsw ${controller} "$groups/cgroup.controllers" && may_change; then
   offer ${controller} /${key}
   grouped=$groups/${key}
   mkdir "$grouped"
