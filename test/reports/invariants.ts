@@ -54,7 +54,8 @@ const outagesInHeadline = (run: JudgedRun): number[] =>
     String.raw`outages? of|\b(?:failed|stalled|down|held up|couldn't|got errors)\b(?<!slowed down)[^.]*? for`,
     run,
   );
-const checksPassedMs = (run: JudgedRun): number | undefined => durationsAfter("Within", run)[0];
+/** Stored reports have the second wording. */
+const checksPassedMs = (run: JudgedRun): number | undefined => durationsAfter("Within|back to normal within", run)[0];
 const streamsOf = (probes: JudgedRun["probes"]): JudgedStream[] => probes.flatMap(({ streams }) => streams);
 const hasBadAnswer = (probes: JudgedRun["probes"]): boolean => streamsOf(probes).some(({ bad }) => bad > 0);
 const isHeld = ({ verdict }: JudgedRun): boolean => verdict.value === "held";
@@ -241,7 +242,7 @@ function normalOnlyAfterUndo(run: JudgedRun): string[] {
 }
 
 function normalOnlyWithEverythingBack(run: JudgedRun): string[] {
-  if (!/Within .* of the fault|everything that was hit is back/.test(run.verdict.headline)) return [];
+  if (!/Within .* of the fault|back to normal|everything that was hit is back/.test(run.verdict.headline)) return [];
   const withinMs = checksPassedMs(run) ?? Infinity;
   return run.waterfall
     .filter(({ whole, forGood }) => forGood !== undefined || !whole || whole.max > withinMs + epsilonMs)
