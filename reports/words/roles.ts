@@ -51,12 +51,12 @@ function totalMsOf(segments: readonly { readonly fromMs: number; readonly toMs: 
   return segments.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
 }
 
-/** Who could not be asked for a role, a clause for each role. */
+/** Who could not be asked for a role, a clause for each role that wasn't seen to have two holders anyway. */
 export function silentCandidates({ roles = [] }: RunFacts): string[] {
   return roles.flatMap(({ role, segments }) => {
     const blind = segments.filter(({ silent, toMs }) => silent.length > 0 && toMs > 0);
     const names = [...new Set(blind.flatMap(({ silent }) => silent))];
-    if (names.length === 0) return [];
+    if (names.length === 0 || segments.some(({ holders }) => holders.length > 1)) return [];
     return `a second ${role} can't be ruled out for the ${roughTime(totalMsOf(blind), "up")} in which ${names.join(" or ")} could not be asked`;
   });
 }

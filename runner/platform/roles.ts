@@ -69,6 +69,7 @@ type Ask = (candidate: Candidate, signal: AbortSignal) => Promise<Reply>;
 /** A rejected login, a crash or a gateway's error. Standbys use other errors for no: Patroni 503, Vault 429. */
 const statusesWithoutAnswer = [401, 403, 407, 408, 500, 502, 504];
 const maxReplyLength = 200;
+const maxQuotedLength = 80;
 
 export function connectRoles(environment: Environment, links: Links): RolesClient {
   const { clock, mask } = links;
@@ -186,8 +187,9 @@ function commandReply(
   if (code !== 0 || !stdout?.trim()) return { holds: undefined, says: code === 0 ? `no output, ${says}` : says };
   const inOneLine = (text: string): string => text.trim().replaceAll(/\s+/g, " ");
   const text = inOneLine(stdout);
-  return {
-    holds: matches === undefined ? text === inOneLine(output!) : new RegExp(matches).test(text),
-    says: `output ${printed.trim()}`,
-  };
+  if (matches === undefined) return { holds: text === inOneLine(output!), says: `output ${printed.trim()}` };
+  const holds = new RegExp(matches).test(text);
+  // Cutting it short here could keep a secret from being masked.
+  const shown = text.length > maxQuotedLength ? "its output" : `output ${text}`;
+  return { holds, says: `${shown} ${holds ? "matches" : "doesn't match"} /${matches}/` };
 }
