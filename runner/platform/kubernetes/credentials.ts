@@ -80,7 +80,8 @@ export function renewed(fetch: () => Promise<Given>, clock: Clock): CredentialSo
     },
     generation: () => generation,
     refused(of) {
-      if (of !== generation) return true;
+      // Requests that were in flight together are refused together, and all wait for the same fetch.
+      if (of !== generation || !held) return true;
       if (clock.now() - refusedMs < againMs) return false;
       refusedMs = clock.now();
       held = undefined;

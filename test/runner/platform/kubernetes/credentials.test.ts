@@ -61,6 +61,12 @@ describe("renewable credentials", () => {
     assert.deepEqual([await tokenOf(), await tokenOf()], ["token-2", "token-2"]);
   });
 
+  it("are refetched once for all the requests that were rejected together", async () => {
+    await tokenOf();
+    assert.deepEqual([source.refused(1), source.refused(1), source.refused(1)], [true, true, true]);
+    assert.deepEqual([await tokenOf(), await tokenOf()], ["token-2", "token-2"]);
+  });
+
   it("are refetched when the server rejects them, but not every time", async () => {
     await tokenOf();
     assert.equal(source.refused(source.generation()), true);
