@@ -2,9 +2,18 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { FittingDrill } from "../../cli/drills/fitting-drills.ts";
+import { etcds } from "../e2e/etcds.ts";
 import { all } from "../e2e/sample.ts";
 import { put, setVariable, textAt } from "../scratch.ts";
-import { addresses, etcdEndpoints, members, newUser, startHosts, type Hosts } from "./platform/index.ts";
+import {
+  etcdctlVariables,
+  etcdEndpoints,
+  etcdMetricsAddress,
+  members,
+  newUser,
+  startHosts,
+  type Hosts,
+} from "./platform/index.ts";
 
 const environmentFile = "environments/default.yaml";
 const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
@@ -13,7 +22,7 @@ const set = (...values: string[]): string[] => values.flatMap((value) => ["--set
 /** New hosts, and a user whose environment file is the one that `init` writes. */
 async function afterInit() {
   const hosts = await startHosts();
-  const user = newUser(hosts);
+  const user = newUser(hosts, {}, etcdctlVariables());
   rmSync(join(user.home, environmentFile));
   // In place of ~/.ssh/config, which ssh doesn't look for in $HOME.
   const ssh = put(user.home, "bin/ssh", `#!/bin/sh\nexec /usr/bin/ssh -F '${hosts.sshConfig}' "$@"\n`, 0o755);
@@ -80,6 +89,21 @@ describe("the catalogue on three etcd hosts reached by ssh", () => {
     }
   });
 
+  const newest = etcds.at(-1)!;
+  for (const drill of [
+    "leader-loss",
+    "leader-paused",
+    "leader-partition",
+    "one-way-partition",
+    "disk-errors",
+    "out-of-space",
+  ])
+    it(`holds etcd-${drill} on ${newest.name}`, async () => {
+      const hosts = await startHosts({ program: newest.program });
+      await newUser(hosts).expectExit(0, "run", `etcd-${drill}`, "--yes");
+      await hosts.sh("laptop", `${etcdctl} endpoint health`);
+    });
+
   it("surveys etcd, and restarts a follower and the leader for it", async () => {
     const { hosts, user } = await afterInit();
     const before = await witness(hosts);
@@ -105,7 +129,7 @@ describe("the catalogue on three etcd hosts reached by ssh", () => {
     await hosts.sh("laptop", `${etcdctl} endpoint health`);
   });
 
-  const urlOf = (host: "m1" | "m2"): string => `url=http://${addresses[host]}:2379/health`;
+  const urlOf = (host: "m1" | "m2"): string => `url=http://${etcdMetricsAddress(host)}/health`;
   const pressure = ["take=1%", "released-after=12s"];
   for (const [drill, settings, flaw] of [
     ["process-kill", ["port=2379", urlOf("m1")], "served-again-within=200ms"],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { all } from "../e2e/sample.ts";
-import { addresses, newUser, startHosts } from "./platform/index.ts";
+import { addresses, etcdMetricsAddress, newUser, startHosts } from "./platform/index.ts";
 
 const env = ["--env", "environments/default.yaml"];
 const server = `require("http").createServer((request, response) => request.resume().on("end", () => response.end())).listen(7000)`;
@@ -40,7 +40,7 @@ describe("a host's dependency", () => {
     const { user, curl, during } = await setUp();
     await during({ to }, async () => {
       assert.deepEqual(
-        await Promise.all([curl("m1", url), curl("m3", url), curl("m1", `${addresses.m2}:2379/version`)]),
+        await Promise.all([curl("m1", url), curl("m3", url), curl("m1", `${etcdMetricsAddress("m2")}/metrics`)]),
         [7, 0, 0],
       );
     });
@@ -60,7 +60,10 @@ describe("a host's dependency", () => {
     );
     await user.expectExit(0, "plan", drill({ to, select }), ...env);
     await during(fault, async () => {
-      assert.deepEqual(await Promise.all([curl("m1", url), curl("m3", `${addresses.m1}:2379/version`)]), [28, 0]);
+      assert.deepEqual(
+        await Promise.all([curl("m1", url), curl("m3", `${etcdMetricsAddress("m1")}/metrics`)]),
+        [28, 0],
+      );
     });
   });
 

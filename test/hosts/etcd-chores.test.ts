@@ -1,26 +1,40 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
+import { etcds } from "../e2e/etcds.ts";
 import { all } from "../e2e/sample.ts";
 import { eventually } from "../eventually.ts";
-import { put } from "../scratch.ts";
-import { addresses, etcdEndpoints, members, newUser, startHosts } from "./platform/index.ts";
+import { put, textAt } from "../scratch.ts";
+import { addresses, etcdctlVariables, etcdEndpoints, etcdPki, members, newUser, startHosts } from "./platform/index.ts";
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 const { commands } = parse(/```yaml\n(commands:.*?)```/s.exec(read("docs/etcd.md"))![1]!) as { commands: object };
 const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
 
 /** Fresh hosts, and a user who has followed the manual. */
-async function setUp({ settings = {}, edit = (script: string) => script, environment = {} } = {}) {
-  const hosts = await startHosts();
-  const user = newUser(hosts, { commands, ...environment });
+async function setUp({
+  settings = {},
+  edit = (script: string) => script,
+  environment = {},
+  program = "etcd",
+  password = "",
+} = {}) {
+  const hosts = await startHosts({ program });
+  const login = password === "" ? {} : { username: "root", password };
+  // Tokens name the raft index, which a restored cluster must be far from reaching.
+  const writes = `curl -fsS --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY -d '{"key":"YQ=="}' '${etcdEndpoints[0]}/v3/kv/put?[1-500]'`;
+  if (password) await hosts.sh("laptop", `${writes}; ${etcdctl} user add root:${password}; ${etcdctl} auth enable`);
+  const etcd = { ...(hosts.environment["etcd"] as object), ...login };
+  const user = newUser(hosts, { commands, etcd, ...environment }, password ? { ETCDCTL_USER: `root:${password}` } : {});
   const own = {
     MEMBERS: members.map((name) => `${name}=${addresses[name]}`).join(" "),
     SPARE: addresses.m1,
     SSH: `ssh -F ${hosts.sshConfig}`,
     CONFIG: "/var/config/etcd.env",
     DATA: "/var/lib/etcd",
+    PKI: etcdPki,
+    ...etcdctlVariables(),
     ...settings,
   };
   const script = Object.entries(own).reduce(
@@ -29,7 +43,7 @@ async function setUp({ settings = {}, edit = (script: string) => script, environ
   );
   put(user.home, "environments/etcd-chores.sh", edit(script), 0o755);
   await user.expectExit(0, "trust", "--yes");
-  const ctl = (words: string) => hosts.until("laptop", `${etcdctl} ${words}`);
+  const ctl = (words: string) => hosts.until("laptop", `${etcdctl} ${password && `--user root:${password}`} ${words}`);
   /** The catalogue's drill, with shorter waits. */
   const drill = (name: string, fault = {}): string => {
     const keys = parse(read(`scenarios/catalogue/${name}.yaml`)) as { faults: object[] };
@@ -123,22 +137,62 @@ describe("etcd's chores, with the manual's script", function () {
 
   it("is broken by a restore that loses more than the RPO, with the same id and a bumped revision", async () => {
     const programs = fileURLToPath(new URL("../programs/trixie/usr/bin", import.meta.url));
-    const { hosts, ctl, ownKeys, run, drill } = await setUp({
+    const { ctl, ownKeys, run, drill } = await setUp({
+      program: `${programs}/etcd`,
       settings: { RESTORE_FLAGS: "--bump-revision 1000000000 --mark-compacted" },
       edit: (script) => script.replace("umask 077", `umask 077; PATH=${programs}:\\$PATH`),
     });
-    for (const name of members) {
-      await hosts.sh(
-        name,
-        `sed -i s,/usr/bin/etcd,${programs}/etcd, /var/config/etcd.service; systemctl daemon-reload; systemctl restart etcd`,
-      );
-      await ctl("endpoint health");
-    }
     const headline = await run(1, drill("etcd-restore"), "rpo=2s");
     assert.match(headline, /restored from a snapshot within \d.* lost/);
     assert.doesNotMatch(headline, /clusterId|broken too/);
     assert.match(await ctl("endpoint status -w fields"), /"Revision" : 1\d{9}/);
     assert.equal(await ownKeys(), "");
+  });
+
+  const [{ program: newest }, password] = [etcds.at(-1)!, "made-up-word"];
+  for (const [program, id, TOKEN] of [
+    ["etcd", "a new", "another"],
+    [newest, "the same", "etcd-cluster"],
+  ] as const)
+    it(`restores a cluster that requires a password, under ${id} id`, async () => {
+      const { drill, run, ownKeys } = await setUp({ program, password, settings: { TOKEN } });
+      assert.match(await run(0, drill("etcd-restore"), "snapshot-age=1s"), /restored from a snapshot within \d/);
+      assert.equal(await ownKeys(), "");
+    });
+
+  it("logs in with the password, whoever the client certificate names", async () => {
+    const { hosts, ctl } = await setUp({ program: newest, password });
+    const { clusterId } = hosts.environment["etcd"] as { clusterId: string };
+    const init = async (code: number, login = {}) => {
+      const user = newUser(hosts, {}, { ...etcdctlVariables(), ...login });
+      rmSync(`${user.home}/environments/default.yaml`);
+      const { stderr } = await user.expectExit(code, "init", "--etcd", etcdEndpoints[0]!, "--ssh", "root@");
+      return code === 0 ? textAt(user.home, "environments/default.yaml") : stderr;
+    };
+    const root = { ETCDCTL_USER: `root:${password}` };
+    assert.match(await init(2), /only to users with the root role/);
+    assert.ok((await init(0, root)).includes(clusterId));
+    await ctl("user add kube-etcd-healthcheck-client --no-password");
+    assert.ok((await init(0, root)).includes(clusterId));
+  });
+
+  it("stops no member if the script's settings are wrong, or another member is down", async () => {
+    const { hosts, user, ids } = await setUp();
+    const state = async () => [await ids(), await hosts.sh("m1", "systemctl show -p MainPID etcd")];
+    const before = await state();
+    const replace = (edit: string) =>
+      hosts.sh(
+        "laptop",
+        `sed '${edit}' ${user.home}/environments/etcd-chores.sh > /run/chores; sh /run/chores replace m1`,
+      );
+    await assert.rejects(
+      replace("s/^CLIENT_SCHEME=.*/CLIENT_SCHEME=http/; s/^\\(ETCDCTL_[A-Z]*=\\).*/\\1/"),
+      /m2 is not healthy/,
+    );
+    await assert.rejects(replace("s/^PEER_SCHEME=.*/PEER_SCHEME=http/"), /m2 does not have the peer URL/);
+    await hosts.sh("m3", "systemctl stop etcd");
+    await assert.rejects(replace(""), /is not healthy/);
+    assert.deepEqual(await state(), before);
   });
 
   it("is inconclusive when the commands do nothing", async () => {

@@ -4,7 +4,17 @@ import { writeCertificates } from "../e2e/certificates.ts";
 import { expectAnswer } from "../e2e/in-process.ts";
 import { all } from "../e2e/sample.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
-import { addresses, etcdEndpoints, newUser, paymentsUrl, startDatabase, type Database } from "./platform/index.ts";
+import {
+  addresses,
+  etcdEndpoints,
+  etcdMetricsAddress,
+  etcdTls,
+  members,
+  newUser,
+  paymentsUrl,
+  startDatabase,
+  type Database,
+} from "./platform/index.ts";
 import { gateways, questions, type Question } from "./questions.ts";
 
 const healthUrl = new URL("/health", paymentsUrl).href;
@@ -75,6 +85,7 @@ function environmentOf({ folder, environment }: Database): object {
     prometheus: { url: `http://${addresses.app}:9090` },
     traffic: { ...(environment["traffic"] as object), ca, maxRequests: 1_000_000 },
     credentials: {
+      [etcdEndpoints[0]!]: { tls: etcdTls() },
       [gateways.clientCertificate]: { tls: { ca, cert, key } },
       [gateways.token]: { tokenCommand: ["date", "--date=10 seconds", "+%s"], tokenLifetime: "8s" },
     },
@@ -116,9 +127,7 @@ async function startPrometheus(bank: Database): Promise<void> {
   const config = {
     global: { scrape_interval: "2s", evaluation_interval: "1s" },
     rule_files: [put(bank.folder, "rules.yaml", stringify(rules))],
-    scrape_configs: [
-      { job_name: "etcd", static_configs: [{ targets: etcdEndpoints.map((url) => new URL(url).host) }] },
-    ],
+    scrape_configs: [{ job_name: "etcd", static_configs: [{ targets: members.map(etcdMetricsAddress) }] }],
   };
   const file = put(bank.folder, "prometheus.yaml", stringify(config));
   await bank.sh("app", `systemd-run prometheus --config.file ${file} --storage.tsdb.path /var/lib/prometheus`);

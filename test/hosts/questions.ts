@@ -1,5 +1,5 @@
 // What a database team asks of its platform, each as the drill or the command that answers it.
-import { addresses, carelessPaymentsUrl, paymentsUrl } from "./platform/index.ts";
+import { addresses, carelessPaymentsUrl, etcdTls, paymentsUrl } from "./platform/index.ts";
 
 export interface Question {
   /** The keys of a drill, or the name of a built-in one. */
@@ -101,7 +101,7 @@ export const questions: Readonly<Record<string, Question>> = {
       { ...pauseFollower, select: { names: ["m2"] } },
       {
         tcp: { kind: "tcp", address: `${addresses.app}:5432`, timeout: "5s" },
-        grpc: { kind: "grpc", address: `${addresses.m1}:2379`, timeout: "5s" },
+        grpc: { kind: "grpc", address: `${addresses.m1}:2379`, tls: true, timeout: "5s" },
         api: health(gateways.clientCertificate),
       },
       always,
@@ -159,6 +159,10 @@ export const questions: Readonly<Record<string, Question>> = {
       "--",
       "env",
       `PATRONI_ETCD3_HOSTS=${addresses.m1}:2379`,
+      "PATRONI_ETCD3_PROTOCOL=https",
+      `PATRONI_ETCD3_CACERT=${etcdTls().ca}`,
+      `PATRONI_ETCD3_CERT=${etcdTls().cert}`,
+      `PATRONI_ETCD3_KEY=${etcdTls().key}`,
       "patronictl",
       "switchover",
       "--force",

@@ -6,11 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
+import { createAuthority } from "../../e2e/certificates.ts";
 import { makeSshKeys } from "../../e2e/ssh-keys.ts";
 import { afterTest, put } from "../../scratch.ts";
 import { writeBootScripts } from "./boot.ts";
-import { addresses, etcdEndpoints, members, type Host, type Member } from "./layout.ts";
-import { appFiles, memberFiles, sshFiles, targets, type Dcs, type Files } from "./services.ts";
+import { etcdFiles } from "./etcd.ts";
+import { addresses, etcdctlVariables, etcdEndpoints, etcdTls, members, type Host, type Member } from "./layout.ts";
+import { appFiles, patroniFiles, sshFiles, targets, type Dcs, type Files } from "./services.ts";
 
 export interface Hosts {
   /** Has the scripts `on HOST COMMAND…` and, for the laptop, `power on|off|is-off HOST`. */
@@ -32,7 +34,7 @@ export interface Setup {
   /** Of each member in the environment file. */
   readonly roles: readonly string[];
   /** A member's /var/config. Every `*.service` in it starts at boot. */
-  member(name: Member): Files;
+  member(name: Member): Files | Promise<Files>;
   /** The same for the host `app`, which doesn't exist otherwise. */
   readonly app?: Files | undefined;
 }
@@ -49,7 +51,7 @@ export async function bootHosts(setup: Setup): Promise<Hosts> {
   const configure = (host: Host, files: Files): void => {
     for (const [name, text] of Object.entries({ ...targets(files), ...files })) put(join(folder, host), name, text);
   };
-  for (const name of members) configure(name, { ...sshFiles(), ...setup.member(name) });
+  for (const name of members) configure(name, { ...sshFiles(), ...(await setup.member(name)) });
   if (app) configure("app", app);
   mkdirSync(join(folder, "ssh"));
   const sshConfig = makeSshKeys(join(folder, "ssh"), ["KexAlgorithms curve25519-sha256"]);
@@ -70,7 +72,7 @@ export async function bootHosts(setup: Setup): Promise<Hosts> {
   assert.equal(platform.exitCode, null, "the hosts did not boot");
 
   const sh: Hosts["sh"] = async (host, script) => {
-    const env = { PATH: path, ETCDCTL_API: "3", PGCONNECT_TIMEOUT: "10" };
+    const env = { PATH: path, ...etcdctlVariables(host), PGCONNECT_TIMEOUT: "10" };
     const { stdout } = await promisify(execFile)(join(folder, "on"), [host, "sh", "-ec", script], { env, cwd: "/" });
     return stdout.trim();
   };
@@ -98,19 +100,24 @@ export async function bootHosts(setup: Setup): Promise<Hosts> {
   return { folder, sshConfig, environment, sh, until, stop };
 }
 
-/** The hosts with a healthy etcd. */
+/** The hosts with a healthy etcd, which requires certificates. */
 export async function startHosts({
   postgres = false,
   dcs = "etcd3",
-}: { postgres?: boolean; dcs?: Dcs } = {}): Promise<Hosts> {
+  program = "/usr/bin/etcd",
+}: { postgres?: boolean; dcs?: Dcs; program?: string | undefined } = {}): Promise<Hosts> {
+  const authority = await createAuthority();
   const hosts = await bootHosts({
     roles: postgres ? ["etcd", "db"] : ["etcd"],
-    member: (name) => memberFiles(name, postgres, dcs),
+    member: async (name) => ({
+      ...(await etcdFiles(name, authority, { program, servesV2: dcs === "etcd" })),
+      ...(postgres && patroniFiles(name, dcs)),
+    }),
     app: postgres ? appFiles() : undefined,
   });
   const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
   await hosts.until("laptop", `${etcdctl} endpoint health`);
   const [, clusterId] = /"cluster_id":(\d+)/.exec(await hosts.until("laptop", `${etcdctl} member list -w json`))!;
-  const etcd = { endpoints: etcdEndpoints, clusterId: BigInt(clusterId!).toString(16) };
+  const etcd = { endpoints: etcdEndpoints, clusterId: BigInt(clusterId!).toString(16), tls: etcdTls() };
   return { ...hosts, environment: { ...hosts.environment, etcd } };
 }

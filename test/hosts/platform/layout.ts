@@ -13,7 +13,22 @@ export const addresses: Readonly<Record<Host, string>> = {
   app: "10.89.0.20",
 };
 
-export const etcdEndpoints = members.map((name) => `http://${addresses[name]}:2379`);
+export const etcdEndpoints = members.map((name) => `https://${addresses[name]}:2379`);
+/** Serves /health and /metrics over plain HTTP. */
+export const etcdMetricsAddress = (name: Member): string => `${addresses[name]}:2381`;
+/** On each member, with kubeadm's file names. */
+export const etcdPki = "/var/config/pki";
+
+/** The files that a client of etcd needs. The laptop reads those of m1. */
+export function etcdTls(host: Host = "laptop"): { ca: string; cert: string; key: string } {
+  const folder = host === "laptop" ? "/run/disks/m1/config/pki" : etcdPki;
+  return { ca: `${folder}/ca.crt`, cert: `${folder}/healthcheck-client.crt`, key: `${folder}/healthcheck-client.key` };
+}
+
+export function etcdctlVariables(host: Host = "laptop"): Record<string, string> {
+  const { ca, cert, key } = etcdTls(host);
+  return { ETCDCTL_API: "3", ETCDCTL_CACERT: ca, ETCDCTL_CERT: cert, ETCDCTL_KEY: key };
+}
 
 /** HAProxy, which leads to whoever says that it is the primary. */
 export const postgresUrl = `postgres://bank@${addresses.app}:5432/bank`;

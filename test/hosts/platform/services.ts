@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { sshServer } from "../../e2e/ssh-keys.ts";
-import { addresses, members, postgresPassword, postgresUrl, type Member } from "./layout.ts";
+import { addresses, etcdTls, members, postgresPassword, postgresUrl, type Member } from "./layout.ts";
 
 export type Files = Record<string, string>;
 
@@ -34,18 +34,14 @@ export const targets = (files: Files): Files => ({
 
 export const sshFiles = (): Files => service("ssh", `${sshServer("/var/ssh").join(" ")} -D -e`, "KillMode=process");
 
-export function memberFiles(name: Member, hasPostgres: boolean, dcs: Dcs): Files {
+export function patroniFiles(name: Member, dcs: Dcs): Files {
   return {
-    ...service("etcd", "/usr/bin/etcd", "EnvironmentFile=/var/config/etcd.env"),
-    "etcd.env": etcdSettings(name, dcs),
-    ...(hasPostgres && {
-      ...service(
-        "patroni",
-        "/usr/bin/patroni /var/config/patroni.yaml",
-        "User=postgres\nStateDirectory=postgresql\nRuntimeDirectory=postgresql\nRuntimeDirectoryPreserve=yes\nKillMode=process",
-      ),
-      "patroni.yaml": stringify(patroniSettings(name, dcs), { version: "1.1" }),
-    }),
+    ...service(
+      "patroni",
+      "/usr/bin/patroni /var/config/patroni.yaml",
+      "User=postgres\nStateDirectory=postgresql\nRuntimeDirectory=postgresql\nRuntimeDirectoryPreserve=yes\nKillMode=process",
+    ),
+    "patroni.yaml": stringify(patroniSettings(name, dcs), { version: "1.1" }),
   };
 }
 
@@ -71,29 +67,15 @@ ${members.map((name) => `  server ${name} ${addresses[name]}:5432\n`).join("")}`
   };
 }
 
-function etcdSettings(name: Member, dcs: Dcs): string {
-  const address = addresses[name];
-  return `ETCD_NAME=${name}
-ETCD_DATA_DIR=/var/lib/etcd
-ETCD_LISTEN_CLIENT_URLS=http://${address}:2379,http://127.0.0.1:2379
-ETCD_ADVERTISE_CLIENT_URLS=http://${address}:2379
-ETCD_LISTEN_PEER_URLS=http://${address}:2380
-ETCD_INITIAL_ADVERTISE_PEER_URLS=http://${address}:2380
-ETCD_INITIAL_CLUSTER=${members.map((member) => `${member}=http://${addresses[member]}:2380`).join()}
-ETCD_INITIAL_CLUSTER_STATE=new
-ETCD_PRE_VOTE=true
-ETCD_ENABLE_V2=${dcs === "etcd"}
-`;
-}
-
 function patroniSettings(name: Member, dcs: Dcs): object {
   const address = addresses[name];
+  const { ca, cert, key } = etcdTls(name);
   const version = Math.max(...readdirSync("/usr/lib/postgresql").map(Number));
   return {
     scope: "bank",
     name,
     restapi: { listen: `${address}:8008`, connect_address: `${address}:8008` },
-    [dcs]: { hosts: ["127.0.0.1:2379"], use_proxies: true },
+    [dcs]: { hosts: ["127.0.0.1:2379"], use_proxies: true, protocol: "https", cacert: ca, cert, key },
     bootstrap: {
       dcs: {
         // A primary that is cut off steps down after 2.5 times retry_timeout, which has to be well before ttl.

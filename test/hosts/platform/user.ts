@@ -18,16 +18,24 @@ export interface User {
   expectExit(code: number, ...args: string[]): Promise<Ended>;
 }
 
-/** Somebody who runs firedrill on the laptop. @param environment keys to add, replace or (`undefined`) leave out */
-export function newUser(hosts: Hosts, environment: object = {}): User {
+/**
+ * Somebody who runs firedrill on the laptop.
+ *
+ * @param environment keys to add, replace or (`undefined`) leave out
+ * @param exported more variables of their shell
+ */
+export function newUser(hosts: Hosts, environment: object = {}, exported: Record<string, string> = {}): User {
   const home = mkdtempSync(join(hosts.folder, "user-"));
   const keys = { ...hosts.environment, ...environment };
   put(home, "environments/default.yaml", stringify(keys, { aliasDuplicateObjects: false }));
   // All platforms have the same cluster id, so they must not share a folder for locks.
   const variables = `PATH="$PATH" HOME='${home}' TMPDIR=/run ETCDCTL_API=3 AWS_EC2_METADATA_DISABLED=true`;
+  const more = Object.entries(exported)
+    .map(([name, value]) => `${name}='${value}'`)
+    .join(" ");
   const cache = `NODE_COMPILE_CACHE='${ownFolder("cache", process.env) ?? ""}'`;
   const program = `'${process.execPath}' '${process.env["FIREDRILL_TEST_MAIN"] || main}'`;
-  const script = `#!/bin/sh\ncd '${home}'\nexec '${hosts.folder}/on' laptop env -i ${variables} ${cache} ${program} "$@"\n`;
+  const script = `#!/bin/sh\ncd '${home}'\nexec '${hosts.folder}/on' laptop env -i ${variables} ${more} ${cache} ${program} "$@"\n`;
   const firedrill = put(home, "firedrill", script, 0o755);
   const start: User["start"] = (...args) => {
     const running = collect(spawn(firedrill, args, { stdio: ["ignore", "pipe", "pipe"] }));
