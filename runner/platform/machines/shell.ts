@@ -36,7 +36,11 @@ export async function runThrough(
   signal?.throwIfAborted();
   // In its own process group: Ctrl-C or a cancelled job signals all of ours, and this script may be an undo.
   const child = spawn(command, args, { env: variables, detached: true, stdio: ["pipe", "pipe", "pipe"] });
-  const end = (): void => void child.kill("SIGKILL");
+  const end = (): void => {
+    child.kill("SIGKILL");
+    // ssh hands its pipes to the shared connection, which would keep them open until the script ends.
+    if (command === "ssh") for (const stream of [child.stdout, child.stderr]) stream.destroy();
+  };
   signal?.addEventListener("abort", end, { once: true });
   try {
     const ran = runIn(child, script);

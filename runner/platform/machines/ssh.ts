@@ -44,6 +44,8 @@ export function reachBySsh(
   { variables, clock, patienceMs = longestLoginMs }: SshLinks,
 ): MachineWay {
   const lines = new Map<string, Promise<Line>>();
+  /** One for each running command. A forgotten line stays open for those, as one may be an undo. */
+  const inUse: Promise<Line>[] = [];
   let folder: Promise<string> | undefined;
   let opening = 0;
   // Nobody is there to answer a prompt.
@@ -124,6 +126,7 @@ export function reachBySsh(
   return {
     async run(machine, script, signal) {
       const line = lineTo(machine);
+      inUse.push(line);
       const { promise: aborted, reject } = Promise.withResolvers<never>();
       const onAbort = (): void => reject(signal?.reason);
       signal?.addEventListener("abort", onAbort, { once: true });
@@ -143,17 +146,19 @@ export function reachBySsh(
       } catch (error) {
         // A connection that timed out may never answer, so the next command gets a new one.
         forget(machine, line);
-        line.then(
-          ({ process }) => process.kill(),
-          () => {},
-        );
         throw error;
       } finally {
         signal?.removeEventListener("abort", onAbort);
+        inUse.splice(inUse.indexOf(line), 1);
+        if (lines.get(machine.id) !== line && !inUse.includes(line))
+          line.then(
+            ({ process }) => process.kill(),
+            () => {},
+          );
       }
     },
     async close() {
-      const ended = [...lines.values()].map(async (line) => {
+      const ended = [...new Set([...lines.values(), ...inUse])].map(async (line) => {
         const { process } = await line;
         process.stdin.end();
         process.kill();
