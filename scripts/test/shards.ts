@@ -16,6 +16,7 @@ export interface TestStep {
   /** For tests that only need CPU time, and may take what the others leave. */
   readonly lowPriority?: boolean;
   readonly kubernetes?: Release;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** An npm script with its arguments, which counts as one test. */
@@ -91,7 +92,10 @@ const clusterNodes = inFolder(
   "cpu-throttle node-ways observers resource-limits restricted-* static-pods sweep-* witness",
 );
 const clusterSecrets = inFolder("in-cluster", "secrets audit-trail");
-const hostsDatabase = inFolder("hosts", "failover postgres-* roles examples");
+const hostsDatabase = inFolder("hosts", "failover postgres-* roles");
+const hostsRedis = inFolder("hosts", "redis");
+const hostsGalera = inFolder("hosts", "galera");
+const hostsExamples = inFolder("hosts", "examples");
 
 const podDrills = inFolder("kubelets", "pod-drills");
 const meshDrills = inFolder("kubelets", "mesh-drills");
@@ -114,6 +118,17 @@ const someTests = (description: string, files: string[], partOfTitle: string): S
 
 const meshShard = (mesh: string): Shard =>
   someTests(`the mesh drills, on a stand-in for ${mesh}`, meshDrills, `on ${mesh},`);
+
+const scripted = inFolder(
+  "e2e",
+  `clock-skew disk-fill disk-slow dns-failure etcd-processes given-up-services machine-changes network-cut network-slow
+  observers packet-delay pressure process-by-port process-kill process-trees service-stop shared-processes zombies`,
+);
+
+const toolShard = (tool: string): Shard => ({
+  description: `the faults on machines, with ${tool}`,
+  stages: [{ title: "Tests", files: scripted, jobs: 2, env: { FIREDRILL_TEST_TOOLS: tool } }],
+});
 
 function faultShard(): Shard {
   const rows = Object.entries(faultCoverage);
@@ -181,6 +196,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
   "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
   "e2e-tables": oneStep("every row of long tables, such as each release of etcd", [...sampledTables, ...tables], 2),
+  "tools-gawk": toolShard("gawk"),
+  "tools-mawk": toolShard("mawk"),
+  "tools-busybox": toolShard("busybox"),
   "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
   "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
   "lab-commands": oneStep(
@@ -207,7 +225,13 @@ export const shards: Readonly<Record<string, Shard>> = {
   },
   moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
   "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
-  "hosts-etcd": oneStep("etcd and services, on those hosts", restOf("hosts", hostsDatabase)),
+  "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),
+  "hosts-galera": oneStep("MariaDB with Galera, on those hosts", hostsGalera),
+  "hosts-examples": oneStep("the examples that run on hosts", hostsExamples),
+  "hosts-etcd": oneStep(
+    "etcd and services, on those hosts",
+    restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples),
+  ),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
     restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, users, ...surveys),

@@ -45,7 +45,7 @@ async function runScript({ title, script: [name, ...args] }: ScriptStep, options
 }
 
 async function runTests(step: TestStep, options: StepOptions): Promise<Result> {
-  const env = { ...options.env };
+  const env = { ...options.env, ...step.env };
   if (step.kubernetes) {
     const folder = join(root, `test/programs/kubernetes-${step.kubernetes.version}`);
     const isThere = kubePrograms.every((program) => existsSync(join(folder, program)));

@@ -1,11 +1,12 @@
 // The witnesses are psql and the API's own log.
 import assert from "node:assert/strict";
 import { all } from "../e2e/sample.ts";
-import { put, root, textAt } from "../scratch.ts";
 import {
   carelessPaymentsUrl,
-  newUser,
+  lostPayments,
+  patroniReader,
   paymentsUrl,
+  runWitnessed,
   startDatabase,
   type Database,
   type Mode,
@@ -20,22 +21,21 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
   before(async () => void (bank = await startDatabase()));
   after(() => bank.stop());
 
-  async function run(mode: Mode, code: number, drill: string, settings: readonly string[] = []) {
+  async function run(mode: Mode, code: number, drill: string | object, set: readonly string[] = []) {
     await bank.reset(mode);
-    const [user, primary] = [newUser(bank), await bank.primary()];
-    const { stdout } = await user.expectExit(code, "run", drill, "--yes", ...settings.flatMap((one) => ["--set", one]));
-    const report = user.runs.report();
+    const primary = await bank.primary();
+    const { stdout, seen, ...report } = await runWitnessed({ ...bank, reader: patroniReader }, code, drill, { set });
     assert.match(report.faults[0]!.targets.map(({ name }) => name).join(), new RegExp(`^(postgres on )?${primary}$`));
-    const failedOver = (await bank.primary()) !== primary;
-    const stored = new Set(await bank.psql("select id from payments"));
-    const acknowledged = new Set((await bank.acknowledged()).map(({ id }) => id));
-    const lost = [...acknowledged].filter((id) => !stored.has(id));
-    const twice = await bank.psql("select id from payments group by id having count(*) > 1");
     const writes = report.writes![0]!;
     assert.ok(writes.acknowledged > 0);
     assert.deepEqual(await bank.psql("select tablename from pg_tables where schemaname = 'public'"), ["payments"]);
     const verdicts = Object.fromEntries(report.slos.map(({ form, verdict }) => [form, verdict]));
-    return { stdout, writes, verdicts, witness: { failedOver, lost: lost.sort(), twice: twice.sort() } };
+    return {
+      stdout,
+      writes,
+      verdicts,
+      witness: { failedOver: seen.primaries[0] !== primary, lost: seen.lost, twice: seen.twice },
+    };
   }
 
   it("names exactly the payments that asynchronous replication loses when the primary is cut off", async () => {
@@ -95,9 +95,7 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
   });
 
   it("finds the lost payments with the manual's first example", async () => {
-    const [, example] = /```yaml\n([^]*?)```/.exec(textAt(root, "docs/failover.md"))!;
-    const drill = put(bank.folder, "example.yaml", example!.replaceAll("http://api/payments", paymentsUrl));
-    const { writes, witness } = await run("asynchronous", 1, drill);
+    const { writes, witness } = await run("asynchronous", 1, lostPayments());
     assert.ok(witness.lost.length > 0);
     assert.deepEqual(writes.lost.ids.toSorted(), witness.lost);
   });

@@ -1,13 +1,20 @@
 // Starts the hosts for use by hand. They run until this process ends.
-import { newUser, startDatabase, startHosts } from "./index.ts";
+import { newUser, startDatabase, startGalera, startHosts, startRedis, type Hosts } from "./index.ts";
 
-const modes = ["etcd", "asynchronous", "synchronous", "nofailover"] as const;
-const mode = modes.find((name) => name === process.argv[2]);
-if (!mode) {
-  console.error(`usage: node test/hosts/platform/main.ts ${modes.join("|")}`);
+const platforms: Record<string, () => Promise<Hosts>> = {
+  etcd: startHosts,
+  asynchronous: () => startDatabase("asynchronous"),
+  synchronous: () => startDatabase("synchronous"),
+  nofailover: () => startDatabase("nofailover"),
+  redis: startRedis,
+  galera: startGalera,
+};
+const start = platforms[process.argv[2] ?? ""];
+if (!start) {
+  console.error(`usage: node test/hosts/platform/main.ts ${Object.keys(platforms).join("|")}`);
   process.exit(2);
 }
-const hosts = await (mode === "etcd" ? startHosts() : startDatabase(mode));
+const hosts = await start();
 console.log(`The hosts are up until process ${process.pid} ends. Try:
 ${newUser(hosts).home}/firedrill list drills --fits
 ${hosts.folder}/on m1 systemctl status`);
