@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { followPage } from "../e2e/follow-page.ts";
 import { all } from "../e2e/sample.ts";
-import { addresses, startDatabase, startHosts, type Hosts } from "./platform/index.ts";
+import { addresses, startDatabase, startHosts, startRedis, type Hosts } from "./platform/index.ts";
 import { postgresPassword } from "./platform/layout.ts";
 
 function follow(example: string, hosts: Hosts): Promise<string> {
   return followPage(`examples/${example}/README.md`, {
     shell: [join(hosts.folder, "on"), "laptop", "bash"],
     // In place of ~/.ssh/config, which ssh doesn't look for in $HOME.
-    programs: { ssh: `/usr/bin/ssh -F '${hosts.sshConfig}'` },
+    programs: { ssh: `/usr/bin/ssh -F '${hosts.sshConfig}'`, python3: "/usr/bin/python3" },
     variables: { BANK_PASSWORD: postgresPassword },
     replace: {
       "app-1.example.com": addresses.m1,
@@ -28,6 +28,10 @@ if (all) {
 
     it("the systemd service is back in time once it restarts sooner", async () => {
       await follow("systemd", await startHosts());
+    });
+
+    it("Redis loses payments until the API waits for a replica", async () => {
+      await follow("redis", await startRedis());
     });
 
     it("the database loses rows until its replication is synchronous", async () => {
