@@ -18,7 +18,8 @@ import {
   type Subject,
 } from "../../runner/planning/index.ts";
 import { drillsFor } from "../drills/fitting-drills.ts";
-import type { OptionsOf } from "../options.ts";
+import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
+import { defaultEnvironment } from "../platform/default-environment.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { printJson, warn } from "../terminal/output.ts";
 import type { permissions } from "./command.ts";
@@ -39,7 +40,7 @@ export async function permissionsCommand(
       `--format ${format} is for the IAM policy alone; leave out ${json ? "--json" : "--only kubernetes"}`,
     );
   const accounts = serviceAccount.map(accountOf);
-  const environment = env === undefined ? undefined : (await chooseEnvironment({ env }))?.environment;
+  const environment = env === undefined ? await usualEnvironment() : (await chooseEnvironment({ env }))?.environment;
   const kinds = await loadKinds(environment);
   const scenarios = await drillsFor(drills, environment, kinds, { set });
   const undoRights = undoRightsOf(scenarios, kinds, environment);
@@ -89,6 +90,17 @@ export async function permissionsCommand(
     text === "" ? "# these drills need no permissions\n" : `${text}${notes.map((note) => `# ${note}\n`).join("")}`,
   );
   return exitCodes.held;
+}
+
+/** The command also works without one, so a file that can't be used is only a warning. */
+async function usualEnvironment(): Promise<Environment | undefined> {
+  try {
+    return await defaultEnvironment();
+  } catch (error) {
+    if (!(error instanceof ExpectedError)) throw error;
+    warn(`continuing without ${usualEnvironmentFile}: ${error.message}`);
+    return undefined;
+  }
 }
 
 /** firedrill's identity in the cluster, so that the printed bindings grant it the rights. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import { answers } from "./in-process.ts";
+import { put, tempFolder } from "../scratch.ts";
+import { answers, expectAnswer } from "./in-process.ts";
 
 describe("firedrill permissions", () => {
   const documents = async (...args: string[]): Promise<{ kind?: string; Statement?: unknown }[]> =>
@@ -16,6 +17,14 @@ describe("firedrill permissions", () => {
       [],
     );
     assert.match((await answers(0, "permissions", "zone-loss-under-load")).stdout, /^# +- ec2:TerminateInstances$/m);
+  });
+
+  it("prints only the policy for this folder's environment, if that has no cluster", async () => {
+    const folder = tempFolder();
+    put(folder, "environments/default.yaml", "name: staging\naws: { region: eu-west-1, accountId: '123456789012' }\n");
+    const { stdout } = await expectAnswer(0, ["permissions", "aws-zone-loss"], folder);
+    assert.match(stdout, /^# .*IAM polic[^]*^ +- arn:aws:ec2:eu-west-1:123456789012:/m);
+    assert.doesNotMatch(stdout, /ClusterRole/);
   });
 
   it("prints the IAM policy as YAML if only that is requested", async () => {
