@@ -33,7 +33,7 @@ export async function explainHidden(
 ): Promise<never> {
   const specs = faults.filter(({ kind, optional }) => {
     const fault = kinds.faults[kind];
-    return !optional && fault?.selects.includes("tags") && changesInstances(fault);
+    return !optional && fault?.selects.includes("tags") && (fault.hitsZone || changesInstances(fault));
   });
   if (!(error instanceof NothingSelected) || specs.length === 0 || !world.environment.aws) throw error;
   const [listing] = await Promise.allSettled([listWithManaged(world)]);

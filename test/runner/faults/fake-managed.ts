@@ -1,5 +1,5 @@
 // RDS, ElastiCache and ECS in memory. They answer the SDKs' commands, so that our real clients run on top of them.
-import type { Task } from "@aws-sdk/client-ecs";
+import type { Service, Task } from "@aws-sdk/client-ecs";
 import type { ReplicationGroup } from "@aws-sdk/client-elasticache";
 import type { DBCluster, DBInstance, Filter } from "@aws-sdk/client-rds";
 import { ecsClient } from "../../../runner/platform/aws/ecs.ts";
@@ -44,6 +44,13 @@ export class FakeManaged {
   clusters: DBCluster[] = [];
   groups: ReplicationGroup[] = [];
   tasks: Task[] = [];
+  readonly service: Service = {
+    serviceName: "web",
+    status: "ACTIVE",
+    desiredCount: 3,
+    runningCount: 3,
+    tags: [{ key: "tier", value: "front" }],
+  };
   readonly events: ServiceEvent[] = [];
   /** The truth: what was hit and doesn't serve again yet. */
   readonly down = new Set<string>();
@@ -217,13 +224,13 @@ export class FakeManaged {
 
   #elastiCache(): Handlers {
     const nodes = () =>
-      this.groups.flatMap(({ ReplicationGroupId, NodeGroups }) =>
+      this.groups.flatMap(({ ReplicationGroupId, NodeGroups, Status }) =>
         NodeGroups!
           .flatMap((shard) => shard.NodeGroupMembers!)
           .map(({ CacheClusterId }) => ({
             CacheClusterId,
             ReplicationGroupId,
-            CacheClusterStatus: "available",
+            CacheClusterStatus: Status === "snapshotting" ? Status : "available",
             CacheSubnetGroupName: "caches",
           })),
       );
@@ -235,7 +242,11 @@ export class FakeManaged {
         CacheClusters: having(nodes(), "CacheClusterId", CacheClusterId),
       }),
       DescribeCacheSubnetGroups: () => ({ CacheSubnetGroups: [{ CacheSubnetGroupName: "caches", VpcId: "vpc-1" }] }),
-      ListTagsForResource: () => ({ TagList }),
+      ListTagsForResource: ({ ResourceName }) => {
+        if (having(this.groups, "ARN", ResourceName)[0]?.Status === "snapshotting")
+          throw awsError("InvalidReplicationGroupStateFault", "not available");
+        return { TagList };
+      },
       TestFailover: ({ ReplicationGroupId: name = "", NodeGroupId }) => {
         const group = only(this.groups, "ReplicationGroupId", name, "ReplicationGroupNotFoundFault");
         if (this.down.has(name)) throw awsError("InvalidReplicationGroupStateFault", "A node is being replaced");
@@ -263,17 +274,7 @@ export class FakeManaged {
       DescribeContainerInstances: ({ containerInstances }) => ({
         containerInstances: containerInstances.map((id) => ({ containerInstanceArn: id, ec2InstanceId: id })),
       }),
-      DescribeServices: () => ({
-        services: [
-          {
-            serviceName: "web",
-            status: "ACTIVE",
-            desiredCount: 3,
-            runningCount: 3,
-            tags: [{ key: "tier", value: "front" }],
-          },
-        ],
-      }),
+      DescribeServices: () => ({ services: [this.service] }),
       StopTask: ({ task: id = "" }) => {
         const task = only(this.tasks, "taskArn", id, "InvalidParameterException");
         let replacement: Task;

@@ -68,6 +68,23 @@ describe("faults on managed services", () => {
     );
   });
 
+  it("say that a cache is being backed up, not that it lacks its opt-in or a replica", async () => {
+    aws.managed.groups[0]!.Status = "snapshotting";
+    for (const select of [{}, { optedIn: true }, { tags: { team: "shop" } }])
+      await assert.rejects(planned(cache({ names: ["carts"], ...select })), /carts is snapshotting, and AWS withholds/);
+    assert.equal((await (await aws.world().elasticache()).list())[0]!.noFailover, undefined);
+  });
+
+  it("say that RDS has abandoned a failover", async () => {
+    const { plan, input } = await planned(rds({ names: ["ledger"] }));
+    aws.managed.log(
+      "ledger",
+      "Abandoning user requested failover since a failover recently occurred on the database instance.",
+    );
+    const [seen] = await kinds.faults["rds-failover"]!.observe!(plan.faults[0]!, input as never);
+    assert.match(seen!.says, /RDS abandoned the failover of ledger, as it had one recently/);
+  });
+
   it("draw zone: any among the zones of their own targets", async () => {
     assert.deepEqual((await planned(rds({ names: ["orders"], zone: { any: "z" } }))).plan.zones, { z: b });
   });

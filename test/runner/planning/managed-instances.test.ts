@@ -48,6 +48,10 @@ describe("nodes of EKS Auto Mode", () => {
     });
   }
 
+  it("are named by zone-partition when EC2 hides them", async () => {
+    await assert.rejects(plan("zone-partition", { zone }, [4, 5, 6], { isHidden: true }), { message: refusal });
+  });
+
   it("aren't blamed for a mistyped selection", async () => {
     await assert.rejects(plan("instance-stop", { role: "ectd" }, [4], { isHidden: true }), { exitCode: 2 });
   });

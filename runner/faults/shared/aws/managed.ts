@@ -10,6 +10,7 @@ import {
   matchesPatterns,
   NothingSelected,
   primaryOf,
+  Refused,
   type FaultPlan,
   type ManagedResource,
   type ManagedService,
@@ -145,6 +146,9 @@ export function pickManaged(
   const pool = preferred ?? (optedIn ? eligible : matching);
   const picked = pickFrom(pool.map(withZone).sort(byName), pick, rng);
   requireTargets(picked, select, id, noun, candidates.map(withZone));
+  // The guard would advise to tag it.
+  const hidden = picked.filter(({ hasHiddenTags }) => hasHiddenTags);
+  if (hidden.length > 0) throw new Refused(hidden.map((one) => `fault ${id}: ${noun} ${one.name} ${tagsHidden(one)}`));
   const objections = picked.flatMap((one) => {
     const obstacle = obstacleOf(one, select);
     return obstacle === undefined ? [] : [`${noun} ${one.name} ${obstacle}`];
