@@ -46,6 +46,8 @@ export interface Instance extends Scoped {
   readonly otherSubnets?: readonly string[];
   /** The ARN of its instance profile; absent if it has none, or it is not reported. */
   readonly profile?: string;
+  /** When it was launched or last started, in whole seconds by AWS's clock; absent if not reported. */
+  readonly launchedAtMs?: number;
   readonly isSpot?: true;
   /** Its root device is instance store, so it can't be stopped. */
   readonly hasEphemeralRoot?: true;
@@ -103,6 +105,8 @@ export interface GroupMember {
   readonly healthy: boolean;
   /** How many units of the group's desired capacity it counts for; defaults to one. */
   readonly weight?: number;
+  /** It is protected from scale-in, so rebalancing doesn't remove it. */
+  readonly isProtected?: true;
 }
 
 export interface Volume {

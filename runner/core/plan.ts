@@ -116,6 +116,8 @@ export interface Plan {
 export interface SkippedFault {
   readonly id: string;
   readonly why: string;
+  /** It found no machine in the zone that it was to take down. That zone still counts as lost for this long. */
+  readonly outage?: { readonly zone: string; readonly forMs: number };
 }
 
 /** What else lives in a zone, and is not hit. */

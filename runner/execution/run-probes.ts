@@ -32,7 +32,8 @@ import { followCluster } from "./follow-cluster.ts";
 import { followRoles } from "./follow-roles.ts";
 import { followHeartbeats } from "./heartbeats.ts";
 import { loginNotes } from "./login-notes.ts";
-import { watchPlatform } from "./platform-watch.ts";
+import { followLostZones } from "./lost-zones.ts";
+import { slowPollMs, watchPlatform } from "./platform-watch.ts";
 import { noteFact } from "./record.ts";
 import type { TakenByOthers } from "./taken-by-others.ts";
 import { startLoads } from "./traffic/load.ts";
@@ -238,6 +239,7 @@ async function openAll(
 ): Promise<OpenedProbe[]> {
   const opened: OpenedProbe[] = [];
   const walls = wallsOf(context.world.environment).probes;
+  const lostZones = followLostZones({ ...context, plan, kinds });
   for (const [name, spec] of Object.entries({ ...scenario.probes, ...walls })) {
     if (runsOnce(spec)) continue;
     const kind = kinds.probes[spec.kind];
@@ -253,6 +255,7 @@ async function openAll(
       timeoutMs,
       expectsAlert: expectsAlert(scenario, name),
       hit,
+      lostZones,
       changes,
       inForce,
       platform,
@@ -277,7 +280,26 @@ async function openAll(
       isAlert: own.expectsAlert,
     });
   }
-  return opened;
+  return allowingForSlowPolls(opened, { ...context, kinds });
+}
+
+/** A check waits for the next poll to begin, and then for its answer. If AWS is slow, its timeout has to allow for that. */
+function allowingForSlowPolls(
+  opened: OpenedProbe[],
+  input: Pick<WatchingInput, "kinds" | "journal" | "words"> & Pick<ProbeContext, "platform">,
+): OpenedProbe[] {
+  const { askedMs = 0, seenMs = 0 } = input.platform?.latest() ?? {};
+  const tookMs = Math.round(seenMs - askedMs);
+  const timeoutMs = Math.ceil((4 * tookMs) / 1_000) * 1_000;
+  const slow = opened.filter(
+    (one) =>
+      input.kinds.probes[one.kind]!.polls &&
+      one.probe.streams.every(({ indirect }) => indirect) &&
+      one.timeoutMs < timeoutMs,
+  );
+  if (tookMs < slowPollMs || slow.length === 0) return opened;
+  noteFact(input, { code: "slow-api", tookMs, raised: { probes: slow.map(({ name }) => name), timeoutMs } });
+  return opened.map((one) => (slow.includes(one) ? { ...one, timeoutMs } : one));
 }
 
 /** What a probe can write to the journal. */

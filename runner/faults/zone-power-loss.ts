@@ -114,13 +114,17 @@ export default defineFault<{ machines?: PowerOff }>({
 
   async observe(plan, context) {
     const { instances = [], nodePools, ...record } = powerRecord.parse(plan.undo);
+    // Both at once, as a slow EC2 leaves no time for one after the other.
+    const [states, zone] = await Promise.all([
+      observeStates(plan.targets, context),
+      context.undoneMs === undefined ? startedInZone(plan, context) : undefined,
+    ]);
     // A terminated machine that is reported as running again is a stale read.
-    const machines = (await observeStates(plan.targets, context)).map((check) =>
+    const machines = states.map((check) =>
       instances.some(({ id }) => id === check.id) ? check : { ...check, inForce: true },
     );
-    if (context.undoneMs !== undefined || machines.some(({ took }) => !took)) return machines;
-    const [zone, groups, [pools]] = await Promise.all([
-      startedInZone(plan, context),
+    if (!zone || machines.some(({ took }) => !took)) return machines;
+    const [groups, [pools]] = await Promise.all([
       seenExcluded({ ...record, groups: record.groups.filter(({ placement }) => placement) }, context),
       // The Kubernetes API may have gone down with the zone. EC2 still shows what Karpenter launches.
       Promise.allSettled([

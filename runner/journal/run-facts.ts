@@ -178,6 +178,13 @@ export const runNotes = [
       isCaveat: flag.describe("The machines are known to serve some"),
     },
   ),
+  fact("slow-api", "AWS took this long to list machines and groups", {
+    tookMs: number,
+    raised: z
+      .object({ probes: list(text), timeoutMs: number })
+      .optional()
+      .describe("These probes got a longer timeout"),
+  }),
   fact("refresh-unchecked", "Instance refreshes couldn't be read; without `why`, the credentials may not", {
     why: text.optional(),
   }),

@@ -76,6 +76,7 @@ export function readObservation(
 export function probesOf(
   { scenario, environment, kinds }: EntryBodies["run.started"],
   raw: ReadonlyMap<string, ReadonlyMap<string, StreamRead>>,
+  raised?: { readonly probes: readonly string[]; readonly timeoutMs: number },
 ): ProbeHistory[] {
   const walls = wallsOf(environment).probes;
   const specs = { ...scenario.probes, ...walls };
@@ -85,7 +86,9 @@ export function probesOf(
     const streams = [...(raw.get(name) ?? [])];
     const stands = spec && describeLocation(spec);
     const everyMs = spec?.every ?? usualDistance(streams.map(([, { observations }]) => observations.toArray()));
-    const timeoutMs = spec?.timeout ?? Math.max(assumedTimeoutMs, 2 * everyMs);
+    const timeoutMs = raised?.probes.includes(name)
+      ? raised.timeoutMs
+      : (spec?.timeout ?? Math.max(assumedTimeoutMs, 2 * everyMs));
     const delayMs = Math.max(0, ...streams.map(([, one]) => one.delayMs));
     return {
       name,

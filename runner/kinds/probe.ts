@@ -119,6 +119,8 @@ export interface ProbeContext {
   readonly answers?: PodAnswers | undefined;
   /** What the faults have hit so far: a probe must not mistake a killed instance's last report for health. */
   hit(): readonly HitTarget[];
+  /** The zones that are meant to be down now. What serves there is no proof that a service survives. Only a run has it. */
+  readonly lostZones?: (() => readonly string[]) | undefined;
   changes(): readonly Change[];
   /**
    * The clock intervals in which faults of a kind were in force; `toMs` is Infinity while one still is.
@@ -184,6 +186,8 @@ export interface PreflightContext extends Pick<
 export interface ResolveContext extends Pick<ProbeContext, "world" | "clock"> {
   readonly hit: readonly Target[];
   readonly inventory: Inventory;
+  /** The ids of the subnets that are cut off, with everything in them. */
+  readonly cutSubnets?: readonly string[];
   /** Read once for all probes. */
   backends(namespace: string): Promise<Backends>;
 }

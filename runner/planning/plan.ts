@@ -99,7 +99,10 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
       throw hitAlready(spec, await planOn(inventory), faults);
     });
     if ("why" in fault) {
-      skipped.push(fault);
+      const { zone } = withZones(spec, zones).select ?? {};
+      const isOutage = kinds.faults[spec.kind]?.hitsZone && typeof zone === "string";
+      const forMs = maxFaultDurationMs(spec, scenario, world.environment);
+      skipped.push({ ...fault, ...(isOutage && { outage: { zone, forMs } }) });
       continue;
     }
     faults.push(fault);

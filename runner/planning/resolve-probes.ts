@@ -145,6 +145,7 @@ function contextOf({ world, clock, inventory }: ResolveInput, { faults }: Plan):
     clock,
     inventory,
     hit: faults.flatMap(({ targets }) => targets),
+    cutSubnets: faults.flatMap(({ subnets = [] }) => subnets),
     backends(namespace) {
       if (!read.has(namespace)) read.set(namespace, readBackends(cluster!, namespace));
       return read.get(namespace)!;

@@ -64,12 +64,15 @@ export default defineProbe<HitGroups>({
       const before = baselines.get(group.name)!;
       const members = membersThere(group, view, killed);
       const now = zoneSpread(members, Object.keys(before));
-      // Rebalancing launches first, so it isn't over while a whole member is surplus.
+      // Rebalancing launches first, so it isn't over while a whole member is surplus and can be removed.
       const surplus = totalCapacity(now) - sizes.wanted(group);
       const maxWeight = maxWeightOf(members);
-      if (surplus >= 0 && surplus < maxWeight && isBalanced(now, before, maxWeight)) return [];
+      const fullest = members.filter(({ zone }) => now[zone] === Math.max(...Object.values(now)));
+      const isProtected = fullest.length > 0 && fullest.every((one) => one.isProtected);
+      const isSettled = totalCapacity(now) >= sizes.required(group) && (surplus < maxWeight || isProtected);
+      if (isSettled && isBalanced(now, before, maxWeight)) return [];
       const byZone = Object.entries(now).map(([zone, units]) => `${units} in ${zone}`);
-      return [`${shortName(group.name)}: ${byZone.join(", ")}`];
+      return [`${shortName(group.name)}: ${byZone.join(", ")}${isProtected ? " (protected from scale-in)" : ""}`];
     };
     const check = async (signal: AbortSignal): Promise<Answer> => {
       let view: PlatformView;

@@ -27,8 +27,11 @@ import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "./shared/counts
 import { answerOf, isAlive, PodTally, type Count } from "./shared/kubernetes/standing.ts";
 import { podsPrediction } from "./shared/predictions.ts";
 import { requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
+import { withSpared } from "./shared/lost-zones.ts";
 import { hitsPod } from "./shared/hit-targets.ts";
 import { collectionsOf, ownerMatcher } from "./shared/kubernetes/custom-workloads.ts";
+
+const none: Count = { good: 0, unknown: 0 };
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods ready",
@@ -105,7 +108,9 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const of = tally.counts();
       // Surplus pods of one workload don't make up for missing pods of another.
       const desired = most?.();
-      const counted = desired ? [...desired].map(([key, atMost]) => atMostOf(of.get(key), atMost)) : [...of.values()];
+      const counted = desired
+        ? [...desired].map(([key, atMost]) => atMostOf(withSpared(of.get(key) ?? none), atMost))
+        : [...of.values()].map(withSpared);
       const count = { good: sum(counted.map(({ good }) => good)), unknown: sum(counted.map(({ unknown }) => unknown)) };
       const there = desired ? sum([...desired.values()]) : before.length;
       const wanted = first > 0 && there === 0 ? 0 : wantedOfThoseThere(spec.atLeast, there);
@@ -158,7 +163,7 @@ function keyOf(pod: WatchedPod): string {
   return pod.workload === undefined ? "" : workloadKey(pod);
 }
 
-function atMostOf({ good, unknown }: Count = { good: 0, unknown: 0 }, most: number): Count {
+function atMostOf({ good, unknown }: Count, most: number): Count {
   return { good: Math.min(most, good), unknown: Math.min(most, good + unknown) - Math.min(most, good) };
 }
 

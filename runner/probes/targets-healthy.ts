@@ -22,18 +22,21 @@ import {
   type World,
 } from "../platform/index.ts";
 import { hitsRegisteredTarget } from "./shared/aws/hit-targets.ts";
+import { isDeregistered, successorOf } from "./shared/aws/releases.ts";
 import { coalesced, maxInFlight, readInBatches, selectTargetGroups } from "./shared/aws/target-groups.ts";
 import { targetKey, TargetStandings, type TargetStanding } from "./shared/aws/target-standings.ts";
-import { atLeastSchema, countText, namesOf, wantedOfThoseThere, type AtLeast } from "./shared/counts.ts";
+import { atLeastSchema, namesOf, wantedOfThoseThere, worstOf, type AtLeast } from "./shared/counts.ts";
+import { servesInLostZone, shortfallOf, withSpared } from "./shared/lost-zones.ts";
 import { watchedStream } from "./shared/watches.ts";
 
 /** Reading more target groups than this would keep `plan` waiting for AWS's rate limit. */
 const maxPreflightGroups = 20;
+const searchAgainMs = 15_000;
 
 export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   summary: "checks that target groups have enough healthy targets",
   description:
-    "Good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists target groups; without `select`, all that have a healthy target are watched. A target that a fault has hit counts again once it has answered, or the load balancer has had time to check it.",
+    "Good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists target groups; without `select`, all that have a healthy target are watched, and a release is followed to its new target group. A target that a fault has hit counts again once it has answered, or the load balancer has had time to check it.",
   example: { select: { names: ["web"] } },
   schema: z.strictObject({
     atLeast: atLeastSchema
@@ -88,7 +91,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
     const client = await world.loadBalancing();
     const all = await client.targetGroups();
     const selected = requireGroups(all, select, name, world);
-    const groups = (await groupsWithTargets(client, selected, select, name)).map(({ group, healthy }) => ({
+    let groups = (await groupsWithTargets(client, selected, select, name)).map(({ group, healthy }) => ({
       group,
       wanted: wantedOfThoseThere(atLeast, healthy.length),
     }));
@@ -106,12 +109,44 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
         : client.targets(arn, signal);
     const lookAt = (some: readonly TargetGroup[], signal?: AbortSignal): Promise<Look[]> =>
       readInBatches(some, async (group) => ({ group, askedMs: clock.now(), targets: await read(group, signal) }));
+    const watched = new Set(groups.map(({ group }) => group.arn));
+    /** By group: when it was last found to have no successor. */
+    const searchedMs = new Map<string, number>();
+    /** A named group has to keep its targets, whoever removes them. */
+    const mayBeReleased = (group: TargetGroup): boolean => !select.names && standings.isUnharmed(group);
+    const followRelease = async (old: Look, signal?: AbortSignal): Promise<Look[]> => {
+      const { group, targets } = old;
+      const isDue = clock.now() >= (searchedMs.get(group.arn) ?? -Infinity) + searchAgainMs;
+      if (!isDue || !mayBeReleased(group) || !targets.every(isDeregistered)) return [old];
+      const next = await successorOf(group, watched, client, signal);
+      if (!next) searchedMs.set(group.arn, clock.now());
+      const others = groups.filter((one) => one.group !== group);
+      // With nothing left to watch, the probe would always pass.
+      if (!next || (next === "retired" && others.length === 0)) return [old];
+      const heirs = next === "retired" ? [] : await lookAt([next.group], signal);
+      // An overlapping check may have got here first.
+      if (!groups.some((one) => one.group === group)) return heirs;
+      groups = groups.filter((one) => one.group !== group);
+      watched.delete(group.arn);
+      if (next !== "retired") {
+        groups.push({ group: next.group, wanted: wantedOfThoseThere(atLeast, next.healthy) });
+        watched.add(next.group.arn);
+      }
+      context.note(
+        `target group ${group.name}, which no fault hit, was taken out of service; probe ${name} ${next === "retired" ? "no longer watches it" : `watches ${next.group.name} instead`}`,
+      );
+      return heirs;
+    };
     const look = async (signal?: AbortSignal): Promise<void> => {
       const before = looks;
-      const own = await lookAt(
+      const own: Look[] = [];
+      for (const one of await lookAt(
         groups.map(({ group }) => group),
         signal,
-      );
+      )) {
+        standings.saw(one.group, one.targets, one.askedMs);
+        own.push(...(await followRelease(one, signal)));
+      }
       const behind = all.filter(
         (group) => !own.some((one) => one.group.arn === group.arn) && own.some((one) => isBehind(group, one)),
       );
@@ -135,29 +170,30 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
             : [];
         const others = behind.flatMap(standing);
         if (others.length === 0 || others.includes("good")) return own;
-        return others.includes("unknown") ? "unknown" : "bad";
+        return others.every((one) => one === "bad") ? "bad" : "unknown";
       });
-    const judge = (): Answer => {
-      const short = groups.flatMap(({ group, wanted }) => {
-        const all = looks.get(group.arn);
-        const [good, unknown] = (["good", "unknown"] as const).map(
-          (how) => (all ? standing(all) : []).filter((one) => one === how).length,
-        ) as [number, number];
-        return good >= wanted
-          ? []
-          : [{ says: `${group.name}: ${countText(good, wanted, "targets healthy")}`, isSure: good + unknown < wanted }];
-      });
-      const sure = short.filter(({ isSure }) => isSure);
-      if (sure.length > 0) return { value: "bad", why: namesOf(sure.map(({ says }) => says)) };
-      return short.length === 0
-        ? { value: "good" }
-        : {
-            value: "unknown",
-            why: hit().some(({ isUnsure }) => isUnsure)
-              ? "a fault is being injected"
-              : `${namesOf(short.map(({ says }) => says))}: the reports on the others are from before the fault ended`,
-          };
+    const judgeOne = ({ group, wanted }: (typeof groups)[number]): Answer => {
+      const seen = looks.get(group.arn);
+      if (!seen) return { value: "unknown", why: `${group.name} is yet to be read` };
+      const each = standing(seen);
+      const count = (how: TargetStanding): number => each.filter((one) => one === how).length;
+      const counts = { good: count("good"), unknown: count("unknown"), spared: count("spared") };
+      const { good, unknown } = withSpared(counts);
+      if (good >= wanted) return { value: "good" };
+      const says = `${group.name}: ${shortfallOf(counts, wanted, "targets healthy")}`;
+      const isOrderly = seen.targets.every(
+        (one, index) => each[index] === "good" || isDeregistered(one) || one.state === "initial",
+      );
+      // A rolling release or a scale-in looks the same as a few crashes.
+      if (good > 0 && isOrderly && mayBeReleased(group) && hit().some(({ kind }) => kind === "instance"))
+        return { value: "unknown", why: `${says}: the others were deregistered, though no fault hit them` };
+      if (good + unknown < wanted) return { value: "bad", why: says };
+      if (hit().some(({ isUnsure }) => isUnsure)) return { value: "unknown", why: "a fault is being injected" };
+      return seen.targets.some((target) => isHealthy(target) && standings.isInLostZone(group, target))
+        ? { value: "unknown", why: `${group.name}: ${servesInLostZone("targets", context.lostZones!())}` }
+        : { value: "unknown", why: `${says}: the reports on the others are from before the fault ended` };
     };
+    const judge = (): Answer => worstOf(groups.map(judgeOne));
 
     await look();
     const nextRound = coalesced(() => look(closed.signal));

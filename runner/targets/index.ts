@@ -1,6 +1,6 @@
 /** One record for each target: what it was before its fault, and the evidence that it is back. */
 export { endsItsTasks } from "./machine-services.ts";
-export { followsPods } from "./target-groups.ts";
+export { followsPods, isRetired } from "./target-groups.ts";
 export { whyNotReplaced } from "./open-record.ts";
 export { TargetRecords, type RecordedFault, type Unproven } from "./records.ts";
 export { indexPods, isReady, ownerKey, ownerKeyOf, ownerOfPod } from "./serving.ts";

@@ -16,6 +16,11 @@ export function followsPods({ port, checkPort = 0 }: RegisteredTarget): boolean 
   return checkPort !== port && checkPort >= 30_000 && checkPort <= 32_767;
 }
 
+/** Nothing checks the targets of a group that a release has taken off its load balancer. */
+export function isRetired(targets: readonly RegisteredTarget[]): boolean {
+  return targets.length > 0 && targets.every(({ reason }) => reason === "Target.NotInUse");
+}
+
 const isHealthy = ({ state }: RegisteredTarget): boolean => state === "healthy";
 const isFailing = ({ state }: RegisteredTarget): boolean => state === "unhealthy" || state === "initial";
 
@@ -58,8 +63,7 @@ export function notServing(
     const state = own.find(isFailing)?.state;
     if (state && !was.hasStandbys) return [{ code: "target", name, machine: shortName(machine.name), state }];
   }
-  // A release has moved the traffic to another target group.
-  if (targets.length > 0 && targets.every(({ reason }) => reason === "Target.NotInUse")) return [];
+  if (isRetired(targets)) return [];
   const healthy = targets.filter((one) => isHealthy(one) && !killed.has(one.id)).map(({ id }) => id);
   const short = (has: number, of: number): Absence[] => (has < of ? [{ code: "target-group", name, has, of }] : []);
   if (was.isAttached) {

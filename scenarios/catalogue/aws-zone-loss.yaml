@@ -21,6 +21,8 @@ probes:
   workloads: { kind: workload-available, optional: true, every: 1s, timeout: 5s, atLeast: 1% }
   # With atLeast, a shortage that lasts until the undo is never held.
   deployments: { kind: workload-available, optional: true, every: 1s, timeout: 5s, atLeast: 100%, select: { owner: deployment/* } }
+  # ECS may restart a task in the zone, where it doesn't count, so a full refill can't be asked for.
+  services: { kind: ecs-tasks, optional: true, atLeast: 1 }
   refill: { kind: asg-capacity, optional: true, every: 1s, timeout: 5s, only: hit-multi-zone }
   groups: { kind: asg-capacity, optional: true, every: 1s, timeout: 5s, only: hit }
   balance: { kind: asg-balanced, optional: true, every: 1s, timeout: 5s, only: hit-rebalancing }
@@ -43,6 +45,7 @@ slos:
   # A StatefulSet's pod waits for its volume, so one replica elsewhere is enough.
   - { name: no workload stays down with the zone, probe: workloads, longestOutage: $refill-within }
   - { name: Deployments refill in the other zones, probe: deployments, longestOutage: $refill-within }
+  - { name: no ECS service stays down with the zone, probe: services, longestOutage: $refill-within }
 
 abort:
   - { probe: requests, badFor: 5m }

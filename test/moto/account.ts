@@ -63,3 +63,40 @@ export async function createAccount({ boto3 }: { boto3: Boto3 }): Promise<Accoun
   await boto3("autoscaling", "attach_instances", { AutoScalingGroupName: name, InstanceIds: instances });
   return { vpc: Vpc.VpcId, subnets, instances, group: name, launchTemplate: name, launch };
 }
+
+/** The Fargate service `web` in the cluster `shop`, with two tasks that have opted in. */
+export async function createService(
+  { boto3, aws }: { boto3: Boto3; aws: { endpoint: string } },
+  { vpc, subnets }: Pick<Account, "vpc" | "subnets">,
+): Promise<void> {
+  await boto3("ec2", "modify_vpc_attribute", { VpcId: vpc, EnableDnsHostnames: { Value: true } });
+  const { GroupId } = await boto3<{ GroupId: string }>("ec2", "create_security_group", {
+    GroupName: "web",
+    Description: "web",
+    VpcId: vpc,
+  });
+  // By default, moto moves a task towards STOPPED each time it is described.
+  await fetch(`${aws.endpoint}/moto-api/state-manager/set-transition`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ model_name: "ecs::task", transition: { progression: "manual", times: 1_000_000 } }),
+  });
+  const web = { cluster: "shop", taskDefinition: "web" };
+  await boto3("ecs", "create_cluster", { clusterName: "shop" });
+  await boto3("ecs", "register_task_definition", {
+    family: "web",
+    networkMode: "awsvpc",
+    containerDefinitions: [{ name: "web", image: "web", memory: 128 }],
+  });
+  const networkConfiguration = { awsvpcConfiguration: { subnets, securityGroups: [GroupId] } };
+  await boto3("ecs", "create_service", { ...web, networkConfiguration, serviceName: "web", desiredCount: 2 });
+  // Its services start no tasks.
+  await boto3("ecs", "run_task", {
+    ...web,
+    networkConfiguration,
+    launchType: "FARGATE",
+    count: 2,
+    group: "service:web",
+    tags: tagsFor("data").map(({ Key, Value }) => ({ key: Key, value: Value })),
+  });
+}

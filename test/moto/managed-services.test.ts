@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createService } from "./account.ts";
 import { createAccount, tagsFor, useMoto, zones } from "./moto.ts";
 
 describe("managed services in moto", () => {
@@ -74,37 +75,7 @@ describe("managed services in moto", () => {
   });
 
   it("stops a task, and is not held while its service doesn't replace it", async () => {
-    const { subnets, vpc } = await createAccount(moto);
-    await boto3("ec2", "modify_vpc_attribute", { VpcId: vpc, EnableDnsHostnames: { Value: true } });
-    const { GroupId } = await boto3<{ GroupId: string }>("ec2", "create_security_group", {
-      GroupName: "web",
-      Description: "web",
-      VpcId: vpc,
-    });
-    // By default, moto moves a task towards STOPPED each time it is described.
-    await fetch(`${moto.aws.endpoint}/moto-api/state-manager/set-transition`, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ model_name: "ecs::task", transition: { progression: "manual", times: 1_000_000 } }),
-    });
-    const web = { cluster: "shop", taskDefinition: "web" };
-    await boto3("ecs", "create_cluster", { clusterName: "shop" });
-    await boto3("ecs", "register_task_definition", {
-      family: "web",
-      networkMode: "awsvpc",
-      containerDefinitions: [{ name: "web", image: "web", memory: 128 }],
-    });
-    const networkConfiguration = { awsvpcConfiguration: { subnets, securityGroups: [GroupId] } };
-    await boto3("ecs", "create_service", { ...web, networkConfiguration, serviceName: "web", desiredCount: 2 });
-    // Its services start no tasks.
-    await boto3("ecs", "run_task", {
-      ...web,
-      networkConfiguration,
-      launchType: "FARGATE",
-      count: 2,
-      group: "service:web",
-      tags: Tags.map(({ Key, Value }) => ({ key: Key, value: Value })),
-    });
+    await createService(moto, await createAccount(moto));
     assert.match(
       await run(4, { kind: "ecs-task-stop", select: { names: ["web"], pick: 1 } }),
       /service web has 1 of 2 tasks serving/,

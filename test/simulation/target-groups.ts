@@ -1,7 +1,7 @@
 import type { Instance } from "../../runner/core/index.ts";
 import type { Scene } from "./scene.ts";
 
-export const balancerArn = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/app/front/1";
+const balancerArn = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:loadbalancer/app/front/1";
 
 /**
  * The target group `web`, with the members of the group `worker`.
@@ -11,11 +11,10 @@ export const balancerArn = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:
 export function addTargetGroup(
   { platform: { aws } }: Scene,
   isHealthy: (machine: Pick<Instance, "id" | "zone"> & { readonly isNew: boolean }) => boolean,
-  { isAttached = true } = {},
 ): void {
   const arn = balancerArn.replace("loadbalancer/app/front", "targetgroup/web");
   const old = new Set(aws.instances.keys());
-  if (isAttached) Object.assign(aws.groups.get("worker")!, { targetGroups: [arn] });
+  Object.assign(aws.groups.get("worker")!, { targetGroups: [arn] });
   aws.targetGroups.push({
     arn,
     name: "web",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
+import type { Ec2Client } from "../../runner/platform/index.ts";
 import { judge } from "../judged.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
@@ -10,6 +11,7 @@ import { fair, live } from "./live.ts";
 import { addManaged } from "./matrix/cell.ts";
 import { permitted, somebodys } from "./policy.ts";
 import { Scene } from "./scene.ts";
+import { addTargetGroup } from "./target-groups.ts";
 
 const kinds = await loadKinds();
 const [duringBaseline, duringOutage] = [3_000, 30_000];
@@ -100,4 +102,59 @@ describe("aws-zone-loss in other accounts", function () {
     const policy = { optIn: { tags: permitted, labels: permitted } };
     assert.match(await outcome({ platform: { cluster: quickCluster }, policy }), /^held(?!.*Not hit)/);
   });
+
+  it("holds if replacements become healthy targets", async () => {
+    assert.match(await outcome({ before: (scene) => addTargetGroup(scene, () => true) }), /^held/);
+  });
+
+  it("is broken if replacements only serve once the zone is back", async () => {
+    const before = (scene: Scene) =>
+      addTargetGroup(scene, ({ isNew }) => !isNew || machineIn(scene.platform.aws).state === "running");
+    assert.match(await outcome({ before }), /^broken.*below capacity/s);
+  });
+
+  it("holds if a service scales in, and a database optimises its storage", async () => {
+    const change = ({ managed }: FakeAws) => {
+      managed.service.desiredCount = 2;
+      managed.tasks[0]!.lastStatus = "STOPPED";
+      managed.instances[0]!.DBInstanceStatus = "storage-optimization";
+    };
+    assert.match(await outcome({ before: addManaged, change: [55_000, change] }), /^held/);
+  });
+
+  it("is broken if a service without the opt-in has its only host in the zone", async () => {
+    const before = ({ platform: { aws } }: Scene) =>
+      aws.managed.addTask(zones[1], { containerInstanceArn: machineIn(aws).id, tags: [] });
+    const restart = ({ managed }: FakeAws) => managed.addTask(zones[1]);
+    assert.match(await outcome({ before, change: [80_000, restart] }), /^broken.*ECS services were short of tasks/s);
+  });
+
+  it("isn't held if a service's only task restarts in a zone that has no machine to hit", async () => {
+    const policy = { deny: { names: ["peer-*", "worker*"] } };
+    const before = (scene: Scene) => {
+      addManaged(scene);
+      scene.platform.aws.managed.tasks = [];
+      scene.platform.aws.managed.addTask(zones[1]);
+    };
+    assert.match(await outcome({ policy, before }), /^inconclusive.*tasks in eu-west-1b/s);
+  });
+
+  for (const [slowMs, fromMs] of [
+    [3_000, 20_000],
+    [6_000, 0],
+  ] as const)
+    it(`holds if listing machines takes ${slowMs} ms from ${fromMs} ms on`, async () => {
+      const before = ({ platform: { aws }, clock }: Scene) => {
+        const [world, startMs] = [aws.world.bind(aws), clock.now()];
+        aws.world = (...args) => {
+          const real = world(...args);
+          const instances: Ec2Client["instances"] = async (query) => {
+            if (clock.now() >= startMs + fromMs) await clock.sleep(slowMs);
+            return (await real.ec2()).instances(query);
+          };
+          return { ...real, ec2: async () => ({ ...(await real.ec2()), instances }) };
+        };
+      };
+      assert.match(await outcome({ before }), /^held/);
+    });
 });

@@ -166,6 +166,7 @@ function toGroup(group: AutoScalingGroup): Omit<Group, "roles"> {
       zone: member.AvailabilityZone ?? "",
       lifecycle: member.LifecycleState ?? "unknown",
       healthy: member.HealthStatus === "Healthy",
+      ...(member.ProtectedFromScaleIn && { isProtected: true as const }),
       ...(member.WeightedCapacity === undefined ? {} : { weight: Number(member.WeightedCapacity) }),
     })),
     suspended: (group.SuspendedProcesses ?? []).map((process) => process.ProcessName ?? ""),

@@ -281,6 +281,7 @@ function toInstance(instance: SdkInstance): Ec2Instance {
     ...(instance.SubnetId ? { subnet: instance.SubnetId } : {}),
     ...(otherSubnets.length > 0 ? { otherSubnets } : {}),
     ...(instance.IamInstanceProfile?.Arn ? { profile: instance.IamInstanceProfile.Arn } : {}),
+    ...(instance.LaunchTime && { launchedAtMs: instance.LaunchTime.getTime() }),
     ...(instance.InstanceLifecycle === "spot" && { isSpot: true }),
     ...(instance.RootDeviceType === "instance-store" && { hasEphemeralRoot: true }),
     ...(instance.Operator?.Managed && { managedBy: instance.Operator.Principal ?? "AWS" }),

@@ -1,9 +1,15 @@
 import { z } from "zod";
 import { share } from "../../../scenarios/select.ts";
-import { listed } from "../../core/index.ts";
+import { listed, type Answer } from "../../core/index.ts";
 
 export function namesOf(names: readonly string[]): string {
   return names.length === 0 ? "" : listed(names, 5);
+}
+
+/** All the bad answers as one; otherwise the first that is unknown. */
+export function worstOf(answers: readonly Answer[]): Answer {
+  const { bad, unknown } = Object.groupBy(answers, ({ value }) => value);
+  return bad ? { value: "bad", why: namesOf(bad.map(({ why = "" }) => why)) } : (unknown?.[0] ?? { value: "good" });
 }
 
 export type AtLeast = number | `${number}%`;

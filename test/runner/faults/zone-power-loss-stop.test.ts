@@ -142,4 +142,12 @@ describe("zone-power-loss with machines: stop", () => {
     await undo(plan);
     assert.ok(aws.changes.lastIndexOf("StartInstances i-6") < aws.changes.lastIndexOf("ResumeProcesses peer-4"));
   });
+
+  it("doesn't blame anybody for a launch that its undo allowed", async () => {
+    const [{ aws }, plan] = await injected(fault, spec);
+    aws.instances.set("i-new", { ...aws.instances.get("i-4")!, id: "i-new", state: "running", launchedAtMs: 60_000 });
+    const lapses = (undoneMs: number) => fault.finalCheck!(plan, { world: aws.world(), undoneMs } as never);
+    assert.deepEqual(await lapses(60_400), []);
+    assert.match((await lapses(65_000)).join(), /i-new.* started in eu-west-1b/);
+  });
 });

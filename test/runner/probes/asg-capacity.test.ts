@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { ExpectedError, type Group, type GroupMember, type Instance, type Target } from "../../../runner/core/index.ts";
 import type { Activity } from "../../../runner/platform/aws/auto-scaling.ts";
+import type { Probe } from "../../../runner/kinds/index.ts";
 import type { Select } from "../../../scenarios/select.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext, walks, watching } from "./sample-fleet.ts";
+import asgBalanced from "../../../runner/probes/asg-balanced.ts";
 import asgCapacity from "../../../runner/probes/asg-capacity.ts";
 
 const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
@@ -182,5 +184,48 @@ describe("asg-capacity", () => {
       setUp({ role: "nosuch" }),
       (error) => error instanceof ExpectedError && /nosuch.*peer-1, peer-2, peer-3/.test(error.message),
     );
+  });
+});
+
+describe("a group in three zones", () => {
+  const open =
+    (probe: Probe, spec: object, member: Partial<GroupMember> = {}) =>
+    async () => {
+      const [clock, view, lost] = [simulatedClock(), sampleView(), [] as string[]];
+      const members = view.groups.map((one) => ({ ...one.members[0]!, ...member }));
+      view.groups = [{ ...view.groups[0]!, zones, desired: 3, members }];
+      const context = { ...sampleContext(clock, { platform: watching(view) }), lostZones: () => lost };
+      const opened = await probe.open({ kind: "k", ...spec }, context);
+      const launch = (zone: number): void => {
+        const id = `i-${view.instances.length + 1}`;
+        view.instances.push({ ...view.instances[0]!, id });
+        members.push({ ...members[zone]!, instanceId: id });
+      };
+      return { group: view.groups[0]!, context, lost, members, launch, ask: () => askOnce(opened, clock) };
+    };
+
+  walks(open(asgCapacity, { only: "hit-multi-zone" }), {
+    "has refilled at its size before the fault, though it is scaling out": [
+      ({ context }) => context.hits.push({ id: "i-1" } as Target),
+      ({ group }) => Object.assign(group, { desired: 5 }),
+      "peer-1: 2 of 3",
+      ({ launch }) => launch(1),
+      "good",
+    ],
+    "has refilled by what serves outside a zone while that is cut off": [
+      ({ context }) => context.hits.push({ id: "i-1", survives: true, silenced: true, isCutOff: true } as Target),
+      ({ lost }) => lost.push(zones[0]!),
+      "peer-1: 2 of 3",
+      ({ launch }) => launch(0),
+      /depends on new machines in eu-west-1a/,
+      ({ launch }) => launch(1),
+      "good",
+      ({ lost, members }) => [lost.pop(), members.splice(1)],
+      "good",
+    ],
+  });
+  walks(open(asgBalanced, {}), { "is still rebalancing with a surplus member": [({ launch }) => launch(1), "bad"] });
+  walks(open(asgBalanced, {}, { isProtected: true }), {
+    "is balanced with a surplus member that is protected from scale-in": [({ launch }) => launch(1), "good"],
   });
 });

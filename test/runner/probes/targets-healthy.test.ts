@@ -134,6 +134,23 @@ describe("targets-healthy", () => {
     ],
   });
 
+  const drain: Step<On> = ({ web, set }) => web.targets.forEach(({ id }) => set(id, "draining"));
+  const green =
+    (to: string): Step<On> =>
+    ({ aws }) =>
+      aws.targetGroups[1]!.targets.splice(0, 1, { id: "i-8", state: to });
+  const allDown = /^web: 0 of 4/;
+  walks(setUp, {
+    "follows a release to the other target group": [green("healthy"), drain, "good", green("unhealthy"), /old: 0 of 1/],
+    "doesn't blame a fault elsewhere for a scale-in": [strike({ id: "i-7" }), state("i-2", "draining"), "unknown"],
+    "sees no release if nothing takes over": [drain, allDown],
+    "sees no release where a fault has hit a target": [strike(), green("healthy"), drain, allDown],
+    "sees no release where a target failed first": [state("i-2", "unhealthy"), "bad", green("healthy"), drain, allDown],
+  });
+  walks(() => setUp({ select: { names: ["web"] } }), {
+    "stays with a named group": [green("healthy"), drain, allDown],
+  });
+
   walks(() => setUp({ atLeast: "50%" }), {
     "accepts the minimum that the drill sets": [
       state("i-1", "unhealthy"),

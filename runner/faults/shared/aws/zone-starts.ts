@@ -46,7 +46,7 @@ export async function surveyZone(
 /** Fails if a machine has got power that matches the selection, or belongs to a target's group or pool. */
 export async function startedInZone(
   { before, targets }: FaultPlan,
-  { world, signal }: ObserveContext,
+  { world, signal, undoneMs = Infinity }: ObserveContext,
 ): Promise<EffectCheck> {
   const { select, known } = before as Before;
   const { zone } = select;
@@ -64,6 +64,8 @@ export async function startedInZone(
   const clusters = new Set(all.filter(({ id }) => hit.has(id)).flatMap((one) => clusterNameOf(one) ?? []));
   const started = all
     .filter((one) => hasPower(one) && !old.has(one.id))
+    // The undo allows launches. Their times are rounded down to seconds.
+    .filter(({ launchedAtMs = 0 }) => launchedAtMs + 1_000 <= undoneMs)
     .filter(
       (one) =>
         owners.has(one.group ?? poolOf(one) ?? "") ||

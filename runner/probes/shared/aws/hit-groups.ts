@@ -8,7 +8,7 @@ export const hitGroupsSchema = z.strictObject({
     .enum(["hit", "hit-multi-zone", "hit-rebalancing"])
     .optional()
     .describe(
-      "Of the selected groups, only those that lose a machine. `hit-multi-zone` also requires several zones, and `hit-rebalancing` that AZRebalance isn't suspended either",
+      "Of the selected groups, only those that lose a machine. `hit-multi-zone` also requires several zones, and `hit-rebalancing` that AZRebalance isn't suspended and no member is protected from scale-in",
     ),
 });
 export type HitGroups = z.output<typeof hitGroupsSchema>;
@@ -18,7 +18,8 @@ const filters: Record<NonNullable<HitGroups["only"]>, readonly [noun: string, ma
   "hit-multi-zone": ["group with several zones", ({ zones }) => zones.length > 1],
   "hit-rebalancing": [
     "group that rebalances its zones",
-    ({ zones, suspended }) => zones.length > 1 && !suspended.includes("AZRebalance"),
+    ({ zones, suspended, members }) =>
+      zones.length > 1 && !suspended.includes("AZRebalance") && !members.some(({ isProtected }) => isProtected),
   ],
 };
 

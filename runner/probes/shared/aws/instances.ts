@@ -60,6 +60,8 @@ interface Size {
   /** Before the faults. */
   readonly first: number;
   wanted: number;
+  /** The last size before a fault took something down. */
+  beforeLoss: number;
   /** The size that a command of the drill set. */
   ours?: number | undefined;
   /** Its latest launch failed. */
@@ -74,25 +76,27 @@ interface Size {
  * while the group's launches fail: that is an autoscaler giving up.
  */
 export class GroupSizes {
-  readonly #context: Pick<ProbeContext, "clock" | "note" | "inForce">;
+  readonly #context: Pick<ProbeContext, "clock" | "note" | "inForce" | "hit">;
   readonly #sizes = new Map<string, Size>();
 
-  constructor(context: Pick<ProbeContext, "clock" | "note" | "inForce">) {
+  constructor(context: Pick<ProbeContext, "clock" | "note" | "inForce" | "hit">) {
     this.#context = context;
   }
 
   saw(groups: readonly Group[], activities: readonly Activity[]): void {
-    const { clock, inForce } = this.#context;
+    const { clock, inForce, hit } = this.#context;
+    const hasLoss = hit().some(({ survives, silenced }) => !survives || silenced);
     const isOurs = inForce("command")?.some(({ toMs }) => toMs === Infinity) ?? false;
     for (const { name, desired } of groups) {
       const size = this.#sizes.get(name);
-      if (!size) this.#sizes.set(name, { first: desired, wanted: desired });
+      if (!size) this.#sizes.set(name, { first: desired, wanted: desired, beforeLoss: desired });
       else if (desired === size.wanted) size.ours = undefined;
       else if (isOurs) size.ours = desired;
       else if (desired !== size.ours) {
         size.untold = { from: size.untold?.from ?? size.wanted, sinceMs: clock.now() };
         size.wanted = desired;
       }
+      if (size && !hasLoss) size.beforeLoss = size.wanted;
       // In a large account, each poll lists the activities of one group.
       if (size && activities.some(({ group }) => group === name)) size.isFailing = launchesFail(name, activities);
       if (size?.untold) this.#tell(name, size, size.untold, activities);
@@ -108,6 +112,13 @@ export class GroupSizes {
   wanted({ name, desired }: Pick<Group, "name" | "desired">): number {
     const size = this.#sizes.get(name);
     return size ? wantedOf(size) : desired;
+  }
+
+  /** Without a scale-out that followed a loss: a group that is still growing has recovered, unless it can't launch. */
+  required(group: Group): number {
+    const size = this.#sizes.get(group.name);
+    const isStuck = size?.isFailing || group.suspended.includes("Launch");
+    return !size || isStuck ? this.wanted(group) : Math.min(size.beforeLoss, size.wanted);
   }
 
   /** By how much someone else has scaled the group down since before the faults. */
@@ -130,13 +141,20 @@ export class GroupSizes {
     size.untold = undefined;
     if (from === size.wanted) return;
     this.#context.note(
-      `the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? "not reported by AWS"}); ${wantedOf(size) === size.wanted ? "using the new value from now on" : "that is no recovery, as its launches fail"}`,
+      `the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? "not reported by AWS"}); ${consequenceOf(size)}`,
     );
   }
 }
 
 function wantedOf({ first, wanted, isFailing }: Size): number {
   return isFailing ? Math.max(first, wanted) : wanted;
+}
+
+function consequenceOf(size: Size): string {
+  if (wantedOf(size) !== size.wanted) return "that is no recovery, as its launches fail";
+  return size.wanted > size.beforeLoss && !size.isFailing
+    ? `it has refilled once it has ${size.beforeLoss} again`
+    : "using the new value from now on";
 }
 
 /** In AWS's own words: `a monitor alarm … in state ALARM triggered policy …`. */

@@ -3,9 +3,13 @@ import type { Instance, Target } from "../../../core/index.ts";
 import type { HitTarget, ProbeContext } from "../../../kinds/index.ts";
 import { usuallyNoticedMs, type RegisteredTarget, type TargetGroup } from "../../../platform/index.ts";
 
-export type TargetStanding = "good" | "bad" | "unknown";
+/** `spared`: it serves in a lost zone, as it did before. */
+export type TargetStanding = "good" | "bad" | "unknown" | "spared";
+
+type Context = Pick<ProbeContext, "clock" | "hit" | "platform" | "answers" | "lostZones">;
 
 interface Machine {
+  readonly zone: string;
   /** Every address that it has had, since AWS forgets those of terminated machines. */
   readonly names: Set<string>;
   readonly ranges: BlockList;
@@ -25,7 +29,7 @@ export function targetKey(
  * so a target that a fault has hit is down until it answers or there is a report from after the fault.
  */
 export class TargetStandings {
-  readonly #context: Pick<ProbeContext, "clock" | "hit" | "platform" | "answers">;
+  readonly #context: Context;
   readonly #machines = new Map<string, Machine>();
   /** When each target was last seen as unhealthy or gone. */
   readonly #unwellMs = new Map<string, number>();
@@ -33,8 +37,13 @@ export class TargetStandings {
   readonly #struckMs = new Map<string, number>();
   /** Since when another machine has had the address of a killed one. */
   readonly #heirsMs = new Map<string, number>();
+  /** By group: its healthy targets before the first fault. */
+  readonly #before = new Map<string, readonly RegisteredTarget[]>();
+  /** The targets that have failed their checks since they were last healthy. */
+  readonly #failed = new Map<string, Set<string>>();
+  readonly #hitGroups = new Set<string>();
 
-  constructor(context: Pick<ProbeContext, "clock" | "hit" | "platform" | "answers">) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -51,8 +60,34 @@ export class TargetStandings {
     this.#seen.set(group.arn, known);
     for (const target of targets) known.add(targetKey(group, target));
     for (const key of known) if (!healthy.has(key)) this.#unwellMs.set(key, askedMs);
-    for (const { id } of this.#context.hit())
-      if (!this.#struckMs.has(id)) this.#struckMs.set(id, this.#context.clock.now());
+    const failed = (this.#failed.get(group.arn) ?? new Set<string>()).difference(healthy);
+    for (const target of targets)
+      if (target.state.startsWith("unhealthy") && this.#wasThere(group, target)) failed.add(targetKey(group, target));
+    this.#failed.set(group.arn, failed);
+    const hits = this.#context.hit();
+    if (hits.length === 0 || !this.#before.has(group.arn))
+      this.#before.set(
+        group.arn,
+        targets.filter(({ state }) => state === "healthy"),
+      );
+    if (
+      !this.#hitGroups.has(group.arn) &&
+      this.#before.get(group.arn)!.some((target) => hits.some((hit) => this.#isOn(hit, target)))
+    )
+      this.#hitGroups.add(group.arn);
+    for (const { id } of hits) if (!this.#struckMs.has(id)) this.#struckMs.set(id, this.#context.clock.now());
+  }
+
+  /** No fault has hit one of its targets, and none has failed its checks. */
+  isUnharmed({ arn }: TargetGroup): boolean {
+    return !this.#hitGroups.has(arn) && !this.#failed.get(arn)?.size;
+  }
+
+  /** Whether a target is in a lost zone, and its group was hit. */
+  isInLostZone(group: TargetGroup, target: RegisteredTarget): boolean {
+    const lost = this.#context.lostZones?.() ?? [];
+    if (lost.length === 0 || !this.#hitGroups.has(group.arn)) return false;
+    return lost.includes(target.zone ?? this.#machines.get(this.machineOf(target) ?? "")?.zone ?? "");
   }
 
   /** The machine that a target is, or runs on. */
@@ -68,7 +103,13 @@ export class TargetStandings {
     const hits = this.#context.hit().filter((hit) => (!hit.survives || hit.silenced) && this.#isOn(hit, target));
     const all = hits.map((hit) => this.#after(hit, { group, target, reportedMs }));
     if (all.includes("bad")) return "bad";
-    return all.includes("unknown") || (answer && answer.answers === undefined) ? "unknown" : "good";
+    if (all.includes("unknown") || (answer && answer.answers === undefined)) return "unknown";
+    if (!this.isInLostZone(group, target)) return "good";
+    return hits.length === 0 && this.#wasThere(group, target) ? "spared" : "unknown";
+  }
+
+  #wasThere({ arn }: TargetGroup, { id, port }: RegisteredTarget): boolean {
+    return this.#before.get(arn)?.some((one) => one.id === id && one.port === port) ?? false;
   }
 
   #after(
@@ -94,8 +135,8 @@ export class TargetStandings {
     return reportedMs >= sinceMs + (group.noticedMs ?? usuallyNoticedMs) ? "good" : "unknown";
   }
 
-  #learn({ id, address, addresses = [], secondary = [] }: Instance): void {
-    const known = this.#machines.get(id) ?? { names: new Set(), ranges: new BlockList() };
+  #learn({ id, zone, address, addresses = [], secondary = [] }: Instance): void {
+    const known = this.#machines.get(id) ?? { zone, names: new Set(), ranges: new BlockList() };
     this.#machines.set(id, known);
     for (const one of [address, ...addresses, ...secondary]) {
       if (one === undefined || known.names.has(one)) continue;
@@ -113,7 +154,7 @@ export class TargetStandings {
   }
 
   #isOn(hit: Target, { id }: RegisteredTarget): boolean {
-    if (hit.kind === "pod") return hit.addresses?.includes(id) === true;
+    if (hit.kind === "pod" || hit.kind === "task") return hit.addresses?.includes(id) === true;
     const machine = this.#machineHit(hit);
     return machine !== undefined && (id === machine || this.#has(machine, id));
   }
@@ -124,7 +165,7 @@ export class TargetStandings {
   }
 
   #heirMs(hit: HitTarget, { id }: RegisteredTarget): number | undefined {
-    if (hit.kind === "pod") return undefined;
+    if (hit.kind === "pod" || hit.kind === "task") return undefined;
     const killed = new Set(this.#context.hit().flatMap((one) => (one.survives ? [] : [this.#machineHit(one)])));
     const heir = this.#context.platform
       ?.latest()

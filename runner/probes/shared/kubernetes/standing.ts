@@ -9,20 +9,34 @@ import type {
   WatchedWorkload,
 } from "../../../core/index.ts";
 import { isNodeOf, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
-import { countText } from "../counts.ts";
+import { servesInLostZone, shortfallOf, withSpared, type Count } from "../lost-zones.ts";
 import { missingContainersSince } from "./missing-containers.ts";
 
 /**
  * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it
  * is back. `suspect`: a fault may be silencing it, and there is no way to tell. `answers`, `silent`: we asked it
  * directly. `unknown`: the reports on it are too old to count. `ready`, `not ready`: as Kubernetes reports it.
+ * `spared`: it serves in a lost zone, as it did before. `misplaced`: it serves there, but is new or was hit.
  */
-export type Standing = "killed" | "away" | "suspect" | "answers" | "silent" | "unknown" | "ready" | "not ready";
+export type Standing =
+  | "killed"
+  | "away"
+  | "suspect"
+  | "answers"
+  | "silent"
+  | "unknown"
+  | "ready"
+  | "not ready"
+  | "spared"
+  | "misplaced";
 
 /** A heartbeat this soon after a fault may have been sent before it. */
 const underWayMs = 2_000;
 
-type StandingContext = Pick<ProbeContext, "clock" | "hit" | "heartbeats" | "answers">;
+/** Nodes are counted as a whole. */
+const allNodes = Symbol("nodes");
+
+type StandingContext = Pick<ProbeContext, "clock" | "hit" | "heartbeats" | "answers" | "lostZones">;
 
 interface Hit {
   readonly target: HitTarget;
@@ -34,6 +48,13 @@ export class Standings {
   readonly #context: StandingContext;
   readonly #nodes: ReadonlyMap<string, WatchedNode>;
   readonly #podsOn: (node: string) => Iterable<string>;
+  readonly #ownerOf: (pod: string) => string | undefined;
+  /** While zones are lost: the nodes and pods that were there and weren't hit, and the owners of those that were. */
+  #outage:
+    | { readonly zones: readonly string[]; readonly spared: Set<string>; readonly owners: Set<unknown> }
+    | undefined;
+  readonly #zones = new Map<string, string>();
+  #hasDiscounted = false;
   #seen: readonly HitTarget[] = [];
   readonly #struckMs = new Map<string, number>();
   /** By target id: the pods that a node had when it was killed. Pods scheduled there later are not affected. */
@@ -44,12 +65,15 @@ export class Standings {
   /**
    * @param nodes all of them, by uid: used to map machines to nodes
    * @param podsOn the uids of the pods that a node has now
+   * @param ownerOf what a pod is counted towards, by its uid
    */
   constructor(
     context: StandingContext,
     nodes: ReadonlyMap<string, WatchedNode>,
     podsOn: (node: string) => Iterable<string> = () => [],
+    ownerOf: (pod: string) => string | undefined = () => "",
   ) {
+    this.#ownerOf = ownerOf;
     this.#context = context;
     this.#nodes = nodes;
     this.#podsOn = podsOn;
@@ -92,6 +116,7 @@ export class Standings {
     }
     this.#byPod = grouped(byPod);
     this.#byNode = grouped(byNode);
+    this.#takeOutage();
     return [...news, ...before.values()];
   }
 
@@ -118,9 +143,11 @@ export class Standings {
     // A node's kernel accepts connections, whatever has happened to its processes.
     if (answer && (!beat?.isLate || answer.answers === false || (answer.isProof && answer.askedMs > beat.heardMs))) {
       if (answer.answers === undefined || answer.askedMs < sinceMs) return "unknown";
-      return answer.answers ? "answers" : "silent";
+      return answer.answers ? this.#byZone("answers", uid, node, this.#ownerOf(uid)) : "silent";
     }
-    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : "ready";
+    return beat && (beat.isLate || beat.heardMs < sinceMs)
+      ? "unknown"
+      : this.#byZone("ready", uid, node, this.#ownerOf(uid));
   }
 
   node({ name, ready, terminating }: WatchedNode): Standing {
@@ -128,7 +155,7 @@ export class Standings {
     const hits = this.#byNode.get(name) ?? [];
     const sinceMs = this.#sinceMs(hits, ready && !terminating, ({ struckMs }) => isHeardSince(struckMs, beat));
     if (typeof sinceMs === "string") return sinceMs;
-    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : "ready";
+    return beat && (beat.isLate || beat.heardMs < sinceMs) ? "unknown" : this.#byZone("ready", name, name, allNodes);
   }
 
   /** Whether a node's heartbeat could prove that something is back. */
@@ -138,6 +165,7 @@ export class Standings {
 
   get why(): string {
     if (this.#seen.some(({ isUnsure }) => isUnsure)) return "a fault is being injected";
+    if (this.#outage && this.#hasDiscounted) return servesInLostZone("what runs", this.#outage.zones);
     const inForce = this.#seen.filter(
       ({ silenced, undoingMs, restoredMs }) => silenced && (undoingMs ?? restoredMs) === undefined,
     );
@@ -146,6 +174,30 @@ export class Standings {
     return frozen === undefined
       ? "too few are known to be ready: the reports on the others are too old"
       : `no health check shows whether container ${frozen} answers`;
+  }
+
+  #takeOutage(): void {
+    const zones = this.#context.lostZones?.() ?? [];
+    if (zones.length === 0) return void (this.#outage = undefined);
+    const { spared = new Set<string>(), owners = new Set(), zones: known = [] } = this.#outage ?? {};
+    this.#outage = { zones, spared, owners };
+    for (const { name, zone } of this.#nodes.values()) {
+      if (!zones.includes(zone)) continue;
+      const pods = [...this.#podsOn(name)];
+      if (this.#byNode.has(name)) {
+        for (const id of [name, ...pods]) spared.delete(id);
+        for (const owner of [allNodes, ...pods.map(this.#ownerOf)]) owners.add(owner);
+      } else if (!known.includes(zone)) for (const id of [name, ...pods]) spared.add(id);
+    }
+  }
+
+  /** What is new in a lost zone, or answers although it is cut off there, would be down in a real outage. */
+  #byZone(standing: Standing, id: string, node: string, owner: unknown): Standing {
+    if (!this.#outage?.owners.has(owner)) return standing;
+    if (!this.#zones.get(node)) for (const { name, zone } of this.#nodes.values()) this.#zones.set(name, zone);
+    if (!this.#outage.zones.includes(this.#zones.get(node) ?? "")) return standing;
+    this.#hasDiscounted = true;
+    return this.#outage.spared.has(id) ? "spared" : "misplaced";
   }
 
   /**
@@ -212,16 +264,14 @@ function grouped<T>(entries: readonly (readonly [string, T])[]): ReadonlyMap<str
   return new Map([...Map.groupBy(entries, ([key]) => key)].map(([key, all]) => [key, all.map(([, one]) => one)]));
 }
 
-export interface Count {
-  readonly good: number;
-  readonly unknown: number;
-}
+export type { Count };
 
-export function answerOf({ good, unknown }: Count, wanted: number, what: string, whyUnknown: string): Answer {
+export function answerOf(count: Count, wanted: number, what: string, whyUnknown: string): Answer {
+  const { good, unknown } = withSpared(count);
   if (good >= wanted) return { value: "good" };
   return good + unknown >= wanted
     ? { value: "unknown", why: whyUnknown }
-    : { value: "bad", why: countText(good, wanted, what) };
+    : { value: "bad", why: shortfallOf(count, wanted, what) };
 }
 
 export function countOf(standings: Iterable<Standing>): Count {
@@ -230,9 +280,10 @@ export function countOf(standings: Iterable<Standing>): Count {
   return count;
 }
 
-function addStanding(count: { good: number; unknown: number }, standing: Standing, by: 1 | -1): void {
+function addStanding(count: { good: number; unknown: number; spared?: number }, standing: Standing, by: 1 | -1): void {
   if (standing === "answers" || standing === "ready") count.good += by;
-  else if (standing === "unknown" || standing === "suspect") count.unknown += by;
+  else if (standing === "unknown" || standing === "suspect" || standing === "misplaced") count.unknown += by;
+  else if (standing === "spared") count.spared = (count.spared ?? 0) + by;
 }
 
 export function isAlive({ phase, terminating }: WatchedPod): boolean {
@@ -267,8 +318,11 @@ export class PodTally {
     const { context, pods, nodes, keyOf, workloads = () => [] } = input;
     const { heartbeats, answers, name } = context;
     this.#input = input;
-    this.#standings = new Standings(context, nodes.items, (node) =>
-      [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])),
+    this.#standings = new Standings(
+      context,
+      nodes.items,
+      (node) => [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])),
+      (uid) => pods.items.get(uid) && `${pods.items.get(uid)!.namespace} ${pods.items.get(uid)!.workload}`,
     );
     this.#missingFrom = missingContainersSince(
       [...pods.items.values()].filter(isAlive),

@@ -1,0 +1,25 @@
+// A drill can't take all of a zone away: some things have not opted in, and schedulers don't know of the outage.
+import { countText } from "./counts.ts";
+
+export interface Count {
+  readonly good: number;
+  readonly unknown: number;
+  /** They serve in a lost zone, and did so before, because no fault has hit them. */
+  readonly spared?: number;
+}
+
+/** Nothing would replace what was spared, so it counts, but a service must not depend on it alone. */
+export function withSpared({ good, unknown, spared = 0 }: Count): Count {
+  return good > 0 ? { good: good + spared, unknown } : { good, unknown: unknown > 0 ? unknown + spared : 0 };
+}
+
+/** Such as `0 of 2 ready outside the lost zone`. */
+export function shortfallOf(count: Count, wanted: number, what: string): string {
+  const { good } = withSpared(count);
+  return `${countText(good, wanted, what)}${good === 0 && count.spared ? " outside the lost zone" : ""}`;
+}
+
+/** @param what `tasks` */
+export function servesInLostZone(what: string, zones: readonly string[]): string {
+  return `it depends on ${what} in ${zones.join(" and ")}, which a real outage would take too`;
+}
