@@ -121,6 +121,7 @@ export async function planExperiment(spec: Spec, template: FisTemplate, context:
     ...(!steps.some(lasts) && { undoOnlyCleansUp: true as const }),
     waitsMs: beginsWithinMs,
     // An action may begin long after the first.
+    hasFixedEnd: true,
     effectWithinMs: lastsMs,
     objections: [
       ...resolution.objections,
