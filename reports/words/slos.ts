@@ -366,7 +366,8 @@ function andUnknown({ unknown }: { readonly unknown: number }): string {
   return unknown > 0 ? `, ${unknown} unknown` : "";
 }
 
-function gapInWords({ stream, fromMs, toMs, isLate, stalledMs }: Gap, starting = ""): string {
+function gapInWords({ stream, fromMs, toMs, isLate, stalledMs, why }: Gap, starting = ""): string {
+  if (why) return `probe ${stream} had no result for ${time(toMs - fromMs)}${starting}${aside(why)}`;
   return `no ${isLate ? "answer" : "data"} from probe ${stream} for ${time(toMs - fromMs)}${starting}${asStalled(stalledMs)}`;
 }
 

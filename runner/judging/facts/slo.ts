@@ -8,7 +8,13 @@ const outages = z.object({ certain: number, possible: number });
 /**
  * `isLate`: checks were sent throughout, but answered late. `stalledMs`: set if firedrill stalled for most of the gap.
  */
-const gap = z.object({ stream: text, ...stretch, isLate: z.boolean().optional(), stalledMs: number.optional() });
+const gap = z.object({
+  stream: text,
+  ...stretch,
+  isLate: z.boolean().optional(),
+  stalledMs: number.optional(),
+  why: text.optional(),
+});
 /** The stream is named if the probe has several. */
 const whose = text.optional();
 

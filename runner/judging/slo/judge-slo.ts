@@ -23,6 +23,7 @@ import { judgeAlert } from "./fires-within.ts";
 import { judgeLatency } from "./latency.ts";
 import { judgeLongestOutage } from "./longest-outage.ts";
 import { judgeRecovery } from "./recovers-within.ts";
+import { withUnknownAnswers } from "./unknown-answers.ts";
 
 const judges: Record<SloForm, (input: SloInput) => Finding> = {
   always: judgeAlways,
@@ -67,7 +68,9 @@ export function judgeSlo({
   const whole = { ...input, window };
   return {
     ...about,
-    ...(down ? notMeasured(down) : withStalls((isWall ? judgeWall : judges[form])(whole), whole)),
+    ...(down
+      ? notMeasured(down)
+      : withUnknownAnswers(withStalls((isWall ? judgeWall : judges[form])(whole), whole), whole)),
     part: window,
   };
 }
