@@ -100,7 +100,7 @@ function takesTasksDown(hit: HitTarget): boolean {
 
 /** A partition also takes the tasks in its subnets, which are no targets. */
 function isCutOff(zone: string, down: ReadonlyMap<string, HitTarget>): boolean {
-  return down.values().some((one) => one.isCutOff && one.zone === zone);
+  return [...down.values()].some((one) => one.isCutOff && one.zone === zone);
 }
 
 async function listTasks(world: World) {

@@ -23,7 +23,7 @@ describe("firedrill permissions", () => {
     const folder = tempFolder();
     put(folder, "environments/default.yaml", "name: staging\naws: { region: eu-west-1, accountId: '123456789012' }\n");
     const { stdout } = await expectAnswer(0, ["permissions", "aws-zone-loss"], folder);
-    assert.match(stdout, /^# .*IAM polic[^]*^ +- arn:aws:ec2:eu-west-1:123456789012:/m);
+    assert.match(stdout, /^# .*IAM polic[^]*^ +Resource: arn:aws:ec2:eu-west-1:123456789012:/m);
     assert.doesNotMatch(stdout, /ClusterRole/);
   });
 

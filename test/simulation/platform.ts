@@ -382,6 +382,7 @@ export class SimulatedPlatform {
       tags,
       volumes,
       address: `10.200.3.${this.#replaced}`,
+      launchedAtMs: this.#clock.wall(),
     });
     this.aws.interfaces.set(`eni-${id}`, {
       id: `eni-${id}`,

@@ -60,7 +60,7 @@ export class TargetStandings {
     this.#seen.set(group.arn, known);
     for (const target of targets) known.add(targetKey(group, target));
     for (const key of known) if (!healthy.has(key)) this.#unwellMs.set(key, askedMs);
-    const failed = (this.#failed.get(group.arn) ?? new Set<string>()).difference(healthy);
+    const failed = new Set([...(this.#failed.get(group.arn) ?? [])].filter((key) => !healthy.has(key)));
     for (const target of targets)
       if (target.state.startsWith("unhealthy") && this.#wasThere(group, target)) failed.add(targetKey(group, target));
     this.#failed.set(group.arn, failed);
