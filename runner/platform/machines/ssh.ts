@@ -45,7 +45,7 @@ export function reachBySsh(
 ): MachineWay {
   const lines = new Map<string, Promise<Line>>();
   /** One for each running command. A forgotten line stays open for those, as one may be an undo. */
-  const inUse: Promise<Line>[] = [];
+  let inUse: Promise<Line>[] = [];
   let folder: Promise<string> | undefined;
   let opening = 0;
   // Nobody is there to answer a prompt.
@@ -149,7 +149,7 @@ export function reachBySsh(
         throw error;
       } finally {
         signal?.removeEventListener("abort", onAbort);
-        inUse.splice(inUse.indexOf(line), 1);
+        inUse = inUse.toSpliced(inUse.indexOf(line), 1);
         if (lines.get(machine.id) !== line && !inUse.includes(line))
           line.then(
             ({ process }) => process.kill(),
