@@ -82,3 +82,25 @@ describe("a fault that is shorter than an SLO's limit", () => {
     assert.match(warningsOf(await ran({ ...pause, for: "10s" }, pods, { recoversWithin: "1m" })), /undone after 10s/);
   });
 });
+
+describe("a killed pod that is replaced before the next fault bites", () => {
+  it("makes the run inconclusive, unless the kill comes second", async () => {
+    const select = { ...scale.select, pick: 1 };
+    const kill = { id: "kill", kind: "pod-kill", select };
+    const evict = { id: "evict", kind: "pod-evict", select: { ...select, pick: 2 } };
+    const drill = {
+      name: "own",
+      title: "Two faults",
+      why: "A disruption budget holds up the eviction.",
+      probes: { it: { kind: "pods-ready", every: "500ms", select: scale.select } },
+      baseline: { for: "1s" },
+      slos: [{ name: "it works", probe: "it", recoversWithin: "2m" }],
+      limits: { podsOfWorkload: "all" },
+      recovery: { timeout: "2m", stableFor: "1s" },
+    };
+    const headlineOf = async (...faults: (typeof kill)[]) =>
+      (await judged({ ...drill, faults }, { cluster: quickCluster })).verdict.headline;
+    assert.match(await headlineOf(kill, evict), /^Inconclusive: What fault “kill” hit may have been back/);
+    assert.match(await headlineOf(evict, kill), /^Held/);
+  });
+});
