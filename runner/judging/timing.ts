@@ -45,7 +45,8 @@ export function notTogether(history: History, records: readonly TargetFacts[]): 
         const plannedMs = overlapsOf(first, [late])[0]?.forMs;
         if (plannedMs === undefined) return [];
         const pair = { fault: first.spec.id, other: late.spec.id, lateMs: latenessOf(late, first) };
-        if (isKill(first.fault)) return mayBeBack(first, late, records) ? [{ code: "back-too-soon", ...pair }] : [];
+        if (first.toMs > late.from.max && mayBeBack(first, late, records)) return [{ code: "back-too-soon", ...pair }];
+        if (isKill(first.fault)) return [];
         const togetherMs = Math.max(0, Math.min(first.toMs, late.toMs) - late.from.max);
         const slackMs = Math.max(toleratedShare * plannedMs, Math.min(toleratedMs, plannedMs / 2));
         const isEnough = first.toMs + roundingMs >= late.from.max && togetherMs >= plannedMs - slackMs;
@@ -106,20 +107,22 @@ function latenessOf(late: Timed, first: Timed): number {
   return Math.max(0, late.from.min - first.from.max - (late.startMs - first.startMs));
 }
 
-/** Whether a delay of the later fault may have let a target of the kill come back first. */
-function mayBeBack(kill: Timed, late: Timed, records: readonly TargetFacts[]): boolean {
-  const isAway = kill.ran.awayAt?.get(late.spec.id);
-  if (isAway || kill.isChore) return false;
-  const delayMs = Math.max(0, late.startMs - kill.startMs);
-  const isLate = latenessOf(late, kill) > Math.max(toleratedMs, delayMs);
+/** Whether a delay of the later fault may have let a target come back first: after a kill, or by being replaced. */
+function mayBeBack(first: Timed, late: Timed, records: readonly TargetFacts[]): boolean {
+  const isAway = first.ran.awayAt?.get(late.spec.id);
+  if (isAway || first.isChore || first.fault.movesTargets) return false;
+  const delayMs = Math.max(0, late.startMs - first.startMs);
+  const isLate = latenessOf(late, first) > Math.max(toleratedMs, delayMs);
   if (isAway === false) return isLate || delayMs === 0;
-  if (kill.fault.maySurvive) return isLate;
-  return rollingSteps(kill.ran).some(({ id, kind }) => {
+  if (first.fault.maySurvive) return isLate;
+  return rollingSteps(first.ran).some(({ id, kind, survives, silenced }) => {
     // A rollout or a failover has no time away, and the tasks of a lost zone are meant to start elsewhere.
     if (["workload", "database", "cache"].includes(kind) || (kind === "task" && late.fault.hitsZone)) return false;
-    const back = records.find((one) => one.fault === kill.spec.id && one.id === id)?.back;
+    const back = records.find((one) => one.fault === first.spec.id && one.id === id)?.back;
+    // A survivor stays hit until its undo, however well it copes.
+    if (survives && !isKill(first.fault) && !(silenced && back && back.max < first.toMs)) return false;
     if (!back || back.min >= late.from.min) return false;
     // What was back before the other fault was even due missed nothing.
-    return delayMs === 0 ? isLate || back.max < late.from.min : isLate && back.max > kill.from.max + delayMs;
+    return delayMs === 0 ? isLate || back.max < late.from.min : isLate && back.max > first.from.max + delayMs;
   });
 }

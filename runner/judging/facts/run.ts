@@ -193,7 +193,7 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
     plannedMs: number,
     togetherMs: number,
   }),
-  fact("back-too-soon", "A kill's target may have been back before another, late fault took effect", {
+  fact("back-too-soon", "A killed or replaced target may have been back before another, late fault took effect", {
     fault: text,
     other: text,
     lateMs: number,

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { readHistory } from "../../../runner/judging/history.ts";
+import { notTogether } from "../../../runner/judging/timing.ts";
 import type { Fault } from "../../../runner/kinds/fault.ts";
 import type { FaultSpec, Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { interruptAfter, runDrill, Service, serviceKinds } from "../engine.ts";
+import { instance } from "../journal-builder.ts";
 
 /** `takes`: how long its injection takes. `bites`: how much later it has an effect. `heals`: makes it a kill. */
 type Slow = Partial<FaultSpec> & { takes?: number; bites?: number; heals?: number };
@@ -104,6 +107,17 @@ describe("faults that are to overlap", () => {
   it("stop waiting when the run is interrupted", async () => {
     const { secondsOf } = await ran({ a, b: { for: 60_000, bites: 50_000 } }, {}, interruptAfter(15_000));
     assert.ok(secondsOf("a") > 7 && secondsOf("a") <= 15);
+  });
+
+  it("are in doubt if a stopped machine is replaced before its slow partner bites", async () => {
+    const history = readHistory((await ran({ a, b: { ...a, takes: 30_000 } })).entries);
+    const machine = instance(1);
+    history.faults[0]!.targets = [machine];
+    const doubtsIfBackAt = (ms: number) =>
+      notTogether(history, [
+        { ...machine, fault: "a", before: [], state: "back", down: null, back: { min: ms, max: ms + 500 } },
+      ]).map(({ code }) => code);
+    assert.deepEqual([doubtsIfBackAt(27_000), doubtsIfBackAt(40_000)], [["back-too-soon"], []]);
   });
 
   it("are inconclusive if a kill's target is back before its slow partner bites", async () => {
