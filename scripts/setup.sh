@@ -98,6 +98,7 @@ systemctl systemd systemd
 $postgres
 patroni patroni patroni
 /usr/lib/python3*/*-packages/etcd python3-etcd patroni-etcd
+/usr/lib/python3*/*-packages/idna python3-idna python3-idna
 pgbouncer pgbouncer pgbouncer
 prometheus prometheus prometheus
 haproxy haproxy haproxy
