@@ -220,7 +220,9 @@ export class TargetRecords {
         targets: due.map(({ target }) => target),
         killed: new Set([
           ...killed.flatMap(({ target, tracked }) => [target.id, ...tracked.pods]),
-          ...this.#services.lostTasks(this.#hits().map(({ target }) => target)),
+          ...this.#services.lostTasks(
+            this.#hits().flatMap(({ target, tracked }) => (tracked.record.maySurvive ? [] : [target])),
+          ),
         ]),
         excused: this.#hits().flatMap(({ target, tracked, source }) =>
           !source.isOver() || (tracked.record.notReplaced && target.kind !== "pod") ? [target] : [],

@@ -56,6 +56,7 @@ describe("a large AWS account", function () {
         signal,
         requirements,
         healthChecks,
+        services: { check: async () => [] },
         targets: [],
         killed: new Set(),
         baseline: inventory,

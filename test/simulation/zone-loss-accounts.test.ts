@@ -16,7 +16,7 @@ import { addTargetGroup } from "./target-groups.ts";
 const kinds = await loadKinds();
 const [duringBaseline, duringOutage] = [3_000, 30_000];
 
-interface Account extends Pick<DrawnLife, "policy"> {
+interface Account extends Partial<Pick<DrawnLife, "policy" | "weather" | "drill">> {
   readonly zone?: string;
   readonly platform?: Partial<DrawnPlatform>;
   readonly change?: readonly [atMs: number, change: (aws: FakeAws) => unknown];
@@ -105,6 +105,29 @@ describe("aws-zone-loss in other accounts", function () {
 
   it("holds if replacements become healthy targets", async () => {
     assert.match(await outcome({ before: (scene) => addTargetGroup(scene, () => true) }), /^held/);
+  });
+
+  const ofGroups = {
+    name: "zone",
+    title: "Lose a zone",
+    why: "It may happen.",
+    baseline: { for: "2s" },
+    limits: { zones: 1, instances: 2 },
+    probes: { groups: { kind: "asg-capacity" } },
+    faults: [{ id: "power", kind: "zone-power-loss", for: "20s", select: { role: "worker", zone: zones[1] } }],
+    slos: [{ name: "it refills", probe: "groups", recoversWithin: "15s" }],
+    recovery: { timeout: "40s", stableFor: "2s" },
+  };
+
+  it("runs under a policy without target health, and says what it couldn't check", async () => {
+    const before = (scene: Scene) => addTargetGroup(scene, () => true);
+    const said = await outcome({ drill: ofGroups, before, weather: { ...fair, denied: "targets" } });
+    assert.match(said, /^held.*ouldn't check the target groups/s);
+  });
+
+  it("isn't held while a service lacks the task of a lost host, though no probe watches it", async () => {
+    const before = ({ platform: { aws } }: Scene) => aws.managed.addTask(zones[1], { containerInstanceArn: "i-w3" });
+    assert.match(await outcome({ drill: ofGroups, before }), /^inconclusive.*service web has no task serving/s);
   });
 
   it("is broken if replacements only serve once the zone is back", async () => {
