@@ -34,6 +34,7 @@ export interface ClusterInput {
   /** Whether a fault has changed something on a machine by commands. */
   isChanged(machine: string): boolean;
   refuses(headers: Readonly<Record<string, string>>): boolean;
+  dropsRequests(service: string): boolean;
   shiftedFrom(): string | undefined;
   /** Whether the API has its etcd; without it not even controllers can change anything. */
   isStored(): boolean;
@@ -233,7 +234,13 @@ export class SimulatedCluster {
 
   #missing(app: string): number {
     const wanted = this.#fake.get("deployments", app)?.spec.replicas ?? 0;
-    return wanted - this.#fake.all("pods").filter((pod) => pod.metadata.labels.app === app && isReady(pod)).length;
+    return wanted - this.#readyPods(app).length;
+  }
+
+  #readyPods(app: string): Raw[] {
+    return this.#fake
+      .all("pods")
+      .filter((pod) => pod.metadata.labels.app === app && isReady(pod) && !pod.metadata.deletionTimestamp);
   }
 
   #noteShortage(): void {
@@ -242,7 +249,7 @@ export class SimulatedCluster {
     if (metadata.managedFields || this.#wanted === 0) this.#wanted = spec.replicas;
     const isRolling = status.updatedReplicas < this.#wanted || status.replicas > status.updatedReplicas;
     const isShort = status.readyReplicas < this.#wanted;
-    const ready = this.#fake.all("pods").filter((pod) => pod.metadata.labels.app === "web" && isReady(pod));
+    const ready = this.#readyPods("web");
     const lacks = (counts: (pod: Raw) => boolean): boolean => isShort || ready.filter(counts).length < this.#wanted;
     const lacking = {
       fails: lacks((pod) => this.answers(pod.metadata)),

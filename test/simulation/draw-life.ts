@@ -5,15 +5,19 @@ import { drawDrill, drawRare } from "./drill.ts";
 import { edits } from "./edits.ts";
 import { withEarlyEnd } from "./ended-early.ts";
 import { foundLives } from "./found.ts";
+import { withLateEffects } from "./late-effects/draw.ts";
 import type { Accident, DrawnCluster, DrawnLife, DrawnPlatform, Trigger, Weather } from "./life.ts";
 import { withOddities } from "./oddities.ts";
 import { drawPolicy } from "./policy.ts";
 import { watchedEvents } from "./watched.ts";
 
+/** One in this many seeds has late effects. */
+const lateEvery = 9;
+
 /** The same life for the same seed, even if later versions draw other parts differently. */
 export function drawLife(seed: number, kinds: Kinds): DrawnLife {
   const nearKept = chanceOf(seed, "near a kept life");
-  return nearKept.happens(0.2) ? drawNearKept(seed, nearKept) : drawNewLife(seed, kinds);
+  return seed % lateEvery !== 0 && nearKept.happens(0.2) ? drawNearKept(seed, nearKept) : drawNewLife(seed, kinds);
 }
 
 function chanceOf(seed: number, part: string): Chance {
@@ -34,6 +38,7 @@ export function drawNewLife(seed: number, kinds: Kinds): DrawnLife {
     hasRealClients: chance("clients").happens(0.1),
     accidents: [...drawAccidents(chance("accidents"), platform, drill.faults), ...drawInterrupt(chance("interrupt"))],
   };
+  if (seed % lateEvery === 0) return withLateEffects(life, chance("late effects"));
   const [ofEvents, ofSpace, ofPolicy] = [chance("events"), chance("space"), chance("policy")];
   const drawn = chance("rare").happens(0.02)
     ? withRare(life, chance("rare drill"))

@@ -6,7 +6,13 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { openFaults } from "../../runner/recovery/recover.ts";
 import { judge } from "../judged.ts";
 import { contradictionsIn } from "../reports/invariants.ts";
-import { knowsTheTruth } from "./knows-the-truth.ts";
+import { knowsTheTruth, staysTrue } from "./knows-the-truth.ts";
+import {
+  countsLostWrites,
+  holdsOnlyAfterFailover,
+  holdsOnlyAtRest,
+  overlapsFaults,
+} from "./late-effects/invariants.ts";
 import { isFair } from "./life.ts";
 import { stalledAtMs, type Lived } from "./live.ts";
 import { mindsOddities } from "./minds-oddities.ts";
@@ -112,6 +118,11 @@ const invariants: readonly Invariant[] = [
   endsFaultsInTime,
   goesOnWithTheJournal,
   knowsTheTruth,
+  staysTrue,
+  countsLostWrites,
+  holdsOnlyAtRest,
+  holdsOnlyAfterFailover,
+  overlapsFaults,
   reportAgreesWithItself,
   holdsOnlyWhatWasSeen,
   isNotBetterWhenCut,

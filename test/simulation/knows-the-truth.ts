@@ -160,6 +160,23 @@ export function knowsTheTruth(lived: Lived, run: JudgedRun | undefined, entries:
   });
 }
 
+/** Others cause these, and may do so at any time. */
+const unrelatedAccidents = new Set(["machine lost", "pod lost", "edited"]);
+
+/** The platform goes on after a held run until it is at rest, and must have no outage then that an SLO forbids. */
+export function staysTrue(lived: Lived, run: JudgedRun | undefined): string[] {
+  if (run?.verdict.value !== "held" || lived.life.accidents.some(({ what }) => unrelatedAccidents.has(what))) return [];
+  return run.slos.flatMap((judged) => {
+    const { slo, form, probe } = judged;
+    if (!["always", "longestOutage", "recoversWithin"].includes(form)) return [];
+    const streams = run.probes.find(({ name }) => name === probe)?.streams.map(({ name }) => name) ?? [];
+    const outage = truthsOf(lived.scenario.probes[probe]!, lived, streams, form)
+      .flatMap(({ fails }) => fails)
+      .find(({ fromMs, toMs }) => toMs > lived.tookMs && toMs - fromMs > (slo.longestOutage ?? 0));
+    return outage ? says(judged, `it was down ${(outage.toMs - lived.tookMs).toFixed(0)} ms after the run`) : [];
+  });
+}
+
 /** When the first breaking call was sent, if known; otherwise when the first fault was due. */
 function firstHitMs(entries: readonly Entry[]): number {
   const begun = new Map(entries.flatMap((entry) => (entry.type === "fault.intent" ? [[entry.fault, entry.t]] : [])));

@@ -1,5 +1,6 @@
 import type { Application } from "./application.ts";
 import type { Fleet } from "./fleet.ts";
+import type { DrawnLateEffects } from "./late-effects/effects.ts";
 import type { DrawnPolicy } from "./policy.ts";
 
 export type DrawnDrill = Readonly<Record<string, unknown>> & { readonly faults: readonly DrawnFault[] };
@@ -40,6 +41,7 @@ export interface DrawnPlatform {
   readonly oddities?: readonly string[];
   /** How far AWS's reads lag, for everything or only for tags. */
   readonly late: { readonly ms: number; readonly only?: "tags" } | undefined;
+  readonly lateEffects?: DrawnLateEffects;
   /** Undefined without Kubernetes. */
   readonly cluster: DrawnCluster | undefined;
 }

@@ -17,6 +17,7 @@ import { edits } from "./edits.ts";
 import type { EventFate } from "./events/fates.ts";
 import { watchHeld } from "./held.ts";
 import { Hits, type Breach } from "./hits.ts";
+import type { LateTruth } from "./late-effects/invariants.ts";
 import type { DrawnLife, Weather } from "./life.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import { folder, Scene, type Ending } from "./scene.ts";
@@ -133,6 +134,7 @@ export interface Lived {
   readonly truths: ReadonlyMap<string, Truth>;
   /** The fates of the probes' events, by id. */
   readonly events: ReadonlyMap<string, EventFate>;
+  readonly late: LateTruth | undefined;
   readonly calls: number;
   /** The run's call that cost etcd its majority, if any did. */
   readonly majorityLostBy: string | undefined;
@@ -235,6 +237,8 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     return { how: "ended", outcome };
   });
   scene.onRunEnded();
+  const { lateEffects } = platform;
+  const pending = lateEffects?.pending() ?? [];
   const heldBytes = mostHeld?.();
   scene.tell(
     ending.how === "ended"
@@ -332,6 +336,12 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     lags: onRunsClock(platform.etcd.lags()),
     truths,
     events,
+    late: lateEffects && {
+      pending,
+      lostWrites: lateEffects.database?.lostWrites() ?? 0,
+      failovers: lateEffects.database?.failovers ?? 0,
+      absences: lateEffects.absences,
+    },
     calls: scene.calls,
     majorityLostBy: scene.majorityLostBy,
     story: scene.story,

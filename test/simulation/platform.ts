@@ -14,6 +14,7 @@ import { arrange, isSpare } from "./fleet.ts";
 import { Services } from "./services.ts";
 import { Happenings } from "./happenings.ts";
 import { SimulatedKarpenter } from "./karpenter.ts";
+import { LateEffects } from "./late-effects/effects.ts";
 import type { DrawnPlatform } from "./life.ts";
 import type { Settings } from "./settings.ts";
 import { permitted } from "./policy.ts";
@@ -45,6 +46,7 @@ export class SimulatedPlatform {
   /** The processes on the machines; only simulated for a {@link DrawnPlatform.fleet}. */
   readonly services: Services | undefined;
   readonly karpenter: SimulatedKarpenter | undefined;
+  readonly lateEffects: LateEffects | undefined;
   /** Like groups, but kept by a controller that Auto Scaling knows nothing about. */
   readonly #pools: readonly FakeGroup[];
   readonly #clock: SimulatedClock;
@@ -100,6 +102,9 @@ export class SimulatedPlatform {
     if (drawn.late) this.aws.tellsLate(drawn.late, clock);
     this.#happenings = new Happenings(clock, () => this.changed());
     this.services = drawn.fleet && new Services(this.aws.machines, this.sabotage, this.#happenings);
+    const isUp = (id: string): boolean => this.#isUp(id) && !this.services?.isDown(id);
+    const ofEffects = { aws: this.aws, clock, happenings: this.#happenings, isUp, tell };
+    this.lateEffects = drawn.lateEffects && new LateEffects(drawn.lateEffects, ofEffects);
     this.clusterApi = new FakeKubernetesApi(clock);
     const { kubernetes } = this.aws;
     const publish = (resource: string, object: RawObject, isGone: boolean): void =>
@@ -122,6 +127,7 @@ export class SimulatedPlatform {
       isChanged: (id) => [...this.aws.machines.inForce.keys()].some((place) => place.startsWith(`${id} `)),
       isStored: () => this.etcd.takesWrites(),
       refuses: (headers) => this.#refuses(headers),
+      dropsRequests: (service) => this.lateEffects?.oldPods?.dropsRequests(service) === true,
       shiftedFrom: () => leftByEdge(this.aws),
       tell,
       changed: () => this.changed(),
@@ -160,6 +166,7 @@ export class SimulatedPlatform {
     for (const group of this.#allGroups()) if (this.#isShort(group)) this.#replace(group);
     for (const group of this.aws.groups.values()) this.#rebalance(group);
     this.services?.react();
+    this.lateEffects?.react();
     this.karpenter?.react();
     if (this.aws.fis.experiments.size > 0)
       this.#happenings.later("experiments", experimentMs, () => this.aws.fis.elapse());

@@ -23,6 +23,8 @@ interface TrafficInput {
   hasNames(node: string): boolean;
   /** Whether the load balancer refuses requests with such headers. */
   refuses(headers: Readonly<Record<string, string>>): boolean;
+  /** Whether its callers are losing their connections to an old pod. */
+  dropsRequests(service: string): boolean;
   /** The zone that traffic is shifted away from. */
   shiftedFrom(): string | undefined;
 }
@@ -188,6 +190,7 @@ export class SimulatedTraffic {
     if (node !== undefined && !this.#input.isUp(node)) return;
     const proxy = this.#proxyOf(node);
     if (!proxy) return this.#later(legMs, () => told("refused", false));
+    if (this.#input.dropsRequests(request.service)) return told("reset");
     if (!this.#isTold(node)) return this.#later(connectMs, () => told("5xx"));
     this.#within(
       proxy.pod,
@@ -402,6 +405,7 @@ export class SimulatedTraffic {
   /** Whether a request sent now succeeds; `maybe` if only some routes work. */
   #worksFrom(node: string | undefined, request: Request): "yes" | "no" | "maybe" {
     if (isStatement(request)) return "maybe";
+    if (this.#input.dropsRequests(request.service)) return "no";
     // The client may go elsewhere.
     if (node !== undefined && !this.#input.isUp(node)) return "maybe";
     const proxy = this.#proxyOf(node);

@@ -112,12 +112,12 @@ function reconcileDeployment(deployment: Raw, input: Reconciling): void {
   const tooMany = pods.length - wanted;
   // During a rollout, the old pod stays until the new one is ready.
   if (old.length > 0 && pods.filter(isReady).length > wanted) {
-    fake.drop("pods", old.find((pod) => !isReady(pod)) ?? old[0]);
+    fake.terminate(old.find((pod) => !isReady(pod)) ?? old[0]);
     return reconcileDeployment(deployment, input);
   }
   if (old.length === 0 && tooMany > 0)
     for (const pod of pods.toSorted((a, b) => Number(isReady(a)) - Number(isReady(b))).slice(0, tooMany))
-      fake.drop("pods", pod);
+      fake.terminate(pod);
   const now = own();
   const ready = now.filter(isReady).length;
   say(fake, "deployments", deployment, {

@@ -22,6 +22,7 @@ import { failure } from "../runner/faults/fake-kubernetes.ts";
 import { nothingWritten, sampleEnvironment } from "../runner/sample-platform.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import { awsManner, kubernetesManner, throughWeather, type CallsInput, type Manner } from "./calls.ts";
+import { databaseSettings, withLateClients } from "./late-effects/clients.ts";
 import type { Weather } from "./life.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import type { DrawnPolicy } from "./policy.ts";
@@ -164,7 +165,7 @@ export function worldFor({
         ).flat(),
     };
   };
-  const { cluster } = platform;
+  const { cluster, lateEffects } = platform;
   const kubernetes = async (): Promise<KubernetesClient> => {
     const client = await real.kubernetes();
     const answering = {
@@ -198,6 +199,7 @@ export function worldFor({
     ...kubeconfig,
     ...events,
     ...platform.aws.fis.environment,
+    ...(lateEffects && databaseSettings(lateEffects)),
     ...policy,
   });
   const fakes: Partial<Record<keyof World, unknown>> = {
@@ -271,5 +273,5 @@ export function worldFor({
         platform.aws.addressesOf(name) ?? [platform.machineOf(name)?.address ?? []].flat(),
     }),
   };
-  return world as World;
+  return lateEffects ? withLateClients(world as World, lateEffects, process) : (world as World);
 }

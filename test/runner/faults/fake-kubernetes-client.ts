@@ -125,7 +125,7 @@ export function clientOf(cluster: FakeKubernetes, change: Change): KubernetesCli
         const place = { resource: "pods", namespace, name };
         const pod = same(found(place), { uid });
         await change(`delete pods ${name}${graceSeconds === undefined ? "" : ` grace ${graceSeconds}`}`, () =>
-          endPod(cluster, pod),
+          endPod(cluster, pod, graceSeconds),
         );
         loseAnswer(cluster);
       }),
@@ -184,8 +184,8 @@ export function clientOf(cluster: FakeKubernetes, change: Change): KubernetesCli
 }
 
 /** As the API server deletes it. */
-function endPod(cluster: FakeKubernetes, pod: Raw): void {
-  if (!cluster.keepsPods) return cluster.drop("pods", pod);
+function endPod(cluster: FakeKubernetes, pod: Raw, graceSeconds?: number): void {
+  if (!cluster.keepsPods) return cluster.terminate(pod, graceSeconds);
   const status = { ...pod.status, conditions: [{ type: "Ready", status: "False" }] };
   cluster.put("pods", { ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-01-02T03:04:05Z" }, status });
 }

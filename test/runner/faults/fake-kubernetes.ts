@@ -66,6 +66,8 @@ export class FakeKubernetes {
   down: Error | undefined;
   onChange: (resource: string, object: Raw, isGone: boolean) => void = () => {};
   onSignal: (pod: Raw, signal: string) => void = () => {};
+  /** Ends a deleted pod, by default at once. */
+  terminate: (pod: Raw, graceSeconds?: number) => void = (pod) => this.drop("pods", pod);
   /** Pods that are deleted get a finalizer that nobody removes. */
   keepsPods = false;
   /** Whether budgets allow evicting a pod now, apart from `budgetRefusals`. */
