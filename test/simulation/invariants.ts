@@ -89,6 +89,8 @@ const shortMs = 60_000;
 const hinders = new Set(["watchdog killed", "asleep", "disk full", "clock set"]);
 /** From due to undone: the watchdog waits for a hanging harness, and AWS takes a while. */
 const undoneSoonMs = 60_000;
+/** How long a fault may outlast its `for`, to be in force together with others. */
+const maxExtensionMs = 60_000;
 /** From Ctrl-C to undone. */
 const undoneAtOnceMs = 12_000;
 /** The most reads per second, including firewalls; breaking and restoring nine machines takes some more. */
@@ -288,12 +290,16 @@ function endsFaultsInTime({ life, finalJournal, ending, interruptedMs = Infinity
     const undone = entries.slice(index).find((later) => later.type === "fault.undone" && later.fault === entry.fault);
     const [open] = openFaults([entry], started);
     const lastedMs = undone ? Date.parse(undone.at) - Date.parse(entry.at) : Infinity;
-    const soonMs = Math.min(open!.endsAtMs, entry.t + (policy?.maxFaultMinutes ?? Infinity) * 60_000) + undoneSoonMs;
+    const extendedMs = Math.min(maxExtensionMs, (undone?.type === "fault.undone" && undone.extendedMs) || 0);
+    const soonMs =
+      Math.min(open!.endsAtMs + extendedMs, entry.t + (policy?.maxFaultMinutes ?? Infinity) * 60_000) + undoneSoonMs;
     // A harness killed after Ctrl-C leaves it to the watchdog. A stalled one may have abandoned an injection, and waits
     // for its last call.
     const isAtOnce = ending.how === "ended" && stalledAtMs(life) === 0;
     const untilMs = isAtOnce ? Math.min(soonMs, Math.max(interruptedMs, entry.t) + undoneAtOnceMs) : soonMs;
-    const allowedMs = untilMs - entry.t;
+    // This counts from the start of the injection, and an undo waits for any other that is under way.
+    const allowedMs =
+      untilMs - entry.t + (life.platform.lateEffects?.injectionsMs ?? []).reduce((sum, ms) => sum + ms, 0);
     return lastedMs > allowedMs
       ? [`fault ${entry.fault} lasted ${seconds(lastedMs)}, and was to end after ${seconds(allowedMs)}`]
       : [];

@@ -1,3 +1,4 @@
+import { lateMutants } from "./late-effects/mutants.ts";
 import type { Mutant } from "./plant.ts";
 
 export const mutants: readonly Mutant[] = [
@@ -222,7 +223,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "what a call is about to kill counts as gone",
     seed: 181,
-    file: "runner/execution/injection.ts",
+    file: "runner/execution/strikes.ts",
     code: 'const isUnsure = this.#ended !== "injected" && ',
     instead: "const isUnsure = false && ",
   },
@@ -396,4 +397,5 @@ export const mutants: readonly Mutant[] = [
     code: "Math.min(nowMs - this.#lookedMs, 2 * lookEveryMs)",
     instead: "nowMs - this.#lookedMs",
   },
+  ...lateMutants,
 ];

@@ -12,8 +12,6 @@ interface Situation {
   readonly watched: Watched;
 }
 
-const timeoutS = 90;
-
 /** Good whatever happens to the workers, so that only the records of the targets can keep the run from being held. */
 const unrelated: Watched = {
   probe: { kind: "etcd-write", every: "500ms", timeout: "1s" },
@@ -70,7 +68,9 @@ export const situations = {
   "a former primary steps down late"(chance) {
     const [cut, ...others] = lasting(chance);
     const fault = chance.happens(0.5) ? cut! : chance.of([...others, ...instant]);
-    return ofDatabase(chance, { ...fault, select: { role: "primary" } }, chance.happens(0.3));
+    // Nobody knows what a command does.
+    const failover = fault.kind === "command" && { failover: "required" };
+    return ofDatabase(chance, { ...fault, ...failover, select: { role: "primary" } }, chance.happens(0.3));
   },
   "a member rejoins late"(chance) {
     const select = chance.of([{ notRole: "primary", pick: 1 }, { names: [`worker-${chance.between(1, 3)}`] }]);
@@ -87,10 +87,11 @@ export const situations = {
   "injections are slow"(chance) {
     const workers = ["worker-1", "worker-3", "worker-5"].slice(0, chance.between(2, 3));
     const [cut, command, stop] = lasting(chance);
+    const slowestMs = chance.of([20_000, 55_000]);
     // Two faults can't share a command.
     const commandAt = chance.between(0, workers.length);
     return {
-      effects: { injectionsMs: workers.map(() => chance.between(0, 25_000)) },
+      effects: { injectionsMs: workers.map(() => chance.between(0, slowestMs)) },
       faults: workers.map((name, index) => ({
         ...(index === commandAt ? command : chance.of([cut, cut, stop]))!,
         select: { names: [name] },
@@ -149,7 +150,7 @@ export function withLateEffects(
       faults: faults.map((fault, index) => ({ id: `f${index + 1}`, ...fault })),
       slos: [{ probe: "service", ...watched.slo }],
       limits: { bystanders: ["etcd", workerRole], podsOfWorkload: "all" },
-      recovery: { timeout: `${timeoutS}s`, stableFor: "2s" },
+      recovery: { timeout: "90s", stableFor: "2s" },
     },
   };
 }

@@ -1,4 +1,5 @@
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
+import { isFair } from "../life.ts";
 import type { Lived } from "../live.ts";
 import type { Span } from "../truth.ts";
 
@@ -31,13 +32,30 @@ export function holdsOnlyAfterFailover({ late, scenario }: Lived, run: JudgedRun
     .map(({ id }) => `it is held, and no replica took over while fault ${id} kept the primary away`);
 }
 
-/** In a life with slow injections, all faults are due at once, and each has a worker to itself. */
+/** A fault waits a minute for the others, and some of that goes to planning them. */
+const bridgedMs = 50_000;
+
+/**
+ * Faults that are due together were so for their time: in every held run, and in any other unless something prevents it.
+ * In a life with slow injections, all are due at once, and each has a worker to itself.
+ */
 export function overlapsFaults({ life, late, scenario: { faults } }: Lived, run: JudgedRun | undefined): string[] {
-  if (!late || !life.platform.lateEffects?.injectionsMs || run?.verdict.value !== "held") return [];
+  const delaysMs = life.platform.lateEffects?.injectionsMs;
+  if (!late || !delaysMs || !run) return [];
+  const isUnhindered =
+    isFair(life) &&
+    life.accidents.length === 0 &&
+    delaysMs.reduce((sum, ms) => sum + ms) < bridgedMs &&
+    // Its group may replace a stopped machine.
+    faults.every(({ kind }) => kind !== "instance-stop");
+  if (!isUnhindered && run.verdict.value !== "held") return [];
   const spans = faults.map(({ select }) => late.absences.get(select!.names![0]!)![0] ?? { fromMs: 0, toMs: 0 });
   const togetherMs = Math.min(...spans.map(({ toMs }) => toMs)) - Math.max(...spans.map(({ fromMs }) => fromMs));
   const wantedMs = Math.min(...faults.map((fault) => fault.for!));
-  return Math.round(togetherMs) < wantedMs
-    ? [`it is held, and its faults were in force together for ${Math.max(0, togetherMs).toFixed(0)} of ${wantedMs} ms`]
+  const toleratedMs = isUnhindered ? 1 : Math.max(1_000, wantedMs / 10);
+  return togetherMs < wantedMs - toleratedMs
+    ? [
+        `it is ${run.verdict.value}, and its faults were in force together for ${Math.max(0, togetherMs).toFixed(0)} of ${wantedMs} ms`,
+      ]
     : [];
 }

@@ -1,0 +1,58 @@
+import type { Mutant } from "../plant.ts";
+
+export const lateMutants: readonly Mutant[] = [
+  {
+    name: "late effects: old pods are not waited for",
+    file: "runner/targets/open-record.ts",
+    code: "...workloads.oldPodsOf([...own, ...onNode]),",
+    instead: "",
+  },
+  {
+    name: "late effects: the old pods of a drained node are not waited for",
+    file: "runner/targets/open-record.ts",
+    code: "oldPodsOf([...own, ...onNode])",
+    instead: "oldPodsOf(own)",
+  },
+  {
+    name: "late effects: writes are read back while there are two primaries",
+    file: "runner/targets/lookups.ts",
+    code: "holders.length === 1",
+    instead: "holders.length >= 1",
+  },
+  {
+    name: "late effects: a candidate for a role needn't answer",
+    file: "runner/targets/lookups.ts",
+    code: "holds === undefined",
+    instead: "false",
+  },
+  {
+    name: "late effects: a member that answers counts as healthy",
+    file: "runner/targets/lookups.ts",
+    code: "({ holds }) => !holds",
+    instead: "({ holds }) => holds === undefined",
+  },
+  {
+    name: "late effects: a machine needn't serve in its target groups",
+    file: "runner/targets/machine-services.ts",
+    code: "record.notReplaced ? [] : registrations",
+    instead: "[]",
+  },
+  {
+    name: "late effects: a failover drill holds although the role never moved",
+    file: "runner/judging/verdict.ts",
+    code: "missedFailovers(history)",
+    instead: "[]",
+  },
+  {
+    name: "slow injections: a fault doesn't wait for those that are due with it",
+    file: "runner/execution/inject.ts",
+    code: "await this.#overlaps.extend(injection, signal);",
+    instead: ";",
+  },
+  {
+    name: "slow injections: a drill holds although its faults were never in force together",
+    file: "runner/judging/verdict.ts",
+    code: "notTogether(history, records)",
+    instead: "[]",
+  },
+];
