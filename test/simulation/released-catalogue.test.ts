@@ -7,9 +7,10 @@ import { withoutHistories, type CatalogueDrill } from "./catalogue.ts";
 
 const released = join(import.meta.dirname, "../released");
 
-// The files are as they were released, and must not be edited. Of 0.2.0, only those whose faults have an undo are kept.
+// The files are as they were released, and must not be edited. Of 0.2.0, only those whose faults have an undo are kept,
+// and of 0.3.0 those that have changed since.
 describe("a renamed copy of a released drill, on a healthy platform", () => {
-  for (const folder of ["catalogue", "catalogue-0.2.0"]) {
+  for (const folder of ["catalogue", "catalogue-0.2.0", "catalogue-0.3.0"]) {
     for (const file of readdirSync(join(released, folder))) {
       const drill = parse(readFileSync(join(released, folder, file), "utf8")) as CatalogueDrill;
       const platform = drills.find(({ of }) => of.some(({ name }) => `${name}.yaml` === file));
