@@ -34,7 +34,7 @@ const subjects: Readonly<Record<Unchecked["code"], (names: string) => string>> =
   health: (names) => `the health of ${names}`,
   pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
   targets: (names) => `the targets of ${names}, beyond what AWS reports`,
-  role: (names) => `whether ${names} may still step down as a primary and drop writes`,
+  role: (names) => `if the cluster has a primary, whether ${names} may still step down and drop writes`,
   service: (names) => `${names}, beyond what AWS reports`,
   command: (names) => `what command ${names} hit`,
 };

@@ -129,6 +129,8 @@ export function absenceInWords(absence: Absence): string {
       return `${absence.name} fails health check ${absence.check}${aside(absence.why)}`;
     case "no-members":
       return `health check ${absence.check} has no member left to ask`;
+    case "peers":
+      return `${absence.name} has not reconnected to its peers on port ${absence.ports.join(" or ")} (healthChecks in the environment would replace this check)`;
     case "unsteady":
       return `${absence.name} came back, but did not stay`;
     case "managed":

@@ -1,4 +1,5 @@
 import type { RunFacts, SloFacts } from "../../runner/judging/index.ts";
+import { traitsOf } from "./probes.ts";
 
 function lastedUntil({ untilUndo }: SloFacts, fault: string): string {
   return `${untilUndo?.isPartial ? "some checks kept failing" : "the outage lasted"} until firedrill undid ${fault}`;
@@ -11,7 +12,10 @@ export function whyNoFailover(slo: SloFacts): string {
 }
 
 /** For a headline: a clause if the outage behind one of these SLOs lasted until the undo, and its reason doesn't say so. */
-export function untilUndoInWords(slos: readonly SloFacts[], { faults }: RunFacts): string[] {
-  const slo = slos.find(({ untilUndo, basis }) => untilUndo && basis.code !== "until-undo");
+export function untilUndoInWords(slos: readonly SloFacts[], run: RunFacts): string[] {
+  const { faults } = run;
+  const slo = slos.find(
+    ({ untilUndo, basis, probe }) => untilUndo && basis.code !== "until-undo" && !traitsOf(probe, run).isSecurityCheck,
+  );
   return slo ? [lastedUntil(slo, faults.length === 1 ? "the fault" : `fault “${slo.untilUndo!.fault}”`)] : [];
 }

@@ -59,6 +59,10 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
   fact("candidate", "A candidate doesn't say whether it holds a role", { role: text, name: text, why: text }),
   fact("unhealthy", "A member fails a health check of the environment", { check: text, name: text, why: text }),
   fact("no-members", "A health check has no member left to ask", { check: text }),
+  fact("peers", "A machine has no connection with the others of its role any more", {
+    name: text,
+    ports: list(number),
+  }),
   fact("unsteady", "It came back, but didn't stay", { name: text }),
   fact("unprovable", "Nothing can show whether it is back", { name: text }),
   fact("job", "A Job lost a pod and gave up", { namespace: text, name: text, why: text.optional() }),

@@ -26,6 +26,11 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
     mustMove: flag.describe("It held the role, which has to move while the fault is in force"),
   }),
   fact("health-check", "It and all other members passed this health check of the environment", { name: text }),
+  fact("peers", "It had lasting connections on these ports with other machines of its role", {
+    id: text,
+    machine: text,
+    ports: list(number),
+  }),
   fact("job", "A Job had not given up; until it has finished, its pods count like a workload's", {
     namespace: text,
     name: text,

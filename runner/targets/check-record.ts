@@ -91,6 +91,7 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly s
       };
     // Their answers are in `found`.
     case "old-pods":
+    case "peers":
     case "role":
       return { absent: [] };
     case "health-check":

@@ -4,11 +4,15 @@ import {
   withDeadline,
   type Clock,
   type Cluster,
+  type FaultPlan,
   type HealthCheck,
+  type Inventory,
   type Pod,
   type WayToPods,
 } from "../core/index.ts";
+import type { Requirement, TargetRecord } from "../journal/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
+import { peerRequirements } from "./peer-connections.ts";
 import { indexPods, isReady, ownerKeyOf } from "./serving.ts";
 
 const maxAtOnce = 20;
@@ -26,6 +30,7 @@ export class HealthChecks {
   readonly #clock: Clock;
   readonly #routes = new Map<string, Route>();
   readonly #hosts = new Set<string>();
+  readonly #peers = new Map<string, Requirement[]>();
 
   constructor(world: World, clock: Clock) {
     this.#world = world;
@@ -54,6 +59,27 @@ export class HealthChecks {
       }),
     ]);
     return failures.flat();
+  }
+
+  /**
+   * Finds out which targets of a fault are connected to peers, unless the environment has a health check for them.
+   *
+   * @returns what went wrong
+   */
+  preflightPeers(plan: FaultPlan, records: readonly TargetRecord[], inventory: Inventory, signal: AbortSignal) {
+    const unchecked = plan.targets.filter(({ survives }, index) => {
+      const { notReplaced, maySurvive, requires } = records[index]!;
+      return (survives ?? maySurvive) && !notReplaced && !requires.some(({ code }) => code === "health-check");
+    });
+    const context = { world: this.#world, clock: this.#clock, signal };
+    return fewAtOnce(unchecked, maxAtOnce, async (target) => {
+      const ports = target.kind === "process" ? (plan.ports?.[target.id] ?? []) : undefined;
+      this.#peers.set(target.id, await peerRequirements(target, ports, inventory, context));
+    });
+  }
+
+  peersOf(id: string): Requirement[] {
+    return this.#peers.get(id) ?? [];
   }
 
   reachesHost(id: string): boolean {

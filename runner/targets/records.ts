@@ -113,10 +113,19 @@ export class TargetRecords {
         signal,
       );
     const inventory = this.#withCluster(this.#input.inventory);
-    const all = faults.flatMap((plan) => this.#open(plan, {}, inventory).flatMap(({ requires }) => requires));
+    const records = faults.map((plan) => this.#open(plan, {}, inventory));
+    const all = records.flat().flatMap(({ requires }) => requires);
     const owners = new Set(all.flatMap(podOwnerOf).map(ownerKey));
     const hosts = all.filter((one) => one.code === "host");
-    for (const error of await this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal))
+    // Stateless services connect to each other as they please.
+    const isAboutData = this.#input.scenario?.slos.some(({ lossless, rpo }) => (lossless ?? rpo) !== undefined);
+    const errors = await Promise.all([
+      this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal),
+      ...faults.map(async (plan, at) =>
+        isAboutData ? this.#healthChecks.preflightPeers(plan, records[at]!, inventory, signal) : [],
+      ),
+    ]);
+    for (const error of errors.flat())
       if (!signal.aborted) this.#noteOnce({ code: "unreadable", what: "health checks", why: messageOf(error) });
     await this.#services.preflight(faults, inventory, signal);
     return [...owners].flatMap((key) => indexPods(inventory.kubernetes).byOwner.get(key) ?? []);
@@ -131,7 +140,10 @@ export class TargetRecords {
     const live = this.#withCluster(now);
     this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
     const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#healthChecks.reachesHost(one.id);
-    const records = this.#open(plan, spec, live).map((one) => ({ ...one, requires: one.requires.filter(canBeMet) }));
+    const records = this.#open(plan, spec, live).map((one) => ({
+      ...one,
+      requires: [...one.requires.filter(canBeMet), ...(one.notReplaced ? [] : this.#healthChecks.peersOf(one.id))],
+    }));
     const cluster = live.kubernetes ?? this.#baseline.kubernetes;
     const tracked = records.map((record, index) => ({
       fault: plan.id,
@@ -213,6 +225,7 @@ export class TargetRecords {
     const [snapshot, missing] = await Promise.all([
       takeSnapshot({
         world,
+        clock,
         signal,
         healthChecks: this.#healthChecks,
         services: this.#services,

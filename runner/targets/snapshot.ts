@@ -1,4 +1,4 @@
-import { messageOf, shortName, type Inventory, type Pod, type Target } from "../core/index.ts";
+import { messageOf, shortName, type Clock, type Inventory, type Pod, type Target } from "../core/index.ts";
 import type { Absence, Requirement, RunNote } from "../journal/index.ts";
 import { isNodeOf, matchInstances } from "../kinds/index.ts";
 import {
@@ -17,6 +17,7 @@ import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-re
 import type { HealthChecks } from "./health-checks.ts";
 import type { MachineServices } from "./machine-services.ts";
 import { oldPods } from "./old-pods.ts";
+import { peerAbsences } from "./peer-connections.ts";
 import { needsNoMoreMachines } from "./pool-demand.ts";
 import { indexPods, isReady, ownerKey, runningIn } from "./serving.ts";
 import { isLookup, lookupAbsences, settingsOf } from "./lookups.ts";
@@ -24,6 +25,7 @@ import { managedAbsences } from "./managed.ts";
 
 export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly world: World;
+  readonly clock: Clock;
   readonly healthChecks: HealthChecks;
   readonly services: MachineServices;
   readonly requirements: readonly Requirement[];
@@ -105,7 +107,19 @@ async function aftermathOf(requirements: readonly Requirement[], inventory: Inve
   const ofPods = requirements
     .filter((one) => one.code === "old-pods")
     .map((one) => [keyOf(one)!, oldPods(one, inventory, input.baseline)] as const);
-  return [...ofPods, ...(await Promise.all(ofLookups))];
+  // In a large account, only the machines that were hit are read again.
+  const unread = inventory.isFocused ? (input.planned.machines ?? []) : [];
+  const machines = new Map([...unread, ...(inventory.machines ?? [])].map((one) => [one.id, one]));
+  const withPlanned = { ...inventory, machines: [...machines.values()] };
+  const ofPeers = requirements
+    .filter((one) => one.code === "peers")
+    .map(async (one) => {
+      const absent = await peerAbsences(one, withPlanned, input).catch((error: unknown): Absence[] => [
+        { code: "host", name: shortName(one.machine), why: messageOf(error) },
+      ]);
+      return [keyOf(one)!, absent] as const;
+    });
+  return [...ofPods, ...(await Promise.all([...ofLookups, ...ofPeers]))];
 }
 
 /** The ready pods that are new, were hit, or are on a node that was. Nothing has happened to the others. */

@@ -43,11 +43,11 @@ describe("MariaDB with Galera, behind a payments API", () => {
       assert.match(verdict.headline, /m1 fails health check synced/);
     });
 
-    it("says without one that it didn't ask, and how it would", async () => {
-      const { stdout, seen } = await runWitnessed(await start(), 0, lostPayments(cut), { lockedOut: "m1" });
+    it("is not held without one either, as it has no connection to its peers", async () => {
+      const drill = lostPayments(cut, { timeout: "30s" });
+      const { verdict, seen } = await runWitnessed(await start(), 4, drill, { lockedOut: "m1" });
       assert.deepEqual(seen.outside, ["m1"]);
-      assert.match(stdout, /m1.*healthChecks/);
-      assert.doesNotMatch(stdout, /back to normal/);
+      assert.match(verdict.headline, /m1 has not reconnected to its peers on port 4567/);
     });
   });
 });

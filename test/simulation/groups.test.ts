@@ -87,7 +87,7 @@ describe("a group in three zones that loses one", function () {
   it("says in every report that the run ended before it rebalanced", async () => {
     const run = await ran({});
     assert.match(run.verdict.headline, /Group worker had not spread over its zones again/);
-    assert.doesNotMatch(run.verdict.headline, /Within /);
+    assert.doesNotMatch(run.verdict.headline, /back to normal/);
     for (const format of [text, markdown, html])
       assert.match(format.render(run), /2 \/ 2 \/ 2.*0 \/ 2 \/ 2.*0 \/ 3 \/ 3.*the run ended before it rebalanced/);
   });
