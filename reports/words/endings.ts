@@ -123,6 +123,10 @@ export function absenceInWords(absence: Absence): string {
       return absence.holders.length === 0
         ? `nobody holds the role ${absence.role}`
         : `${listedInProse(absence.holders)} hold the role ${absence.role} at once`;
+    case "role-moved":
+      return `the role ${absence.role} has only just moved to ${absence.name}`;
+    case "failback":
+      return `${absence.name} may still take the role ${absence.role} back (failbackWithin)`;
     case "candidate":
       return `${absence.name} doesn't say whether it is the ${absence.role}${aside(absence.why)}`;
     case "unhealthy":

@@ -100,6 +100,7 @@ function storyOf(run: RunFacts): string[] {
         ...(run.faults.some(({ tookMs }) => tookMs !== undefined)
           ? [whatWasHit(run).clause, ...caveatsOf(run)].map(sentence)
           : []),
+        ...(run.verdict.value === "inconclusive" ? failoversInWords(run).map(sentence) : []),
         ...decidedBy(
           run.slos.find(({ name, verdict }) => name === basis.slo && verdict !== "held")!,
           doubt,

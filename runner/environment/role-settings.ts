@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { selectSchema, type Select } from "../../scenarios/select.ts";
 import { pattern, requestShape } from "../../scenarios/traffic.ts";
-import { identifier, positiveDuration } from "../../scenarios/values.ts";
+import { duration, identifier, positiveDuration } from "../../scenarios/values.ts";
 import type { CommandSettings } from "./command-settings.ts";
 import { keys } from "./keys.ts";
 
@@ -69,8 +69,14 @@ const lookupSchema = z
     if (lookup.onMachine && among.namespace) reject("for pods, let the command run kubectl exec $name", "onMachine");
   });
 
+const failbackWithin = duration
+  .optional()
+  .describe(
+    "How long after rejoining a former holder may take the role back: the run goes on until it has, or this is over. By default 15s, or a quarter of `recovery.timeout` if that is less",
+  );
+
 export const roleLookupsSchema = z
-  .record(identifier, lookupSchema)
+  .record(identifier, lookupSchema.safeExtend({ failbackWithin }))
   .optional()
   .describe("Roles that move, such as a database's primary: how to find out who holds each, right before a fault")
   .register(keys, { is: "plain" });

@@ -56,6 +56,8 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
   fact("ecs-service", "An ECS service has too few running, healthy tasks", { name: text, ...share }),
   fact("old-pods", "Pods are still shutting down", { namespace: text, pods: list(text) }),
   fact("role", "A role has no holder, or several", { role: text, holders: list(text) }),
+  fact("role-moved", "A role has only just moved to this holder", { role: text, name: text }),
+  fact("failback", "The first holder of a role has rejoined, and may still take it back", { role: text, name: text }),
   fact("candidate", "A candidate doesn't say whether it holds a role", { role: text, name: text, why: text }),
   fact("unhealthy", "A member fails a health check of the environment", { check: text, name: text, why: text }),
   fact("no-members", "A health check has no member left to ask", { check: text }),

@@ -14,6 +14,7 @@ import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
 import { HealthChecks } from "./health-checks.ts";
+import { LookupChecks } from "./lookup-checks.ts";
 import { lookupRequirements, type LookupInput } from "./lookups.ts";
 import { MachineServices } from "./machine-services.ts";
 import { clusterOfMachines } from "./unplanned-pods.ts";
@@ -28,7 +29,7 @@ export interface RecordsInput {
   readonly journal: Pick<Journal, "append" | "runTime">;
   /** As it was when the drill was planned. */
   readonly inventory: Inventory;
-  readonly scenario?: Pick<Scenario, "slos">;
+  readonly scenario?: Pick<Scenario, "slos" | "recovery">;
   /** The roles that had no single holder then. */
   readonly ignoredRoles?: readonly string[] | undefined;
   note(fact: RunNote): void;
@@ -63,7 +64,7 @@ interface Tracked {
   notYetMs?: number;
   /** When the first check after that ended. */
   backMs?: number | undefined;
-  /** The same, once its old pods were gone too. The run waits for those, but they are no downtime. */
+  /** The same, once old pods were gone and roles had settled too. The run waits for that, but it is no downtime. */
   atRestMs?: number | undefined;
   hasRelapsed?: true;
   restartedAs?: string | undefined;
@@ -83,6 +84,7 @@ interface Hit {
 export class TargetRecords {
   readonly #input: RecordsInput;
   readonly #healthChecks: HealthChecks;
+  readonly #lookupChecks: LookupChecks;
   readonly #services: MachineServices;
   readonly #sinceMs: number;
   readonly #faults: { readonly source: RecordedFault; readonly byId: ReadonlyMap<string, Tracked> }[] = [];
@@ -96,6 +98,7 @@ export class TargetRecords {
   constructor(input: RecordsInput) {
     this.#input = input;
     this.#healthChecks = new HealthChecks(input.world, input.clock);
+    this.#lookupChecks = new LookupChecks(input.world, input.clock, input.scenario?.recovery.timeout);
     this.#services = new MachineServices(input);
     this.#sinceMs = input.clock.wall();
   }
@@ -119,7 +122,9 @@ export class TargetRecords {
     const hosts = all.filter((one) => one.code === "host");
     // Stateless services connect to each other as they please.
     const isAboutData = this.#input.scenario?.slos.some(({ lossless, rpo }) => (lossless ?? rpo) !== undefined);
+    const lookups = faults.flatMap((plan) => this.#lookups(plan, {}, inventory)());
     const errors = await Promise.all([
+      this.#lookupChecks.preflight(lookups, inventory, signal),
       this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal),
       ...faults.map(async (plan, at) =>
         isAboutData ? this.#healthChecks.preflightPeers(plan, records[at]!, inventory, signal) : [],
@@ -139,6 +144,7 @@ export class TargetRecords {
   open(plan: PlannedFault, spec: FaultSpec, now: Inventory, source: RecordedFault): TargetRecord[] {
     const live = this.#withCluster(now);
     this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
+    this.#lookupChecks.restart();
     const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#healthChecks.reachesHost(one.id);
     const records = this.#open(plan, spec, live).map((one) => ({
       ...one,
@@ -228,6 +234,7 @@ export class TargetRecords {
         clock,
         signal,
         healthChecks: this.#healthChecks,
+        lookups: this.#lookupChecks,
         services: this.#services,
         requirements: due.flatMap(({ tracked }) => tracked.record.requires),
         targets: due.map(({ target }) => target),
@@ -269,6 +276,7 @@ export class TargetRecords {
         const isFine = requires.length === 0 || checkRecord(target, { ...record, requires }, says).absent.length === 0;
         return isFine ? { ...tracked.finding, absent: [] } : finding;
       }
+      if (finding.absent.some(({ code }) => code === "role-moved")) tracked.hasRelapsed = true;
       tracked.atRestMs = finding.absent.length === 0 ? (tracked.atRestMs ?? clock.now()) : undefined;
       if (isBack({ finding })) tracked.backMs ??= clock.now();
       // An unconfirmed target may have been back all along.
@@ -294,7 +302,7 @@ export class TargetRecords {
   close(stableForMs: number): void {
     const sinceMs = this.#input.clock.now() - stableForMs;
     const unsteady = this.#unsettled().filter(
-      ({ tracked }) => tracked.hasRelapsed && isBack(tracked) && tracked.backMs! > sinceMs,
+      ({ tracked }) => tracked.hasRelapsed && isAtRest(tracked) && tracked.atRestMs! > sinceMs,
     );
     this.#update(unsteady, ({ target }) => ({ absent: [{ code: "unsteady", name: target.name }] }));
     this.#isClosed = true;
@@ -363,7 +371,9 @@ function hasPods({ kubernetes }: Inventory): boolean {
 }
 
 function isBack({ finding }: Pick<Tracked, "finding">): boolean {
-  return finding?.absent.every(({ code }) => code === "old-pods") ?? false;
+  return (
+    finding?.absent.every(({ code }) => code === "old-pods" || code === "failback" || code === "role-moved") ?? false
+  );
 }
 
 function isAtRest({ finding }: Tracked): boolean {

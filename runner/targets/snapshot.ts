@@ -20,13 +20,15 @@ import { oldPods } from "./old-pods.ts";
 import { peerAbsences } from "./peer-connections.ts";
 import { needsNoMoreMachines } from "./pool-demand.ts";
 import { indexPods, isReady, ownerKey, runningIn } from "./serving.ts";
-import { isLookup, lookupAbsences, settingsOf } from "./lookups.ts";
+import type { LookupChecks } from "./lookup-checks.ts";
+import { isLookup, settingsOf } from "./lookups.ts";
 import { managedAbsences } from "./managed.ts";
 
 export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly world: World;
   readonly clock: Clock;
   readonly healthChecks: HealthChecks;
+  readonly lookups: LookupChecks;
   readonly services: MachineServices;
   readonly requirements: readonly Requirement[];
   readonly targets: readonly Target[];
@@ -101,9 +103,7 @@ function focusOn({ requirements, baseline, planned, world: { environment } }: Sn
 
 /** What the faults set in motion besides their targets' return, by {@link keyOf}. */
 async function aftermathOf(requirements: readonly Requirement[], inventory: Inventory, input: SnapshotInput) {
-  const ofLookups = requirements
-    .filter(isLookup)
-    .map(async (one) => [keyOf(one)!, await lookupAbsences(one, inventory, input)] as const);
+  const lookups = requirements.filter(isLookup);
   const ofPods = requirements
     .filter((one) => one.code === "old-pods")
     .map((one) => [keyOf(one)!, oldPods(one, inventory, input.baseline)] as const);
@@ -119,7 +119,9 @@ async function aftermathOf(requirements: readonly Requirement[], inventory: Inve
       ]);
       return [keyOf(one)!, absent] as const;
     });
-  return [...ofPods, ...(await Promise.all([...ofLookups, ...ofPeers]))];
+  const absent = await input.lookups.check(lookups, inventory, input);
+  const ofLookups = lookups.map((one, index) => [keyOf(one)!, absent[index]] as const);
+  return [...ofPods, ...ofLookups, ...(await Promise.all(ofPeers))];
 }
 
 /** The ready pods that are new, were hit, or are on a node that was. Nothing has happened to the others. */

@@ -23,6 +23,7 @@ interface Options {
   /** By default one that watches the role. A `ping` is always good, unless `failsAtOnce`. */
   readonly probes?: Scenario["probes"];
   readonly failsAtOnce?: boolean;
+  readonly stableFor?: number;
 }
 
 function faultKinds(service: Service): Record<string, Fault> {
@@ -53,7 +54,7 @@ function faultKinds(service: Service): Record<string, Fault> {
 }
 
 export async function drill(script: Script, faults: FaultSpec[] = [cut], options: Options = {}) {
-  const { more = {}, latenciesMs = [5, 5, 5], health, probes } = options;
+  const { more = {}, latenciesMs = [5, 5, 5], health, probes, stableFor } = options;
   const service = new Service();
   if (!options.failsAtOnce) service.answer = () => ({ value: "good" });
   const probe = { kind: "role-holders", role: "primary", every: 500, timeout: 5_000 };
@@ -61,7 +62,7 @@ export async function drill(script: Script, faults: FaultSpec[] = [cut], options
   let startMs: number | undefined;
   const { entries } = await runDrill(
     service,
-    { probes: { p: probe, ...probes }, faults },
+    { probes: { p: probe, ...probes }, faults, ...(stableFor && { recovery: { timeout: 60_000, stableFor } }) },
     {
       faults: faultKinds(service),
       probes: { "role-holders": roleHolders },

@@ -50,6 +50,19 @@ describe("a failover drill", () => {
     assert.ok(min <= 9_000 + run.run.startMs && 9_000 + run.run.startMs <= max);
   });
 
+  it("waits for a preferred member to take its role back, for as long as the lookup says", async () => {
+    assert.match((await drill({ 9_000: "nyn", 33_000: "ynn" }, [isolate])).headline, /^Held.*to db-2, and back\./);
+    const primary = { among: { role: "db" }, url: "http://{address}/", failbackWithin: "40s" };
+    const late = await drill({ 9_000: "nyn", 55_000: "yyn" }, [isolate], { more: { roleLookups: { primary } } });
+    assert.equal(late.value, "broken");
+  });
+
+  it("proves nothing if the role keeps moving", async () => {
+    const turns = Array.from({ length: 300 }, (_, n) => [9_000 + 700 * n, ["nyn", "nny", "ynn"][n % 3]!] as const);
+    const { value } = await drill(Object.fromEntries(turns), [isolate], { probes, stableFor: 10_000 });
+    assert.equal(value, "inconclusive");
+  });
+
   it("proves nothing if the role never moves", async () => {
     for (const fault of [isolate, { ...isolate, peers: { role: "db" } }, { ...cut, failover: "required" as const }])
       assert.match((await drill({}, [fault])).headline, /^Inconclusive: Nobody took over from db-1 as the primary/);
