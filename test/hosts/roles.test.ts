@@ -28,7 +28,10 @@ describe("a role that is looked up on real hosts", () => {
       roleLookups: { primary: { among, command: "ask", output: "f", onMachine: true, timeout: "30s" } },
     });
     const peers = { notRole: "primary" };
-    const drill = user.drill({ ...watching, faults: [{ id: "cut", kind: "network-cut", for: "3s", select, peers }] });
+    const drill = user.drill({
+      ...watching,
+      faults: [{ id: "cut", kind: "network-cut", for: "3s", select, peers, failover: "optional" }],
+    });
     await user.expectExit(0, "run", drill, ...env, "--yes");
     assert.match(user.runs.report().verdict.headline, /The primary \(m2\) was cut off/);
 

@@ -125,7 +125,7 @@ function paymentsWitness(hosts: Bank, lockedOut?: Member): Witness<Payments> {
 function contradictions({ verdict, writes = [] }: JudgedRun, { lost, twice, outside }: Payments): string[] {
   const isHeld = verdict.value === "held";
   // A process is named after its machine: `redis-server on m1`.
-  const unchecked = verdict.unchecked.flatMap(({ code, names }) =>
+  const unchecked = (verdict.unchecked ?? []).flatMap(({ code, names }) =>
     code === "health" ? names.map((name) => name.split(" on ").at(-1)) : [],
   );
   const compare = (what: string, seen: readonly string[], reported: readonly string[]): string[] => {
