@@ -1232,3 +1232,29 @@
     - { what: asleep, forMs: 150000, atMs: 40000 }
     - { what: machine lost, machine: 1, atMs: 60000 }
     - { what: machine lost, machine: 2, atMs: 60000 }
+
+- shows: a stopped machine that is replaced before a slow fault begins was not away together with it
+  seed: 846
+  weather:
+    answersWithinMs: 148
+    slowShare: 0.05
+    expiredForMs: 3600000
+  platform:
+    electionMs: 1010
+    bootMs: 8320
+    launchMs: 16396
+    healthCheckMs: 10634
+    unhealed: [ 3 ]
+    deletesDisks: [ 2, 3, 5, 8 ]
+    sabotage: []
+    fleet: { role: worker, keptBy: group }
+    lateEffects: { injectionsMs: [ 23094, 1057, 1169 ] }
+  drill:
+    probes: { service: { kind: etcd-write, every: 500ms, timeout: 1s } }
+    faults:
+      - { id: f1, kind: instance-stop, for: 5s, select: { names: [ worker-1 ] } }
+      - { id: f2, kind: instance-stop, for: 5s, select: { names: [ worker-3 ] } }
+      - { id: f3, kind: network-cut, peers: { role: worker }, for: 9s, select: { names: [ worker-5 ] } }
+    slos: [ { probe: service, name: writes go on, longestOutage: 2s } ]
+    limits: { bystanders: [ etcd, worker ], podsOfWorkload: all }
+    recovery: { timeout: 90s, stableFor: 2s }
