@@ -1,3 +1,4 @@
+import type { Instance } from "../../runner/core/inventory.ts";
 import type { FakeGroup } from "../runner/faults/fake-account.ts";
 import type { FakeAws } from "../runner/faults/fake-aws.ts";
 import { sampleTemplate, arnOf } from "../runner/faults/fake-fis.ts";
@@ -91,4 +92,19 @@ function addSpare(aws: FakeAws, group: FakeGroup, beside: string, lifecycle: str
   aws.interfaces.set(`eni-${id}`, { id: `eni-${id}`, instance: id, vpc: "vpc-1", groups: ["sg-etcd"] });
   addVolume(aws, id);
   group.members = [...group.members, { instanceId: id, zone: twin.zone, lifecycle, healthy: true }];
+}
+
+export function etcdMachine(zone: string, index: number, deletesDisk: boolean): Instance {
+  const n = index + 1;
+  return {
+    id: `i-${n}`,
+    name: `peer-${n}.etcd3.eu-west-1.i.staging.example.com`,
+    zone,
+    state: "running",
+    address: `10.200.1.${n + 10}`,
+    tags: { role: `peer-${n}.etcd3`, "aws:autoscaling:groupName": `peer-${n}` },
+    roles: ["etcd"],
+    group: `peer-${n}`,
+    volumes: [{ id: `vol-${n}`, device: "/dev/xvdf", deleteOnTermination: deletesDisk }],
+  };
 }

@@ -1,4 +1,3 @@
-import type { Instance } from "../../runner/core/inventory.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import { unitsOf } from "../../runner/platform/index.ts";
 import type { FakeGroup, FakeInstance } from "../runner/faults/fake-account.ts";
@@ -10,7 +9,7 @@ import { FakeKubernetesApi, type RawObject } from "../runner/fake-kubernetes-api
 import { SimulatedCluster } from "./cluster.ts";
 import { SimulatedEtcd, type Standing } from "./etcd.ts";
 import { addEdge, leftByEdge } from "./edge.ts";
-import { arrange, isSpare } from "./fleet.ts";
+import { arrange, etcdMachine, isSpare } from "./fleet.ts";
 import { Services } from "./services.ts";
 import { Happenings } from "./happenings.ts";
 import { SimulatedKarpenter } from "./karpenter.ts";
@@ -75,7 +74,7 @@ export class SimulatedPlatform {
     this.#tell = tell;
     const machines = drawn.membersByZone
       .flatMap((members, zone) => Array.from({ length: members }, () => zones[zone]!))
-      .map((zone, index) => machineIn(zone, index, drawn.deletesDisks.includes(index + 1)));
+      .map((zone, index) => etcdMachine(zone, index, drawn.deletesDisks.includes(index + 1)));
     this.aws = new FakeAws(machines);
     this.aws.counts = false;
     this.aws.launchesOnlyIfShort = drawn.fleet?.launchesOnlyIfShort === true;
@@ -441,21 +440,6 @@ export class SimulatedPlatform {
   #groupOf(id: string): FakeGroup | undefined {
     return this.#allGroups().find(({ members }) => members.some(({ instanceId }) => instanceId === id));
   }
-}
-
-function machineIn(zone: string, index: number, deletesDisk: boolean): Instance {
-  const n = index + 1;
-  return {
-    id: `i-${n}`,
-    name: `peer-${n}.etcd3.eu-west-1.i.staging.example.com`,
-    zone,
-    state: "running",
-    address: `10.200.1.${n + 10}`,
-    tags: { role: `peer-${n}.etcd3`, "aws:autoscaling:groupName": `peer-${n}` },
-    roles: ["etcd"],
-    group: `peer-${n}`,
-    volumes: [{ id: `vol-${n}`, device: "/dev/xvdf", deleteOnTermination: deletesDisk }],
-  };
 }
 
 function sorted(tags: Readonly<Record<string, string>>): [string, string][] {
