@@ -74,7 +74,10 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
     status: text,
     why: text.optional(),
   }),
-  fact("recorded", "A fault reports that something is missing", { text }),
+  fact("recorded", "A fault reports that something is missing", {
+    text,
+    isUndoPending: flag.describe("Its undo began to start it, without success"),
+  }),
   fact("unchecked", "The platform couldn't be checked", { why: text }),
 ]);
 

@@ -105,6 +105,7 @@ function exitCodeOf(history: History, value: VerdictValue): ExitCode {
   const { ended } = history;
   const all = withResponses(history);
   if (all.some(isOpen) || ended?.outcome === "not-undone") return exitCodes.notUndone;
+  if (history.returned?.absent?.some((one) => one.code === "recorded" && one.isUndoPending)) return exitCodes.notUndone;
   const leftUnproxied = history.notes.some(({ fact }) => fact.code === "no-proxy" && fact.byHand !== undefined);
   // In a measurement, firedrill has broken nothing itself.
   if (leftUnproxied && !history.faults.some(isMeasured)) return exitCodes.notUndone;

@@ -1,5 +1,6 @@
 import { isDaemon, shortName, type Inventory, type Pod, type Target } from "../core/index.ts";
 import type { Absence, Evidence, Requirement, Resize, TargetCheck, TargetRecord } from "../journal/index.ts";
+import type { MissingTarget } from "../kinds/index.ts";
 import { membersThere, unitsOf } from "../platform/index.ts";
 import { countContainers, indexPods, isReady, ownerKey, readyNodes, runningIn, servingMembers } from "./serving.ts";
 
@@ -50,7 +51,7 @@ const strongestFirst: readonly Evidence[] = ["answered", "reported", "undone"];
  */
 export function recordChecker(
   snapshot: Snapshot,
-): (target: Target, record: TargetRecord, missing: readonly string[]) => Finding {
+): (target: Target, record: TargetRecord, missing: readonly MissingTarget[]) => Finding {
   const known = new Map<Requirement, Checked>();
   return (target, { requires, notReplaced }, missing) => {
     const all = requires.map((requirement): Checked => {
@@ -70,7 +71,7 @@ export function recordChecker(
   };
 }
 
-function check(requirement: Requirement, snapshot: Snapshot, missing: readonly string[]): Checked {
+function check(requirement: Requirement, snapshot: Snapshot, missing: readonly MissingTarget[]): Checked {
   switch (requirement.code) {
     case "member":
       return { absent: member(requirement, snapshot.inventory), evidence: "answered" };
@@ -86,7 +87,9 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly s
       return workload(requirement, snapshot);
     case "fault-check":
       return {
-        absent: missing.map((text) => ({ code: "recorded", text })),
+        absent: missing.flatMap(({ says: text, isUndoPending }) =>
+          text === undefined ? [] : { code: "recorded", text, ...(isUndoPending && { isUndoPending }) },
+        ),
         evidence: requirement.ports ? "answered" : "undone",
       };
     // Their answers are in `found`.

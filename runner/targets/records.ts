@@ -263,17 +263,17 @@ export class TargetRecords {
     this.#update(due, ({ tracked, target, source }) => {
       const { record, isSettled } = tracked;
       const own = missing[sources.indexOf(source)]!.filter(({ id }) => id === target.id);
-      const says = own.flatMap((one) => one.says ?? []);
       const restartedAs = own.find((one) => one.restartedAs)?.restartedAs;
       // A supervisor may restart it so quickly that no check falls into the gap.
-      const hasRestarted = !isSettled && isBack(tracked) && says.length === 0 && restartedAs !== tracked.restartedAs;
+      const hasRestarted =
+        !isSettled && isBack(tracked) && own.every(({ says }) => !says) && restartedAs !== tracked.restartedAs;
       tracked.restartedAs = restartedAs;
       const finding: Finding = hasRestarted
         ? { absent: [{ code: "unsteady", name: target.name }] }
-        : { ...checkRecord(target, record, says), ...(restartedAs !== undefined && { wasRestarted: true }) };
+        : { ...checkRecord(target, record, own), ...(restartedAs !== undefined && { wasRestarted: true }) };
       if (isSettled && finding.absent.length > 0) {
         const requires = record.requires.filter(isOwn);
-        const isFine = requires.length === 0 || checkRecord(target, { ...record, requires }, says).absent.length === 0;
+        const isFine = requires.length === 0 || checkRecord(target, { ...record, requires }, own).absent.length === 0;
         return isFine ? { ...tracked.finding, absent: [] } : finding;
       }
       if (finding.absent.some(({ code }) => code === "role-moved")) tracked.hasRelapsed = true;

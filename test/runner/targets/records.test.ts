@@ -24,3 +24,16 @@ describe("a process that its supervisor restarts at once", () => {
   it("is not back if it keeps crashing, though every check finds it running", async () =>
     assert.equal(await stateIfItLives(3_000), "not-proven"));
 });
+
+describe("a service whose start fails long after its undo", () => {
+  it("asks for a human", async () => {
+    const service = new Service();
+    const stop: Fault = {
+      ...serviceKinds(service).faults["stop"]!,
+      missing: async ({ targets }) =>
+        targets.map(({ id }) => ({ id, says: "db.service is failed", isUndoPending: true })),
+    };
+    const faults = [{ id: "f", kind: "stop", for: 5_000 }];
+    assert.equal(judge((await runDrill(service, { faults }, { faults: { stop } })).entries).verdict.exitCode, 6);
+  });
+});

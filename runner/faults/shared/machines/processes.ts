@@ -219,18 +219,25 @@ ${unitStates}`;
     const name = shortName(machine.name);
     const states = [...output.matchAll(/^unit: (\S+) ?(.*)$/gm)].map(([, unit, state]) => ({ unit: unit!, state }));
     const units = states.flatMap(({ unit, state }) => (state === "failed" ? quoted(unit) : [])).join(" ");
+    const down = states.find(
+      ({ unit, state }) => stopped.includes(unit) && state !== "active" && state !== "reloading",
+    );
     if (units !== "")
       return [
         {
           id,
+          ...(down && { isUndoPending: true as const }),
           says: `systemd has given up on ${units} on ${name} (start it with: ${onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`)})`,
         },
       ];
-    const down = states.find(
-      ({ unit, state }) => stopped.includes(unit) && state !== "active" && state !== "reloading",
-    );
     if (down)
-      return [{ id, says: withErrors(`${down.unit} is ${down.state || "in an unknown state"} on ${name}`, output) }];
+      return [
+        {
+          id,
+          isUndoPending: true,
+          says: withErrors(`${down.unit} is ${down.state || "in an unknown state"} on ${name}`, output),
+        },
+      ];
     const tree = readTree(output);
     const gone =
       process.port === undefined
