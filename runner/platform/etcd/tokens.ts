@@ -1,5 +1,5 @@
-import { messageOf, type Clock } from "../../core/index.ts";
-import { isUnanswered } from "./failure.ts";
+import { messageOf, withDeadline, type Clock } from "../../core/index.ts";
+import { failureOf, isUnanswered } from "./failure.ts";
 
 /** @param token undefined if there is none, or none is needed */
 type Question<T> = (timeoutMs: number, token: string | undefined) => Promise<T>;
@@ -34,6 +34,8 @@ interface Member {
  * to log in.
  */
 const turnMs = 300;
+/** A login outlasts the request that needed it: on a busy member, none might ever fit into a probe's timeout. */
+const minLoginTimeoutMs = 5_000;
 /** A token is in doubt if it delays a read by this much. */
 const stalledAfterMs = 50;
 
@@ -57,6 +59,11 @@ export function tokensOf(username: string | undefined, clock: Clock, login: Logi
   let own: string | undefined;
   const demanded = { open: 0, endedMs: -Infinity };
 
+  const logIn = (waitMs: number): Promise<string> =>
+    withDeadline(clock, waitMs, "login", async () => {
+      login.given = await member.authenticate(Math.max(waitMs, minLoginTimeoutMs));
+      return login.given;
+    }).catch((error: unknown) => Promise.reject(failureOf(error)));
   /** A token other than `stale`. */
   const renewed = async (untilMs: number, stale: string | undefined): Promise<string> => {
     if (login.given === stale && asked === undefined && login.asked !== undefined) {
@@ -67,10 +74,10 @@ export function tokensOf(username: string | undefined, clock: Clock, login: Logi
       ]);
     }
     if (login.given !== undefined && login.given !== stale) return login.given;
-    const mine = (asked ??= member.authenticate(untilMs - clock.now()));
+    const mine = (asked ??= logIn(untilMs - clock.now()));
     login.asked = mine;
     try {
-      return (login.given = await mine);
+      return await mine;
     } finally {
       if (login.asked === mine) login.asked = undefined;
       if (asked === mine) asked = undefined;

@@ -33,7 +33,7 @@ function cluster({ loginMs = 100 } = {}) {
       async authenticate(timeoutMs) {
         logins += 1;
         const token = `token-${logins}`;
-        await (isDead || !hasQuorum ? silence(timeoutMs) : clock.sleep(loginMs));
+        await (isDead || !hasQuorum || loginMs > timeoutMs ? silence(timeoutMs) : clock.sleep(loginMs));
         good.add(token);
         return token;
       },
@@ -95,6 +95,14 @@ describe("etcd tokens", () => {
     await assert.rejects(clock.until(ask(member({ isDead: true }))), { kind: "silent" });
     assert.equal(logins(), 1);
     assert.equal(await clock.until(ask(member({ hasQuorum: false, lagMs: 500 }))), "token-1");
+  });
+
+  it("are obtained even if a login takes longer than any request may", async () => {
+    const { clock, member, ask } = cluster({ loginMs: 1_500 });
+    const tokens = member();
+    await assert.rejects(clock.until(ask(tokens)), { kind: "silent" });
+    await clock.advance(1_000);
+    assert.equal(await clock.until(ask(tokens)), "token-1");
   });
 
   it("tell when a login that the member demanded was last under way", async () => {
