@@ -25,14 +25,14 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "what an injection learns is not written down",
-    seed: 18,
+    seed: 118,
     file: "runner/execution/injection.ts",
     code: 'journal.append("fault.amended", { fault: this.spec.id, undo: record });',
     instead: "",
   },
   {
     name: "a recovery does not write down what it has undone",
-    seed: 18,
+    seed: 68,
     file: "runner/recovery/recover.ts",
     code: '      journal.append("fault.undone", { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });',
     instead: "",
@@ -58,14 +58,14 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an undo believes what AWS says at first",
-    seed: 45,
+    seed: 1977,
     file: "runner/undoing/undo.ts",
     code: 'if (standing === "as before" && restored.has(thing)) continue;',
     instead: 'if (standing === "as before") continue;',
   },
   {
     name: "an undo looks for what it made by tags alone, which AWS tells of late",
-    seed: 45,
+    seed: 371,
     file: "runner/undoing/undo.ts",
     code: "if (known && known.length > 0) return [...known];",
     instead: "",
@@ -146,7 +146,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the watchdog takes the death of the harness for a farewell",
-    seed: 27,
+    seed: 105,
     file: "runner/recovery/watchdog/process.ts",
     code: 'this.#said === farewell ? "farewell" : "gone"',
     instead: '"farewell"',
@@ -306,7 +306,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a drill begins with credentials that end before it does",
-    seed: 90,
+    seed: 114,
     file: "runner/planning/doctor.ts",
     code: "if (endsMs === undefined)",
     instead: 'if (endsMs !== "unknown")',
