@@ -9,18 +9,21 @@ export const lateMutants: readonly Mutant[] = [
   },
   {
     name: "late effects: writes are read back while there are two primaries",
+    seed: 54,
     file: "runner/targets/lookup-checks.ts",
     code: "holders.length === 1",
     instead: "holders.length >= 1",
   },
   {
     name: "late effects: a candidate for a role needn't answer",
+    seed: 2124,
     file: "runner/targets/lookup-checks.ts",
     code: "holds === undefined",
     instead: "false",
   },
   {
     name: "late effects: a member that answers counts as healthy",
+    seed: 63,
     file: "runner/targets/lookup-checks.ts",
     code: "({ holds }) => !holds",
     instead: "({ holds }) => holds === undefined",
