@@ -17,7 +17,7 @@ import { edits } from "./edits.ts";
 import type { EventFate } from "./events/fates.ts";
 import { watchHeld } from "./held.ts";
 import { Hits, type Breach } from "./hits.ts";
-import type { LateTruth } from "./late-effects/invariants.ts";
+import type { LateTruth } from "./late-effects/effects.ts";
 import type { DrawnLife, Weather } from "./life.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import { folder, Scene, type Ending } from "./scene.ts";

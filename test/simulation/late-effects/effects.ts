@@ -18,6 +18,17 @@ export interface DrawnLateEffects {
   readonly injectionsMs?: readonly number[];
 }
 
+/** The truth about a life's late effects. */
+export interface LateTruth {
+  /** What was still in motion when the run ended. */
+  readonly pending: readonly string[];
+  /** The rest is read once the platform is at rest. */
+  readonly lostWrites: number;
+  readonly failovers: number;
+  /** When each worker was down or cut off. */
+  readonly absences: ReadonlyMap<string, readonly Span[]>;
+}
+
 interface LateInput {
   readonly aws: FakeAws;
   readonly clock: Clock;

@@ -1,18 +1,6 @@
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { isFair } from "../life.ts";
 import type { Lived } from "../live.ts";
-import type { Span } from "../truth.ts";
-
-/** The truth about a life's late effects. */
-export interface LateTruth {
-  /** What was still in motion when the run ended. */
-  readonly pending: readonly string[];
-  /** The rest is read once the platform is at rest. */
-  readonly lostWrites: number;
-  readonly failovers: number;
-  /** When each worker was down or cut off. */
-  readonly absences: ReadonlyMap<string, readonly Span[]>;
-}
 
 export function holdsOnlyAtRest({ late }: Lived, run: JudgedRun | undefined): string[] {
   return late && run?.verdict.value === "held" ? late.pending.map((what) => `it is held while ${what}`) : [];
