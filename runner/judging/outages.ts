@@ -40,6 +40,9 @@ interface Asking {
 /** One bad answer spans one interval, and two in a row span two. The threshold lies between, closer to one. */
 export const shortestIntervals = 1.25;
 
+/** The reason for an outage in which no check failed. */
+export const lateAnswers = "answered late";
+
 /** A shorter wait is ordinary latency. This matters for very short intervals. */
 const shortestWaitMs = 10;
 
@@ -293,7 +296,7 @@ function outageBetween(gap: Gap): Outage | undefined {
     end,
     length,
     lengthMs: bestEnd - bestStart,
-    why: mostFrequent(reasons) ?? "answered late",
+    why: mostFrequent(reasons) ?? lateAnswers,
     ...(reasons.length === 0 && { late: true }),
   };
 }

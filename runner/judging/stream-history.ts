@@ -9,6 +9,7 @@ import { ObservationColumns, type Observation, type Stall } from "./observations
 import { findOutages, toldIn, type Outages, type Told } from "./outages.ts";
 import type { AskedBy, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { toleratedMs } from "./slo/finding.ts";
+import { withStalls } from "./traffic/stalls.ts";
 import { findRequestOutages, readWindow, type ValuedWindow } from "./traffic/window.ts";
 
 const assumedTimeoutMs = 1_000;
@@ -74,7 +75,7 @@ export function readObservation(
 
 /** The drill's probes, the environment's walls, and any other probe in the journal. */
 export function probesOf(
-  { scenario, environment, kinds }: EntryBodies["run.started"],
+  { scenario, environment, kinds, rules = 1 }: EntryBodies["run.started"],
   raw: ReadonlyMap<string, ReadonlyMap<string, StreamRead>>,
   raised?: { readonly probes: readonly string[]; readonly timeoutMs: number },
 ): ProbeHistory[] {
@@ -115,7 +116,7 @@ export function probesOf(
               delayMs,
               onlyWhatWasSeen(
                 windows.length > 0
-                  ? ofRequests(windows)
+                  ? ofRequests(windows, rules)
                   : findOutages(observations, everyMs, {
                       mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
                       told,
@@ -164,11 +165,15 @@ function delayedBy<T extends Outages>(delayMs: number, found: T): T {
   return { ...found, outages };
 }
 
-function ofRequests(valued: readonly ValuedWindow[]): Outages & Required<Pick<StreamHistory, "requests">> {
+function ofRequests(
+  valued: readonly ValuedWindow[],
+  rules: number,
+): Outages & Required<Pick<StreamHistory, "requests">> {
   const inOrder = valued.toSorted((a, b) => a.window.fromMs - b.window.fromMs);
   const windows = inOrder.map(({ window }) => window);
   const spacingMs = spacingOf(windows);
-  return { requests: { windows, spacingMs }, ...findRequestOutages(inOrder, spacingMs) };
+  const { outages, silences } = findRequestOutages(inOrder, spacingMs);
+  return { requests: { windows, spacingMs }, outages: rules < 4 ? outages : withStalls(outages, windows), silences };
 }
 
 /** The observed interval, for drills that leave it to the probe's kind. */

@@ -3,7 +3,8 @@ import fc from "fast-check";
 import { arrivalsAt, startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
 import { valueOfWindow, type RequestWindow, type Sender } from "../../../../runner/platform/http/request.ts";
 import type { Outage } from "../../../../runner/judging/judged-run.ts";
-import { findRequestOutages } from "../../../../runner/judging/traffic/window.ts";
+import { withStalls } from "../../../../runner/judging/traffic/stalls.ts";
+import { findRequestOutages, rawWindow, readWindow } from "../../../../runner/judging/traffic/window.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
 interface World {
@@ -12,6 +13,7 @@ interface World {
   /** What happens to requests meanwhile; waiting ones are answered when it is back. */
   readonly requests: "are refused" | "are lost" | "wait";
   readonly rate: number;
+  readonly waitsMs?: number;
   readonly latenciesMs: readonly number[];
   /** The harness stalls this long just before the outage, so requests that were due earlier hit it too. */
   readonly stillMs?: number;
@@ -31,6 +33,7 @@ async function windowsOf({
   latenciesMs,
   stillMs = 0,
   stillAgain,
+  waitsMs = timeoutMs,
 }: World): Promise<RequestWindow[]> {
   const clock = simulatedClock(0);
   const windows: RequestWindow[] = [];
@@ -51,7 +54,7 @@ async function windowsOf({
     arrivals: arrivalsAt(rate),
     startAtMs: 0,
     windowMs: 100,
-    timeoutMs,
+    timeoutMs: waitsMs,
     clock,
     record: (window) => windows.push(window),
     blind: () => {},
@@ -81,6 +84,32 @@ function find(windows: readonly RequestWindow[], rate = 100): readonly Outage[] 
     1_000 / rate,
   ).outages;
 }
+
+describe("an outage that every request waits out", () => {
+  /** The baseline ends at 700 ms. */
+  async function stallsIn(world: World): Promise<readonly Outage[]> {
+    const windows = await windowsOf({ ...world, requests: "wait", waitsMs: 5_000 });
+    const shifted = windows.map((one) => readWindow(one.fromMs, one.endMs, rawWindow(one, Number), (ms) => ms - 700));
+    return withStalls([], shifted);
+  }
+
+  it("is found once, with the truth inside its error bar", () =>
+    fc.assert(
+      fc.asyncProperty(worlds, fc.integer({ min: 450, max: 1_100 }), async (world, forMs) => {
+        const stalls = await stallsIn({ ...world, forMs });
+        assert.equal(stalls.length, 1);
+        const { length, late } = stalls[0]!;
+        assert.ok(late && length.min <= forMs && forMs <= length.max && length.max - length.min < 200);
+      }),
+      { numRuns: 15 },
+    ));
+
+  it("is not mistaken for firedrill's own stall, or a service that is always slow", async () => {
+    const sound: World = { fromMs: 1_600, forMs: 0, requests: "wait", rate: 50, latenciesMs: [5] };
+    assert.deepEqual(await stallsIn({ ...sound, stillMs: 698 }), []);
+    assert.deepEqual(await stallsIn({ ...sound, rate: 10, latenciesMs: [300, 100, 550, 500, 600] }), []);
+  });
+});
 
 describe("an outage in windows of requests", () => {
   it("is found once, with the truth inside its error bars", async () => {
