@@ -144,6 +144,9 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
             `${isAlert(stream, run) ? "the alert had not cleared" : "checks were still failing"} (probe ${stream}${because(why)})`,
         ),
         ...(doubt.unsteady ?? []).map((stream) => `there was no lasting recovery (probe ${stream})`),
+        ...(doubt.unsteady ? run.notes : []).flatMap(({ fact }) =>
+          fact.code === "stalls" ? `firedrill itself stalled ${count(fact.times, "time")}, which may be why` : [],
+        ),
       ];
       return `not everything was back ${roughTime(doubt.afterMs, "down")} after the ${run.measured ? "start" : "fault"}: ${firstClauses(all)}`;
     }

@@ -29,6 +29,7 @@ export function gateInWords(
     headline: clauses(
       headlineOf(driven, conclusion, comparison),
       conclusion.exitCode <= 1 && omissionsOf(comparison),
+      conclusion.exitCode === 0 && uncheckedIn(driven.runs),
       driven.retried.length > 0 && retryWords.total(driven.retried.length),
     ),
     retried: driven.retried,
@@ -102,6 +103,11 @@ function headlineOf(
     default:
       return `Inconclusive: ${clauses(drillsOf(runs.filter((run) => run.exitCode === 4 || !(run.exitCode in endWords))), !stopped && runs.some(({ stalled }) => stalled) && retryWords.gaveUp, sawNothing && "nothing could be compared with the baseline", omissionsOf(comparison), why)}`;
   }
+}
+
+function uncheckedIn(runs: readonly EndedRun[]): string | false {
+  const drills = new Set(runs.flatMap(({ drill, judged }) => (judged?.verdict.notChecked ? [drill.id] : [])));
+  return drills.size > 0 && `not all that was hit was checked: ${listed([...drills])}`;
 }
 
 function omissionsOf(comparison: Comparison | null): string {

@@ -26,7 +26,7 @@ export function tooShortInWords({ slo, reason, lastedMs, neededMs = 0 }: Coded<"
   const why = {
     "no-duration": "nothing in the drill keeps it in force; give it a “for”",
     "within-rpo": `even losing every write meanwhile would have met the limit; ${longer}`,
-    "within-outage-limit": `even an outage throughout would have met the limit; ${longer}`,
+    "within-outage-limit": `even an outage throughout would have met the limit, and it was shorter than recovery.stableFor; ${longer}`,
     "no-check": `no check fell into that time; ${longer}, or lower the probe's “every”`,
   }[reason];
   return `${fault} was undone after ${roughTime(lastedMs)}, too soon to test “${slo}”: ${why}`;

@@ -44,6 +44,6 @@ export {
 export { occasions, type NotifySettings, type Occasion, type TelemetrySettings } from "./notify-settings.ts";
 export { approvalRule, outOfReachSchema, wallsOf, type WallSide } from "./policy-settings.ts";
 export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";
-export { candidateFields, lookupOf, withCandidates, type RoleLookup } from "./role-settings.ts";
+export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
 export { moduleHashes } from "./module-files.ts";

@@ -111,8 +111,9 @@ export function withCandidates(select: Select | undefined, environment: WithLook
 interface Sections extends WithLookups {
   readonly healthChecks?: WithLookups["roleLookups"];
   readonly roles: object;
-  readonly machines?: readonly { readonly roles: readonly string[] }[] | undefined;
+  readonly machines?: readonly { readonly name: string; readonly roles: readonly string[] }[] | undefined;
   readonly commands?: Readonly<Record<string, CommandSettings>> | undefined;
+  readonly aws?: unknown;
   readonly kubernetes?: unknown;
   readonly reach?: unknown;
 }
@@ -133,6 +134,10 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
     const isUnknown = section === "healthChecks" && among.role !== undefined && !isFixed(among.role);
     if (isUnknown || lookupOf(among.role, environment))
       reject("give a fixed role, from roles or machines", "among", "role");
+    const isListed = section === "healthChecks" && !among.namespace && !environment.aws && machines.length > 0;
+    for (const member of isListed ? (among.names ?? []) : [])
+      if (!member.includes("*") && !machines.some(({ name: own }) => own === member || own.startsWith(`${member}.`)))
+        reject(`there is no machine ${member}`, "among", "names");
     if (among.namespace && !kubernetes) reject("pods need the kubernetes section", "among", "namespace");
     if (name === undefined) continue;
     const command = commands[name];
@@ -149,4 +154,10 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
         path: ["commands", name, "hits", "role"],
         message: "that role is looked up: give the command $names, and select the role in the drill",
       });
+}
+
+/** Undefined unless it is asked by a URL. */
+export function portOfLookup(lookup: Pick<RoleLookup, "url"> | undefined): number | undefined {
+  const url = URL.parse(lookup?.url?.replaceAll(candidateFields, "x") ?? "");
+  return url ? Number(url.port || (url.protocol === "https:" ? 443 : 80)) : undefined;
 }

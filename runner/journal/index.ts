@@ -88,6 +88,7 @@ export { fileHash, verifyRun, type RecordFinding, type VerifiedRun } from "./ver
 export {
   evidenceSchema,
   notReplacedSchema,
+  hasOwnHealthCheck,
   requirementSchema,
   resizeSchema,
   targetRecordSchema,

@@ -25,7 +25,10 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
     name: text,
     mustMove: flag.describe("It held the role, which has to move while the fault is in force"),
   }),
-  fact("health-check", "It and all other members passed this health check of the environment", { name: text }),
+  fact("health-check", "It and all other members passed this health check of the environment", {
+    name: text,
+    isIndirect: flag.describe("It asks a port that the process which was hit doesn't listen on"),
+  }),
   fact("peers", "It had lasting connections on these ports with other machines of its role", {
     id: text,
     machine: text,
@@ -110,3 +113,8 @@ export type TargetRecord = z.output<typeof targetRecordSchema>;
 export type TargetCheck = z.output<typeof targetCheckSchema>;
 export type Evidence = z.output<typeof evidenceSchema>;
 export type Resize = z.output<typeof resizeSchema>;
+
+/** Whether a health check of the environment speaks for the target itself, and not for a neighbour on its machine. */
+export function hasOwnHealthCheck(requires: readonly Requirement[]): boolean {
+  return requires.some((one) => one.code === "health-check" && !one.isIndirect);
+}

@@ -1,5 +1,6 @@
 /** Whether roles moved, and whether their former holders can be trusted to have let go. */
 import { shortName, type Target } from "../core/index.ts";
+import { portOfLookup } from "../environment/index.ts";
 import type { Doubt } from "./facts/run.ts";
 import type { FailoverFacts } from "./facts/targets.ts";
 import { faultBar } from "./history.ts";
@@ -77,14 +78,16 @@ export function allowingForSilentAgent(slo: SloFacts, history: History): SloFact
   if (rules < 4 || slo.verdict !== "held" || slo.form !== "always") return slo;
   const changes = holderChanges(milestones).filter(({ source }) => source === `probe ${slo.probe}`);
   const role = changes[0]?.role ?? "";
-  const [, port] = /\}[^/]*:(\d+)/.exec(started.environment.roleLookups?.[role]?.url ?? "") ?? [];
+  const port = portOfLookup(started.environment.roleLookups?.[role]);
   if (port === undefined) return slo;
   const outages = probes.flatMap(({ streams }) => streams.flatMap((one) => (one.indirect ? [] : one.outages)));
   for (const fault of faults) {
     const name = holderBefore(fault, changes) ?? "";
     const isAgent = ({ id, unit }: Target): boolean =>
       unit === undefined &&
-      (fault.records?.get(id)?.requires ?? []).some((one) => one.code === "fault-check" && String(one.ports) === port);
+      (fault.records?.get(id)?.requires ?? []).some(
+        (one) => one.code === "fault-check" && String(one.ports) === String(port),
+      );
     const { min, max } = faultBar(fault);
     if (
       fault.targets.some((target) => isCalled(target, name) && isAgent(target)) &&

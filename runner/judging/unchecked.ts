@@ -1,5 +1,5 @@
 /** What a run hit and nothing asked, so that its verdict says nothing about it. */
-import type { Requirement } from "../journal/index.ts";
+import { hasOwnHealthCheck, type Requirement } from "../journal/index.ts";
 import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
 import { isMeasured, type History } from "./run-history.ts";
@@ -51,7 +51,11 @@ function has({ before }: TargetFacts, ...codes: Requirement["code"][]): boolean 
 
 /** An etcd member or a node speaks for its machine, unless that is known to run a database too. */
 function lacksHealthCheck(record: TargetFacts): boolean {
-  if ((record.kind !== "instance" && record.kind !== "process") || has(record, "health-check", "target-group"))
+  if (
+    (record.kind !== "instance" && record.kind !== "process") ||
+    hasOwnHealthCheck(record.before) ||
+    has(record, "target-group")
+  )
     return false;
   const isNode = has(record, "node", "workload") || record.before.some((one) => "nodes" in one && one.nodes);
   return !isNode && (has(record, "role") || !has(record, "member"));

@@ -33,6 +33,8 @@ export interface MissingTarget {
   readonly id: string;
   /** A clause: `nothing listens on port 80 of peer-3`. Absent if it is back. */
   readonly says?: string;
+  /** It is back but for some of its ports, which only a leader may open. A health check overrules this. */
+  readonly lacksSomePorts?: true;
   /** The undo set something going that has not succeeded. If that is still so at the end, a human is needed. */
   readonly isUndoPending?: true;
   /** Identifies what runs in its place. If that changes between two checks, it hasn't stayed. */

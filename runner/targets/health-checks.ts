@@ -10,7 +10,7 @@ import {
   type Pod,
   type WayToPods,
 } from "../core/index.ts";
-import type { Requirement, TargetRecord } from "../journal/index.ts";
+import { hasOwnHealthCheck, type Requirement, type TargetRecord } from "../journal/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
 import { peerRequirements } from "./peer-connections.ts";
 import { indexPods, isReady, ownerKeyOf } from "./serving.ts";
@@ -69,7 +69,7 @@ export class HealthChecks {
   preflightPeers(plan: FaultPlan, records: readonly TargetRecord[], inventory: Inventory, signal: AbortSignal) {
     const unchecked = plan.targets.filter(({ survives }, index) => {
       const { notReplaced, maySurvive, requires } = records[index]!;
-      return (survives ?? maySurvive) && !notReplaced && !requires.some(({ code }) => code === "health-check");
+      return (survives ?? maySurvive) && !notReplaced && !hasOwnHealthCheck(requires);
     });
     const context = { world: this.#world, clock: this.#clock, signal };
     return fewAtOnce(unchecked, maxAtOnce, async (target) => {

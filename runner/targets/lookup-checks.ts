@@ -28,10 +28,10 @@ export class LookupChecks {
 
   /** Finds out who holds these roles before anything is broken. @returns what went wrong */
   preflight(requirements: readonly Requirement[], inventory: Inventory, signal: AbortSignal): Promise<unknown[]> {
-    const roles = new Set(requirements.flatMap((one) => (one.code === "role" ? [one.name] : [])));
-    return fewAtOnce([...roles], 1, async (name) => {
-      const holder = (await this.#ask({ code: "role", name }, inventory, signal)).find(({ holds }) => holds);
-      if (holder) this.#firstHolders.set(name, identityOf(holder.candidate));
+    const roles = new Map(requirements.filter((one) => one.code === "role").map((one) => [one.name, one]));
+    return fewAtOnce([...roles.values()], 1, async (role) => {
+      const holder = (await this.#ask(role, inventory, signal)).find(({ holds }) => holds);
+      if (holder) this.#firstHolders.set(role.name, identityOf(holder.candidate));
     });
   }
 

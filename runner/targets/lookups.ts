@@ -2,7 +2,7 @@
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
 import type { FaultPlan, FaultTraits, Inventory, Target } from "../core/index.ts";
-import { withCandidates, type Environment, type RoleLookup } from "../environment/index.ts";
+import { portOfLookup, withCandidates, type Environment, type RoleLookup } from "../environment/index.ts";
 import type { Requirement } from "../journal/index.ts";
 import { lookupsHitBy, machinesIn, matchMachines, wasHit } from "../kinds/index.ts";
 import type { Candidate } from "../platform/index.ts";
@@ -15,7 +15,7 @@ export function isLookup(requirement: Requirement): requirement is LookupRequire
 }
 
 export interface LookupInput {
-  readonly plan: Pick<FaultPlan, "targets" | "undo" | "groups">;
+  readonly plan: Pick<FaultPlan, "targets" | "undo" | "groups" | "ports">;
   readonly spec: Pick<FaultSpec, "failover" | "overlaps"> & { readonly peers?: Select | undefined };
   readonly traits: FaultTraits | undefined;
   readonly slos: Scenario["slos"];
@@ -33,11 +33,16 @@ export function lookupRequirements(input: LookupInput): (target?: Target) => Loo
   return (target) =>
     lookups
       .filter(({ candidates }) => !target || candidates.some((one) => wasHit(one, [target])))
-      .map(({ code, name, candidates }) =>
-        code === "role" && target?.holds === name && mustFailOver(target, candidates, input)
-          ? { code, name, mustMove: true }
-          : { code, name },
-      );
+      .map(({ code, name, lookup, candidates }) => {
+        if (code === "role")
+          return {
+            code,
+            name,
+            ...(target?.holds === name && mustFailOver(target, candidates, input) && { mustMove: true }),
+          };
+        const [asked, own] = [portOfLookup(lookup), target && plan.ports?.[target.id]];
+        return { code, name, ...(asked !== undefined && own && !own.includes(asked) && { isIndirect: true }) };
+      });
 }
 
 /** A holder that is killed may restart in place, and one that is only slowed down may keep its role. */

@@ -23,9 +23,8 @@ interface Context {
  * Prints `port <hex>` for each port that the machine listens on, and that is either end of a lasting connection with
  * one of these hosts. The kernel lists an IPv4 address backwards, also at the end of an IPv6 one.
  */
-export const listsPeerPorts = (
-  hosts: readonly string[],
-): string => `peers=$(for host in ${hosts.map(quoted).join(" ")}; do
+// Not about a run: a shell script.
+export const listsPeerPorts = (hosts: string[]): string => `peers=$(for host in ${hosts.map(quoted).join(" ")}; do
   case $host in *[!0-9.]*) getent ahostsv4 "$host" 2>/dev/null || true ;; *) echo "$host" ;; esac
 done | awk -F '[. ]' '{ printf "%02X%02X%02X%02X ", $4, $3, $2, $1 }')
 sockets() { cat /proc/net/tcp /proc/net/tcp6 2>/dev/null || true; }

@@ -9,7 +9,15 @@ import {
   type Pod,
   type Target,
 } from "../core/index.ts";
-import type { Absence, Journal, Requirement, RunNote, TargetCheck, TargetRecord } from "../journal/index.ts";
+import {
+  hasOwnHealthCheck,
+  type Absence,
+  type Journal,
+  type Requirement,
+  type RunNote,
+  type TargetCheck,
+  type TargetRecord,
+} from "../journal/index.ts";
 import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
@@ -262,8 +270,9 @@ export class TargetRecords {
     const isOwn = (one: Requirement): boolean => keyOf(one) === undefined || !taken.has(keyOf(one));
     this.#update(due, ({ tracked, target, source }) => {
       const { record, isSettled } = tracked;
-      const own = missing[sources.indexOf(source)]!.filter(({ id }) => id === target.id);
-      const restartedAs = own.find((one) => one.restartedAs)?.restartedAs;
+      const found = missing[sources.indexOf(source)]!.filter(({ id }) => id === target.id);
+      const own = found.filter((one) => !(one.lacksSomePorts && hasOwnHealthCheck(record.requires)));
+      const restartedAs = found.find((one) => one.restartedAs)?.restartedAs;
       // A supervisor may restart it so quickly that no check falls into the gap.
       const hasRestarted =
         !isSettled && isBack(tracked) && own.every(({ says }) => !says) && restartedAs !== tracked.restartedAs;

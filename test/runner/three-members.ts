@@ -45,6 +45,11 @@ function faultKinds(service: Service): Record<string, Fault> {
     cut: plain,
     isolate: { ...plain, traits: { ...plain.traits, cutsOffPeers: true } },
     script: { ...plain, observe: async () => [{ id: "", took: true, says: "it ran" }] },
+    demote: {
+      ...plain,
+      missing: async () => [{ id: "db-1", says: "nothing listens on port 2888", lacksSomePorts: true }],
+      plan: async (spec, context) => ({ ...(await plain.plan(spec, context)), ports: { "db-1": [2888, 8008] } }),
+    },
     "pause-agent": {
       ...plain,
       missing: async () => [],

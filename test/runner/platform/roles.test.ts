@@ -80,6 +80,16 @@ describe("asking a candidate for a role", () => {
     assert.deepEqual(error?.issues[0]?.path, ["healthChecks", "db", "among", "role"]);
   });
 
+  it("rejects a health check with a mistyped member", () => {
+    const healthChecks = { db: { among: { names: ["r1", "r-2"] }, url: "http://{address}/" } };
+    const machines = [{ name: "r1.example.com" }, { name: "r2" }];
+    const { error } = environmentSchema.safeParse({ name: "staging", machines, reach: { ssh: {} }, healthChecks });
+    assert.deepEqual(
+      error?.issues.map(({ message }) => message),
+      ["there is no machine r-2"],
+    );
+  });
+
   it("rejects lookups that could not tell the candidates apart", () => {
     const url = "http://{address}/";
     for (const [lookup, sections, problem] of [

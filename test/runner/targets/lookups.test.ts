@@ -104,6 +104,16 @@ describe("a health check of the environment", () => {
     assert.match(headline, /^Inconclusive.*db-3 fails health check db/);
   });
 
+  it("overrules a port that only a leader opens, unless it asks another service of the machine", async () => {
+    const [kill, health] = [[{ ...byName, kind: "demote" }], {}];
+    assert.match((await drill({}, kill, { probes })).headline, /^Inconclusive.*nothing listens on port 2888/);
+    assert.equal((await drill({}, kill, { probes, health })).value, "held");
+    const more = { healthChecks: { web: { among: { role: "db" }, url: "http://{address}/" } } };
+    assert.equal((await drill({}, kill, { probes, health, more })).value, "inconclusive");
+    const { notChecked } = await drill({}, [{ ...byName, kind: "pause-agent" }], { probes, health, more });
+    assert.match(notChecked!, /the health of db-1/);
+  });
+
   it("is asked for below the headline of every format, if there is none", async () => {
     const { run, unchecked } = await drill({}, [byName], { probes });
     assert.deepEqual(unchecked, [{ code: "health", key: "healthChecks", names: ["db-1"] }]);

@@ -170,3 +170,10 @@ export function whyNotBack(before: Footprint, now: ProcessTree, machine: string)
   }
   return undefined;
 }
+
+/** @param selectedBy the port by which the drill knows them, which has to be open */
+export function lacksOnlySomePorts(before: Footprint, now: ProcessTree, selectedBy: number | undefined): boolean {
+  const open = portsOf([...now.processes.values()]);
+  const ports = before.ports.filter((port) => open.includes(port) || port === selectedBy);
+  return ports.length > 0 && whyNotBack({ ...before, ports }, now, "") === undefined;
+}

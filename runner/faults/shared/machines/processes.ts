@@ -11,7 +11,7 @@ import {
   withErrors,
   type MachineRef,
 } from "../../../platform/index.ts";
-import { describesTree, readTree, mainPids, whyNotBack, type Footprint } from "./process-tree.ts";
+import { describesTree, lacksOnlySomePorts, readTree, mainPids, whyNotBack, type Footprint } from "./process-tree.ts";
 
 const processShape = {
   port: z.int().min(1).max(65_535).optional().describe("The process that listens on this TCP port, and its children"),
@@ -244,8 +244,10 @@ ${unitStates}`;
         ? `${processWords(process)} has no process on ${name}`
         : `nothing listens on port ${process.port} of ${name}`;
     const says = tree.processes.size > 0 ? whyNotBack(footprint, tree, name) : gone;
-    if (says !== undefined) return [{ id, says: withErrors(says, output) }];
     const pids = mainPids(tree, footprint.ports);
+    if (says !== undefined && lacksOnlySomePorts(footprint, tree, process.port))
+      return [{ id, says, lacksSomePorts: true, restartedAs: pids }];
+    if (says !== undefined) return [{ id, says: withErrors(says, output) }];
     return pids === footprint.mainPids ? [] : [{ id, restartedAs: pids }];
   });
   return (await Promise.all(looks)).flat();
