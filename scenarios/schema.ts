@@ -1,85 +1,13 @@
 import { duration, identifier, percentage, positiveDuration, watched } from "./values.ts";
 import type { Path, Report } from "./yaml-tree.ts";
 import { z } from "zod";
+import { faultBase, probeBase, responseBase } from "./base-keys.ts";
 import { parameterSchema } from "./parameters.ts";
 import { selectSchema, share, type Select } from "./select.ts";
 import { loadSchema } from "./traffic.ts";
 
+export { faultBase, probeBase, responseBase };
 export { duration, identifier, percentage, positiveDuration } from "./values.ts";
-
-/** A kind adds its own keys to these, as it does for responses and probes. */
-export const faultBase = z.strictObject({
-  id: identifier.describe("Its name in the rest of the drill and in reports"),
-  kind: z.string(),
-  at: duration.optional().describe("When it starts, counted from the end of the baseline; by default at once"),
-  after: identifier
-    .optional()
-    .describe("The id of another fault: this one starts once that one was injected, plus `at`"),
-  for: positiveDuration
-    .optional()
-    .describe(
-      "Undo it after this time, or up to a minute later if a fault that is to overlap with it is late. By default it stays for as long as an SLO allows an outage to last, and is undone at once if none names such a time; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment",
-    ),
-  minDuration: positiveDuration
-    .optional()
-    .describe("Instead of `for`: it stays at least this long, and then until it has been seen to take effect"),
-  rolling: z
-    .literal(true)
-    .optional()
-    .describe(
-      "Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not come back within `recovery.timeout`, nothing more is broken. For kills only",
-    ),
-  overlaps: z
-    .literal(true)
-    .optional()
-    .describe(
-      "Lets it hit the same targets as other faults of the drill; faults with the same `select` then pick the same ones. By default, each fault gets different targets",
-    ),
-  optional: z
-    .boolean()
-    .optional()
-    .describe("Where its selection matches nothing, it is left out, and the plan says so"),
-  comesBack: z
-    .boolean()
-    .optional()
-    .describe(
-      "With `false`, its targets needn't come back, and the headline says so. By default they must, unless the plan says that nothing replaces them",
-    ),
-  failover: z
-    .enum(["required", "optional"])
-    .optional()
-    .describe(
-      "Whether the role that it selects has to move for the drill to hold. By default it has to if its holder is stopped, frozen or cut off from all other candidates",
-    ),
-  select: selectSchema.optional().describe("Its targets"),
-});
-
-export const responseBase = z.strictObject({
-  id: identifier.describe("Its name in reports"),
-  kind: z.string(),
-  after: identifier.describe("The id of the fault that it responds to"),
-  at: duration
-    .optional()
-    .describe(
-      "How long after that fault it begins: the time that people or automation need to notice and act; by default at once",
-    ),
-  for: positiveDuration.optional().describe("Undo it after this time, by default when all faults are undone"),
-  select: selectSchema.optional().describe("Its targets"),
-});
-
-export const probeBase = z.strictObject({
-  kind: z.string(),
-  every: positiveDuration.optional().describe("How often it checks; a slow answer never delays the next check"),
-  timeout: positiveDuration.optional().describe("How long an answer may take before it counts as bad"),
-  select: selectSchema.optional().describe("What it watches"),
-  optional: z
-    .boolean()
-    .optional()
-    .describe("Where it can't run, it is left out with its SLOs, and the verdict says so"),
-  formerly: identifier
-    .optional()
-    .describe("Its original name, if it was renamed: baselines, histories and metrics keep using that one"),
-});
 
 const latencyObjective = z
   .strictObject({
