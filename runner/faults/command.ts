@@ -114,8 +114,13 @@ export default defineFault<{ run: string }>({
     const command = commandNamed(`fault ${fault}`, known.command, world.environment);
     await requireUnchanged(known.command, command);
     const tags = ownershipTagsFor(fault, lastsMs, about, context);
+    // Another fault may run it on other targets meanwhile, unless its undo would restore those too.
+    const isPerTarget = targets.length > 0 && takesTargets(command.run) && takesTargets(command.undo ?? command.run);
+    const marked = isPerTarget
+      ? targets.map(({ id }) => `${id} by command ${known.command}`)
+      : [`command ${known.command}`];
     // This journal entry tells a later recovery that the command may have started.
-    await context.amend({ ...known, marks: { [`command ${known.command}`]: tags } });
+    await context.amend({ ...known, marks: Object.fromEntries(marked.map((thing) => [thing, tags])) });
     context.allMarked?.();
     await context.strike(
       targets.map(({ id }) => id),
