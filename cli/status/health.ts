@@ -1,7 +1,7 @@
 import { lackText } from "../../reports/words/gate.ts";
 import { markFindingInWords } from "../../reports/words/marks.ts";
 import { statusWords } from "../../reports/words/status.ts";
-import { lacksOf, type Lack } from "../../runner/campaigns/index.ts";
+import { failingMembers, lacksOf, type Lack } from "../../runner/campaigns/index.ts";
 import { exitCodes, messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { discover, requireVerifiedTls } from "../../runner/planning/index.ts";
@@ -76,6 +76,6 @@ export function healthCheck(
         statusWords.broken({ what: statusWords.lost(record), todo: `firedrill recover --sweep ${platform}` }),
       ),
     ].map((why) => ({ what: environment.name, why, isError: true as const, mayBeMeant: false }));
-    return { lacks: [...lacksOf(inventory), ...marked], inventory };
+    return { lacks: [...lacksOf(inventory), ...(await failingMembers(inventory, world, stop)), ...marked], inventory };
   });
 }

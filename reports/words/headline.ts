@@ -177,7 +177,9 @@ function held(run: RunFacts, withinMs = 0): string[] {
   const recovered =
     !run.measured && withinMs > 1.25 * replacedMs
       ? [`Within ${roughTime(Math.max(withinMs, outageMs), "up")} of the fault, ${whatWasChecked(run)}.`]
-      : [];
+      : run.targets.some(({ before }) => before.some(({ code }) => code === "role" || code === "health-check"))
+        ? [`At the end, ${whatWasChecked(run)}.`]
+        : [];
   const outcome =
     noticed.length + recovered.length + replacedMs > 0
       ? [...noticed, ...recovered, ...uneven]

@@ -70,10 +70,11 @@ export function recoveryName({ target, zone, node }: Recovery): string {
 export function recoveryTime({ whole, forGood, steps }: Recovery): string | null {
   if (whole === null) return null;
   if (forGood !== undefined) return `gone for good after ${measuredTime(whole)}: ${forGood}`;
+  if (whole.max === 0) return "was not seen to be down";
   // Only the undo checked it: the software on it may have taken longer.
   if (steps.findLast(({ step }) => step === "restored" || step === "proven back")?.step === "restored")
     return `restored after ${measuredTime(whole)}`;
-  return whole.max === 0 ? "was not seen to be down" : `back after ${measuredTime(whole)}`;
+  return `back after ${measuredTime(whole)}`;
 }
 
 /** Shown when {@link recoveryTime} is null. */

@@ -1,7 +1,8 @@
 import { matchesPattern, shortName, type Inventory, type Workload } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
+import { askAll, candidateName, candidatesIn } from "../kinds/index.ts";
 import { isHealthy } from "../planning/index.ts";
-import { alarmsOf, membersThere, unitsOf } from "../platform/index.ts";
+import { alarmsOf, membersThere, unitsOf, type World } from "../platform/index.ts";
 
 export interface Lack {
   /** What it is about: `etcd member peer-3`. */
@@ -107,4 +108,21 @@ function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
         mayBeMeant: true,
       })),
   ];
+}
+
+/** The members that fail one of the environment's health checks. */
+export async function failingMembers(inventory: Inventory, world: World, signal?: AbortSignal): Promise<Lack[]> {
+  const { environment } = world;
+  const lacks = Object.entries(environment.healthChecks ?? {}).map(async ([name, check]) => {
+    const answers = await askAll("health-check", check, candidatesIn(check, inventory, environment), { world, signal });
+    return answers
+      .filter(({ holds }) => !holds)
+      .map((one): Lack => ({
+        what: `${name} on ${candidateName(one, answers)}`,
+        why: one.says,
+        isError: true,
+        mayBeMeant: false,
+      }));
+  });
+  return (await Promise.all(lacks)).flat();
 }

@@ -62,7 +62,7 @@ export type {
   Uncompared,
 } from "./gate/result.ts";
 export { calledForBy, checkPaths, parseShard, requireMatches, shardOf, taggedWith } from "./gate/select.ts";
-export { lacksOf, withoutOthersReleases, type Lack } from "./health.ts";
+export { failingMembers, lacksOf, withoutOthersReleases, type Lack } from "./health.ts";
 export { coverageOf, type Coverage, type CoverageCell, type Proof } from "./coverage/coverage.ts";
 export { readLiveServices, type LiveServices } from "./coverage/live.ts";
 export { fingerprintOf, type Fingerprint } from "./survey/fingerprint.ts";
