@@ -29,8 +29,8 @@ export function gateInWords(
     headline: clauses(
       headlineOf(driven, conclusion, comparison),
       conclusion.exitCode <= 1 && omissionsOf(comparison),
-      conclusion.exitCode === 0 && uncheckedIn(driven.runs),
       driven.retried.length > 0 && retryWords.total(driven.retried.length),
+      conclusion.exitCode === 0 && uncheckedIn(driven.runs),
     ),
     retried: driven.retried,
     runs: driven.runs.map((run) => ({ ...run, lastWords: lastWordsOf(run) })),
