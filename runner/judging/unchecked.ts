@@ -23,7 +23,7 @@ export function uncheckedOf(
     {
       code: "role",
       key: "roleLookups",
-      names: named((one) => history.writes.size > 0 && !knowsRoles && has(one, "undo") && !has(one, "role")),
+      names: named((one) => history.writes.size > 0 && !knowsRoles && has(one, "undo", "peers") && !has(one, "role")),
     },
     {
       code: "service",
