@@ -4,6 +4,7 @@ import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { inOwnFolder } from "../../../runner/environment/command-settings.ts";
 import command from "../../../runner/faults/command.ts";
+import { markedIn } from "../../../runner/undoing/index.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { injected, planned, underTest, type UnderTest } from "./fault-under-test.ts";
@@ -41,6 +42,14 @@ describe("command", () => {
     );
     assert.equal(await one.undo(plan), "ran /ops/power.sh on i-2 i-3");
     assert.deepEqual([...one.aws.commands.off], []);
+  });
+
+  it("marks each target, so that another fault can run it on others meanwhile", async () => {
+    const marked: string[] = [];
+    const inject: typeof command.inject = (plan, context) =>
+      command.inject(plan, { ...context, amend: async (record) => void marked.push(...markedIn(record)) });
+    await injected({ ...command, inject }, power);
+    assert.deepEqual(marked, ["i-2 by command power-off", "i-3 by command power-off"]);
   });
 
   describe("with several targets", () => {
