@@ -8,32 +8,39 @@ import type { SloFacts } from "./judged-run.ts";
 import { holderChanges, type HolderChange } from "./lanes.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 
-/** One for each fault that hit the holder of a role, or after which the role moved. */
+/** One for each fault that hit the holder of a role. If none did and the role moved anyway, the first stands for all. */
 export function judgeFailovers({ rules, faults, milestones }: History): FailoverFacts[] {
   if (rules < 4) return [];
+  const injected = faults.filter(({ injectedMs }) => injectedMs !== null);
   return [...Map.groupBy(holderChanges(milestones), ({ role }) => role)].flatMap(([role, changes]) => {
-    const injected = faults.filter(({ injectedMs }) => injectedMs !== null);
-    const onHolder = injected.flatMap((fault) => {
-      const from = holderBefore(fault, changes);
-      const isHit = from !== undefined && fault.targets.some((one) => one.holds === role || isCalled(one, from));
-      return isHit ? [fault] : [];
+    const onHolder = injected.filter((fault) => {
+      const from = holderBefore(fault, changes) ?? "";
+      return fault.targets.some((one) => one.holds === role || isCalled(one, from));
     });
-    return (onHolder.length > 0 ? onHolder : injected.slice(0, 1)).flatMap((fault) => {
-      const from = holderBefore(fault, changes);
-      if (from === undefined) return [];
-      const beganMs = faultBar(fault).min;
-      const overMs = fault.undone?.atMs ?? faultBar(fault).max;
-      const nextMs = Math.min(...onHolder.map((one) => faultBar(one).min).filter((ms) => ms > overMs));
-      const since = changes.filter(({ at }) => at.max > beganMs && at.max <= nextMs);
-      const move = since.find(({ holders }) => holders.some((name) => name !== from));
-      if (!move) return onHolder.length > 0 ? [{ fault: fault.id, role, from, to: null, at: null }] : [];
-      const to = move.holders.find((name) => name !== from)!;
-      const last = since.findLast(({ holders }) => holders.length === 1)?.holders[0] ?? to;
-      const at = { min: Math.max(beganMs, move.at.min), max: move.at.max };
-      const isLatest = fault === onHolder.at(-1) || onHolder.length === 0;
-      return [{ fault: fault.id, role, from, to, at, ...(isLatest && last !== to && { last }) }] as FailoverFacts[];
-    });
+    return onHolder.length > 0
+      ? onHolder.flatMap((fault, index) => failoverOf(fault, changes, onHolder.slice(index + 1)))
+      : injected.slice(0, 1).flatMap((fault) => failoverOf(fault, changes, []).filter(({ to }) => to !== null));
   });
+}
+
+/** @param later the faults that hit the role's holder after this one */
+function failoverOf(
+  fault: FaultHistory,
+  changes: readonly HolderChange[],
+  later: readonly FaultHistory[],
+): FailoverFacts[] {
+  const from = holderBefore(fault, changes);
+  if (from === undefined) return [];
+  const about = { fault: fault.id, role: changes[0]!.role, from };
+  const [beganMs, overMs] = [faultBar(fault).min, fault.undone?.atMs ?? faultBar(fault).max];
+  const nextMs = Math.min(...later.map((one) => faultBar(one).min).filter((ms) => ms > overMs));
+  const since = changes.filter(({ at }) => at.max > beganMs && at.max <= nextMs);
+  const move = since.find(({ holders }) => holders.some((name) => name !== from));
+  if (!move) return [{ ...about, to: null, at: null }];
+  const to = move.holders.find((name) => name !== from)!;
+  const last = since.findLast(({ holders, at }) => holders.length === 1 && at.max >= move.at.max)?.holders[0] ?? to;
+  const at = { min: Math.max(beganMs, move.at.min), max: move.at.max };
+  return [{ ...about, to, at, ...(later.length === 0 && last !== to && { last }) }];
 }
 
 function holderBefore(fault: FaultHistory, changes: readonly HolderChange[]): string | undefined {

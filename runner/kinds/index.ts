@@ -107,7 +107,6 @@ export {
 } from "./select.ts";
 export {
   askAll,
-  askCandidates,
   candidateName,
   candidatesIn,
   findHolder,
@@ -116,7 +115,7 @@ export {
   requireLookup,
   wasHit,
 } from "./role-holders.ts";
-export { candidatePods, namesSaying, watchRole, type RoleWatchContext } from "./role-watch.ts";
+export { candidatePods, watchRole, type RoleWatchContext } from "./role-watch.ts";
 export { lookupsHitBy, type NamedLookup } from "./lookups.ts";
 export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./mesh-selection.ts";
 export { destinationOf, routeOf, serviceNamedBy, withService, type ServiceRoute } from "./service-probes.ts";

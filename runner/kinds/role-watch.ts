@@ -93,15 +93,17 @@ async function followCandidates(
   };
 }
 
-export function namesSaying(answers: readonly RoleAnswer[], holds: boolean | undefined): string[] {
-  return answers.flatMap((one) => (one.holds === holds ? candidateName(one, answers) : []));
-}
-
 /** Records each change of who holds the role, or of who can't be asked. Takes checks in the order of their start. */
 function holderRecorder(role: string, source: string, context: RoleWatchContext) {
+  // A name would lose its id once the last namesake is gone, which would look like a failover.
+  const names = new Map<string, string>();
   let last: { key: string; startMs: number; seenMs: number } | undefined;
   return (startMs: number, answers: readonly RoleAnswer[]): void => {
-    const [holders, silent] = [namesSaying(answers, true).join(", "), namesSaying(answers, undefined).join(", ")];
+    for (const one of answers)
+      if (!names.has(one.candidate.id)) names.set(one.candidate.id, candidateName(one, answers));
+    const saying = (holds?: boolean): string =>
+      answers.flatMap((one) => (one.holds === holds ? names.get(one.candidate.id)! : [])).join(", ");
+    const [holders, silent] = [saying(true), saying(undefined)];
     const key = `${holders}/${silent}`;
     const answeredMs = answers.flatMap(({ holds, atMs }) => (holds === undefined ? [] : atMs));
     const seenMs = Math.max(startMs, last?.seenMs ?? startMs, ...answeredMs);

@@ -9,7 +9,6 @@ import {
   defineProbe,
   findHolder,
   inNamespaces,
-  namesSaying,
   requireLookup,
   wasHit,
   watchRole,
@@ -92,7 +91,7 @@ function answerOf(
   hit: readonly HitTarget[],
   original: ReadonlySet<string>,
 ): Answer {
-  const holders = namesSaying(answers, true);
+  const holders = answers.filter(({ holds }) => holds).map((one) => candidateName(one, answers));
   if (holders.length > 1) return { value: "bad", why: `${holders.join(" and ")} held the role ${role} at once` };
   const silent = answers.filter(({ holds }) => holds === undefined);
   const whySilent = (one: RoleAnswer): string => `${candidateName(one, answers)} can't be asked: ${one.says}`;
