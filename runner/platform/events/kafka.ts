@@ -68,7 +68,6 @@ export async function connectKafka(
   }
   const producer = new Producer({
     ...common,
-    acks: ProduceAcks.ALL,
     repeatOnStaleMetadata: false,
     serializers: stringSerializers,
   });
@@ -94,7 +93,8 @@ export async function connectKafka(
   };
   return {
     publish({ topic, key, text }, done) {
-      producer.send({ messages: [{ topic, key, value: text }] }, (error) => {
+      // The library ignores `acks` among the producer's own options.
+      producer.send({ acks: ProduceAcks.ALL, messages: [{ topic, key, value: text }] }, (error) => {
         if (!error) return done();
         // So that the partition's current leader is looked up before the next send.
         producer.clearMetadata();
