@@ -35,7 +35,7 @@ describe("a killed pod that was the primary", () => {
       probes: { pods: { kind: "workload-available", select: among } },
       baseline: { for: "1s" },
       faults: [{ id: "kill", kind: "pod-kill", graceSeconds: 0, select: { role: "primary" } }],
-      slos: [{ name: "it is replaced", probe: "pods", recoversWithin: "2m" }],
+      slos: [{ name: "it is replaced", probe: "pods", recoversWithin: "30s" }],
       recovery: { timeout: "30s", stableFor: "1s" },
     });
 
