@@ -1,63 +1,33 @@
-import type { Scenario } from "../../scenarios/schema.ts";
-import { messageOf, type Clock, type Plan, type Revision } from "../core/index.ts";
-import { maskDrillSecrets, maskSecrets } from "../environment/index.ts";
+import { messageOf, type Clock, type Plan } from "../core/index.ts";
 import {
-  journalVersion,
-  judgingRules,
   recordChanges,
-  type Absence,
-  type Approval,
-  type DrillOrigin,
   type Ending,
   type Journal,
-  type JournalWords,
   type Outcome,
   type PhaseName,
-  type RunBy,
   type RunNote,
-  type Trouble,
 } from "../journal/index.ts";
-import { NoSingleHolder, type Kinds } from "../kinds/index.ts";
-import type { Prepared } from "../planning/index.ts";
-import type { ObserverPool, World } from "../platform/index.ts";
+import { NoSingleHolder } from "../kinds/index.ts";
+import type { ObserverPool } from "../platform/index.ts";
 import { TargetRecords, withOperatorPods } from "../targets/index.ts";
 import { checkAfterRecovery } from "./check-once.ts";
 import { Injector, type InjectorInput } from "./inject.ts";
 import { ProxyCheck } from "./proxy-check.ts";
-import { noteFact, noteSleep, Stop, type Recording, traitsToRecord } from "./record.ts";
+import { noteFact, noteSleep, Stop, type Recording } from "./record.ts";
+import { recordStart, type RunStart } from "./record-start.ts";
 import { observeOthers, takenByOthers } from "./taken-by-others.ts";
-import { followManaged, recordReturn, ReturnWatch } from "./return-watch.ts";
+import { followManaged, recordReturn } from "./return-watch.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
 import { watchStopConditions } from "./stop-conditions.ts";
-import type { StreamState } from "./ask-repeatedly.ts";
+import { becomesHealthy, troublesOf, waitForBaseline, waitUntilHealthy, type Hit } from "./steady-state.ts";
 import { breaksNothing } from "../judging/index.ts";
 import { StalePlan } from "./stalls.ts";
 
-const lookEveryMs = 50;
-/** Stalls above this share of the baseline can break every streak by themselves. */
-const muchStill = 0.1;
-
-export interface RunInput extends Prepared {
-  readonly scenario: Scenario;
-  readonly source: string;
-  readonly world: World;
-  readonly kinds: Kinds;
-  readonly seed: number;
-  readonly id: string;
+export interface RunInput extends RunStart {
   readonly journal: Journal;
-  readonly words: JournalWords;
   readonly clock: Clock;
-  readonly versions: { readonly firedrill: string; readonly node: string };
   /** The approved plan: nothing else may be broken. */
   readonly approved?: Plan | undefined;
-  readonly command: string;
-  /** From `whichPlatform`. */
-  readonly platform?: Readonly<Record<string, string>> | undefined;
-  readonly by?: RunBy | undefined;
-  readonly drillFile?: DrillOrigin | undefined;
-  readonly campaign?: string | undefined;
-  readonly revisions?: Readonly<Record<string, Revision>> | undefined;
-  readonly previous?: string | undefined;
   readonly interrupt: AbortSignal;
   readonly renewLock?: InjectorInput["renewLock"];
   readonly observerPool?: ObserverPool | undefined;
@@ -87,11 +57,6 @@ export interface Afterwards {
 interface End {
   readonly outcome: Outcome;
   readonly because: Ending;
-}
-
-interface Hit {
-  readonly injector: Injector;
-  readonly records: TargetRecords;
 }
 
 /**
@@ -197,37 +162,19 @@ export async function run(input: RunInput): Promise<Outcome> {
 
 async function goThroughPhases(
   input: RunInput,
-  { streams: all, stalledMs, selfTest, begin }: Watching,
+  watching: Watching,
   hit: Hit & { readonly proxies: ProxyCheck },
   stopping: AbortController,
 ): Promise<End> {
   const { journal, scenario, clock, interrupt } = input;
   const { injector, records } = hit;
   const onlyMeasures = scenario.faults.length === 0;
-  let streams = all;
   enter(journal, "baseline");
   const preflight = records.preflight(input.plan.faults, stopping.signal);
-  const { baseline, recovery } = scenario;
-  const fromMs = clock.now();
-  const isSteady = (): boolean => streams.every((stream) => stream.isSteady(baseline.for, clock.now()));
-  // The self-test takes time, so the baseline is checked again after it.
-  while (!isSteady() || !(await selfTest(stopping.signal).then(isSteady))) {
-    const tookMs = clock.now() - fromMs;
-    if (tookMs > baseline.within) {
-      const stalled = stalledMs() > muchStill * tookMs && { stalled: { forMs: stalledMs(), ofMs: tookMs } };
-      const unsteady = { forMs: baseline.for, withinMs: baseline.within, troubles: troublesOf(streams), ...stalled };
-      // If nothing is to be broken, something that is already down doesn't prevent measuring the rest.
-      const steady = onlyMeasures ? streams.filter((stream) => stream.isSteady(baseline.for, clock.now())) : [];
-      if (steady.length === 0) return { outcome: "no-baseline", because: { code: "no-baseline", ...unsteady } };
-      noteFact(input, { code: "partial-baseline", ...unsteady });
-      streams = steady;
-      break;
-    }
-    await clock.sleep(lookEveryMs, stopping.signal);
-  }
-
+  const { recovery } = scenario;
+  const streams = await waitForBaseline(input, watching, stopping.signal);
   await hit.proxies.begin(await preflight, stopping.signal);
-  begin();
+  watching.begin();
   enter(journal, "inject");
   const endConditions = watchStopConditions(input, streams, stopping);
   const stopFollowing = followManaged({ clock, records });
@@ -271,78 +218,6 @@ async function goThroughPhases(
   }
 }
 
-/**
- * Whether, within the recovery timeout, every probe is good for `stableFor` and all targets are back as long. Counts from now:
- * good answers from before the faults took effect are not a recovery. Walls must have been checked since, as a
- * replacement machine may come up before its wall does; one found open is final.
- */
-async function becomesHealthy(
-  input: RunInput,
-  streams: readonly StreamState[],
-  { injector, records }: Hit,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const {
-    scenario: { recovery },
-    clock,
-  } = input;
-  const watch = new ReturnWatch({ ...input, records, stableForMs: recovery.stableFor });
-  const untilMs = clock.now() + recovery.timeout + Math.max(0, ...streams.map(({ delayMs }) => delayMs));
-  const [walls, own] = [streams.filter(({ isWall }) => isWall), streams.filter(({ isWall }) => !isWall)];
-  let sinceMs = clock.now();
-  const restart = (): void => {
-    sinceMs = clock.now();
-    own.forEach((stream) => stream.restart(sinceMs));
-  };
-  restart();
-  const isSteady = (): boolean => {
-    if (streams.length === 0) return clock.now() - sinceMs >= recovery.stableFor;
-    if (!own.every((stream) => stream.isLost || stream.isSteady(recovery.stableFor + stream.delayMs, clock.now())))
-      return false;
-    const wholeMs = Math.max(sinceMs, ...own.map(({ goodSince = sinceMs }) => goodSince));
-    return !injector.awaitsAlert(own) && walls.every((wall) => wall.isKnownSince(wholeMs));
-  };
-  while (clock.now() < untilMs) {
-    if (injector.isLooking()) restart();
-    // Reading the platform during an outage would disturb its measurement.
-    else if (own.every(({ isLost, value }) => isLost || value === "good")) {
-      const targets = await watch.poll(isSteady(), signal);
-      if (targets === "stayed" && isSteady()) {
-        records.settle();
-        return true;
-      }
-      if (targets === "returned") restart();
-    }
-    await clock.sleep(lookEveryMs, signal);
-  }
-  await watch.lastCheck(signal);
-  return false;
-}
-
-async function waitUntilHealthy(
-  input: RunInput,
-  streams: readonly StreamState[],
-  hit: Hit,
-  signal: AbortSignal,
-): Promise<void> {
-  const isWhole = await becomesHealthy(input, streams, hit, signal);
-  const halt = (
-    at: "timeout" | "loss" | "open-wall",
-    troubled: readonly StreamState[],
-    absent: readonly Absence[] = [],
-  ): Stop =>
-    new Stop(
-      "failed",
-      { code: "halted", at, timeoutMs: input.scenario.recovery.timeout, troubles: troublesOf(troubled), absent },
-      input.words,
-    );
-  const lost = streams.filter(({ isLost }) => isLost);
-  if (lost.length > 0) throw halt("loss", lost);
-  const open = streams.filter(({ isWall, value }) => isWall && value === "bad");
-  if (open.length > 0) throw halt("open-wall", open);
-  if (!isWhole) throw halt("timeout", streams, hit.records.absent());
-}
-
 /** A failure to close only gets a note: the measurements are still valid. */
 async function stopWatching(watching: Watching | undefined, recording: Recording): Promise<void> {
   try {
@@ -362,77 +237,6 @@ function quoting(error: unknown): Ending {
   return { code: "recorded", text: messageOf(error), ...(error instanceof StalePlan && { isStall: true }) };
 }
 
-function recordStart({
-  journal,
-  words,
-  scenario,
-  source,
-  world,
-  seed,
-  id,
-  versions,
-  command,
-  platform,
-  by,
-  kinds,
-  drillFile,
-  campaign,
-  revisions = {},
-  previous,
-  plan,
-  planHash,
-  expects = [],
-  counterparts = [],
-  approval,
-  warnings = [],
-  caveats = [],
-  unverified = [],
-  allowProtected,
-}: RunInput): void {
-  journal.append("run.started", {
-    version: journalVersion,
-    rules: judgingRules,
-    run: id,
-    ...versions,
-    command,
-    seed,
-    scenario: maskDrillSecrets(scenario),
-    kinds: traitsToRecord(scenario, world.environment, kinds),
-    source,
-    environment: maskSecrets(world.environment),
-    ...(allowProtected === undefined ? {} : { allowProtected }),
-    ...(unverified.length === 0 ? {} : { unverified: unverified.map(({ says }) => says) }),
-    ...(platform && { platform }),
-    ...(by && { by }),
-    ...(previous !== undefined && { previous }),
-    ...(campaign !== undefined && { campaign }),
-    ...(Object.keys(revisions).length > 0 && { revisions }),
-    ...(drillFile && { drill: drillFile }),
-    planHash,
-    ...(approval && { approval: recorded(approval) }),
-  });
-  if (allowProtected !== undefined) noteFact({ journal, words }, { code: "protected", environment: allowProtected });
-  journal.append("plan", {
-    plan,
-    ...(expects.length > 0 && { expects }),
-    ...(counterparts.length > 0 && { counterparts }),
-  });
-  for (const text of warnings)
-    noteFact({ journal, words }, { code: "warning", text, ...(caveats.includes(text) && { isCaveat: true }) });
-}
-
-/** The approval without the details that only the guard needed. */
-function recorded({ by, at, hash, key, verified, cosigner }: Approval): Approval {
-  return {
-    by,
-    at,
-    hash,
-    ...(key === undefined ? {} : { key }),
-    verified,
-    ...(cosigner && { cosigner: { by: cosigner.by, at: cosigner.at, key: cosigner.key } }),
-  };
-}
-
 function recordCalls({ journal, world }: RunInput): void {
   if (!world.environment.aws) return;
   const { byAction } = world.calls;
@@ -441,8 +245,4 @@ function recordCalls({ journal, world }: RunInput): void {
 
 function enter(journal: Journal, phase: PhaseName): void {
   journal.append("phase", { phase });
-}
-
-function troublesOf(streams: readonly StreamState[]): Trouble[] {
-  return streams.flatMap((stream) => stream.trouble() ?? []);
 }
