@@ -72,21 +72,22 @@ export async function networkTools(): Promise<Image> {
   };
 }
 
+async function onAllNodes(...args: string[]): Promise<void> {
+  await Promise.all(nodes.map(({ name }) => run(onNode(name, "ctr", "--namespace=k8s.io", "images", ...args))));
+}
+
+/** Adds the images in an archive of `docker save` to every node. */
+export const importImages = (archive: string): Promise<void> => onAllNodes("import", archive);
+
 /** Builds images, and adds them to every node or replaces them there. */
 export async function addImages(...list: Image[]): Promise<void> {
   const folder = mkdtempSync(inState("images-"));
   try {
-    const archive = await buildArchive(folder, list);
-    await Promise.all(
-      nodes.map(async (node) => {
-        const ctr = (...args: string[]) => run(onNode(node.name, "ctr", "--namespace=k8s.io", "images", ...args));
-        await ctr("import", archive);
-        for (const { name, aliases = [] } of list) {
-          // containerd looks up a reference with a digest by name, without its tag.
-          for (const alias of aliases) await ctr("tag", "--force", name, alias.replace(/:[^:/]+@/, "@"));
-        }
-      }),
-    );
+    await importImages(await buildArchive(folder, list));
+    for (const { name, aliases = [] } of list) {
+      // containerd looks up a reference with a digest by name, without its tag.
+      for (const alias of aliases) await onAllNodes("tag", "--force", name, alias.replace(/:[^:/]+@/, "@"));
+    }
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -4,7 +4,7 @@ import { down, isUp, up } from "./lifecycle.ts";
 
 export { api, apply, kubectl, podsIn, rolledOut, until } from "./api.ts";
 export type { Client, Seen } from "./client.ts";
-export { addImages, images } from "./images.ts";
+export { addImages, images, importImages } from "./images.ts";
 export { clusterAdmin, nodes } from "./layout.ts";
 export { workload, type WorkloadOptions } from "./manifests.ts";
 export { createNamespace, type Namespace } from "./namespace.ts";

@@ -32,6 +32,10 @@ export async function createNamespace(
     "the default service account",
     async () => (await api<V1ServiceAccountList>(`${path}/serviceaccounts`)).items.length > 0,
   );
+  return namespaceNamed(name);
+}
+
+export function namespaceNamed(name: string): Namespace {
   return {
     name,
     apply: (...objects) => apply(objects, name),

@@ -15,15 +15,22 @@ export interface MeshedClient {
   served(): Promise<void>;
 }
 
+interface MeshedClientOptions extends ClientOptions {
+  readonly pod?: Partial<V1PodSpec>;
+  /** Calls gRPC's health check instead of `path`. */
+  readonly grpc?: boolean;
+}
+
 /** The namespace has to be enrolled in a mesh. The pod is deleted after the test. */
 export async function meshedClient(
   namespace: Namespace,
   service: string,
-  { port, path = "/", perSecond = 5, timeoutMs = 2000, pod }: ClientOptions & { pod?: Partial<V1PodSpec> } = {},
+  { port, path = "/", perSecond = 5, timeoutMs = 2000, pod, grpc }: MeshedClientOptions = {},
 ): Promise<MeshedClient> {
   const base = `/api/v1/namespaces/${namespace.name}`;
   const { spec } = await api<V1Service>(`${base}/services/${service}`);
-  const url = `http://${spec!.clusterIP}:${port ?? spec!.ports![0]!.port}${path}`;
+  const address = `${spec!.clusterIP}:${port ?? spec!.ports![0]!.port}`;
+  const url = grpc ? `grpc://${address}/grpc.health.v1.Health/Check` : `http://${address}${path}`;
   const command = commandOf("client-program", url, String(perSecond), String(timeoutMs));
   // As much as an observer: a pod without a request is the first to starve on a busy node.
   const resources = { requests: { cpu: "50m" } };
