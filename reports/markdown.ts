@@ -11,6 +11,7 @@ import type {
 import { defineFormat } from "./format.ts";
 import { workInWords, callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
+import { remediesInWords } from "./words/remedies.ts";
 import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
 import { code, codeBlock, details, escaped, fitting, mostCharacters, table, textBlock } from "./words/untrusted.ts";
 import {
@@ -85,6 +86,10 @@ function sections(run: JudgedRun): string[] {
     warning(run),
     `# ${signs[run.verdict.value]} ${run.verdict.value.toUpperCase()}: ${escaped(run.run.title)}`,
     `**${escaped(run.verdict.summary, 2 * mostCharacters.sentence)}** Exit code ${run.verdict.exitCode} (${exitMeaning(run.verdict.exitCode)}).`,
+    ...remediesInWords(run).flatMap(({ text, command }) => [
+      escaped(text, 2 * mostCharacters.sentence),
+      ...(command === undefined ? [] : [codeBlock(command)]),
+    ]),
     ...(run.verdict.notChecked ? [escaped(run.verdict.notChecked, 2 * mostCharacters.sentence)] : []),
     ...counterexample(run),
     ...surprises(run),

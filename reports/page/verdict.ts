@@ -4,6 +4,7 @@ import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/in
 import { outcomeOfWork } from "../words/events.ts";
 import { wholeZones } from "../words/spared.ts";
 import { notBack, recoveryName } from "../words/recoveries.ts";
+import { remediesInWords } from "../words/remedies.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
 import {
   alarmWords,
@@ -40,9 +41,13 @@ export function alarm(run: JudgedRun): Markup | null {
 
 export function hero(run: JudgedRun): Markup {
   const { value, exitCode, notChecked } = run.verdict;
+  const remedies = remediesInWords(run).map(
+    ({ text, command }) =>
+      html`<p class="unchecked">${text}</p>${command !== undefined && html`<pre class="command unchecked">${command}</pre>`}`,
+  );
   return html`<section class="hero ${value}" aria-labelledby="verdict">
 <div class="word">${sign(value)}<h2 id="verdict"><span class="unseen-text">Verdict: </span>${value}</h2></div>
-<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
+<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${remedies}${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
 <dl class="figures">${keyFigures(run).map(

@@ -5,6 +5,7 @@ import type { Style } from "../format.ts";
 import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "../words/columns.ts";
 import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
 import { alsoHitInWords } from "../words/faults.ts";
+import { remediesInWords } from "../words/remedies.ts";
 import { cut, targetsByZone } from "../words/sentences.ts";
 import { loadRows, requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
 import {
@@ -303,7 +304,13 @@ export function verdict(run: JudgedRun, style: Style): string[] {
   const [first, ...more] = sentenceLines(`${word} ${visible(run.verdict.summary)}`, style.columns);
   const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
   const last = more.at(-1) ?? first!;
-  const below = notChecked ? sentenceLines(visible(notChecked), style.columns) : [];
+  const below = [
+    ...remediesInWords(run).flatMap(({ text, command }) => [
+      ...sentenceLines(visible(text), style.columns),
+      ...(command === undefined ? [] : [`  ${visible(command)}`]),
+    ]),
+    ...(notChecked ? sentenceLines(visible(notChecked), style.columns) : []),
+  ];
   return last.length + 1 + exit.length <= (style.columns ?? Infinity)
     ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`, ...below]
     : [...lines, style.faint(exit), ...below];

@@ -202,6 +202,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `firedrill's machine slept for ${roughTime(note.forMs)}: nothing is known about that time, and it counts towards every deadline`;
     case "clock-set":
       return `the clock of firedrill's machine was set ${note.byMs > 0 ? "ahead" : "back"} by ${roughTime(Math.abs(note.byMs))}: durations are not affected, and times of day in the report follow the clock as it was at the start`;
+    case "healed":
+      return `the platform has ended fault ${note.fault} by itself: ${note.says}`;
     case "not-confirmed":
       return `fault ${note.fault} is not known to have stayed in force`;
     case "not-watched":

@@ -220,6 +220,9 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const tookMs = faults.flatMap((fault) => fault.tookMs ?? []);
   if (tookMs.length > 0)
     return `${deed}${tookMs.length > 1 ? " one at a time, each" : ""} within ${roughTime(Math.max(...tookMs), "up")}`;
+  const healedMs = Math.max(...faults.map(({ healedWithinMs = Infinity }) => healedWithinMs));
+  if (healedMs < Infinity)
+    return `${deed}, and the platform restarted ${isOne ? "it" : "them"} by itself within ${roughTime(healedMs, "up")}`;
   const lasted = lastsMs !== undefined && faults.every((fault) => fault.lastsMs === plannedMs && fault.undone);
   const ports = portsHit(faults.flatMap((fault) => fault.targets));
   const where =

@@ -205,3 +205,4 @@ export {
 export { isDaemon, isOwnedBy, nameInRef, ownerRefsOf, topOwnerOf } from "./owners.ts";
 export { isBalanced, maxWeightOf, totalCapacity, zoneSkew, zoneSpread, type ZoneSpread } from "./zone-spread.ts";
 export * from "./services.ts";
+export { remedySchema, type Remedy } from "./remedy.ts";

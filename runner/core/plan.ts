@@ -1,4 +1,5 @@
 import type { PodMesh } from "./inventory.ts";
+import type { Remedy } from "./remedy.ts";
 import type { Target } from "./shapes.ts";
 
 /** Another system chooses which of these targets are hit. */
@@ -66,6 +67,9 @@ export interface FaultPlan {
   readonly hitsZone?: true;
   /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
   readonly objections: readonly string[];
+  /** The outages that it foresees. Like `remedies`, they are not part of the approval. */
+  readonly warnings?: readonly string[];
+  readonly remedies?: readonly Remedy[];
   /**
    * Why its effect can't be observed from outside; absent if it can. `plan` says so in advance, and the verdict is only
    * *held* if a service noticed the fault.

@@ -2,6 +2,7 @@ import { messageOf, withDeadline, type Clock, type FaultPlan } from "../core/ind
 import type { Journal, JournalWords } from "../journal/index.ts";
 import type { Fault, ObserveContext, EffectCheck } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
+import { noteFact } from "./record.ts";
 
 /** The default time for a fault's effect to show, the timeout of one check, and the pause between checks. */
 const usualMs = 60_000;
@@ -88,10 +89,13 @@ export function watchEffect({
   };
 
   /** @returns whether a second check has to confirm this one */
-  const check = ({ id, took, says, inForce: isInForce = took }: EffectCheck, askedMs: number): boolean => {
+  const check = ({ id, took, says, isHealed, inForce: isInForce = took }: EffectCheck, askedMs: number): boolean => {
     const one = inForce.get(id);
     if (!one) return false;
-    if (isInForce) inForce.set(id, { lastMs: askedMs });
+    if (isHealed) {
+      inForce.delete(id);
+      noteFact({ journal, words }, { code: "healed", fault, id, says });
+    } else if (isInForce) inForce.set(id, { lastMs: askedMs });
     else if (one.goneMs === undefined) one.goneMs = clock.now();
     else {
       inForce.delete(id);

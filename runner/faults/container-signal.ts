@@ -5,6 +5,7 @@ import { signalNames, type SignalName } from "./shared/kubernetes/container-proc
 import { planSignals, signalling, signallingKeys } from "./shared/kubernetes/container-signalling.ts";
 import { pickMemberPods } from "./shared/kubernetes/etcd-pods.ts";
 import type { WayName } from "./shared/kubernetes/signal-way.ts";
+import { withAdvice } from "./shared/mesh/advice.ts";
 import { withCutOff } from "./shared/mesh/blast-radius.ts";
 
 export default defineFault<{ signal: SignalName; container?: string; via?: WayName }>({
@@ -32,7 +33,8 @@ export default defineFault<{ signal: SignalName; container?: string; via?: WayNa
       if (spec.select.etcdMember)
         throw new ExpectedError(`fault ${spec.id}: select by mesh or by etcdMember, not both`);
       const { pods, container, cutOff } = pickProxies(spec, context);
-      return withCutOff(await planSignals(pods, { container, ...spec, lastsMs: context.lastsMs }, context), cutOff);
+      const plan = await planSignals(pods, { container, ...spec, lastsMs: context.lastsMs }, context);
+      return cutOff.length > 0 ? withCutOff(plan, cutOff) : withAdvice(plan, "proxy", pods, context);
     }
     const picked = spec.select?.etcdMember ? pickMemberPods(spec, context) : pickPods(spec, context);
     return planSignals(picked, { ...spec, lastsMs: context.lastsMs }, context);

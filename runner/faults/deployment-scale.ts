@@ -24,6 +24,7 @@ import {
   readLeft,
 } from "../undoing/index.ts";
 import { webhooksServedBy, whyStuckAtZero } from "./shared/kubernetes/own-webhooks.ts";
+import { withAdvice } from "./shared/mesh/advice.ts";
 import { withWholeMesh } from "./shared/mesh/blast-radius.ts";
 import {
   endOutage,
@@ -164,7 +165,9 @@ export default defineFault<{ to: number }>({
     };
     if (!controlPlane) return plan;
     const inMesh = withWholeMesh(plan, controlPlane, context);
-    return checks[0] ? planOutage(inMesh, controlPlane, checks[0].webhooks, context) : inMesh;
+    if (!checks[0]) return inMesh;
+    const outage = await planOutage(inMesh, controlPlane, checks[0].webhooks, context);
+    return withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context);
   },
 
   async inject({ undo, waitsMs = 0 }, context) {

@@ -11,6 +11,7 @@ import {
 } from "../kinds/index.ts";
 import { resources, type Resource } from "../platform/index.ts";
 import { patiently } from "../undoing/index.ts";
+import { withAdvice } from "./shared/mesh/advice.ts";
 import { withWholeMesh } from "./shared/mesh/blast-radius.ts";
 import { waitUntilRestarted } from "./shared/mesh/control-plane-outage.ts";
 import {
@@ -76,7 +77,9 @@ export default defineFault({
       undo: null,
       objections: picked.flatMap((one, index) => whyNothingRestarts(one, live[index]) ?? []),
     };
-    return controlPlane ? withWholeMesh({ ...plan, waitsMs: context.lastsMs }, controlPlane, context) : plan;
+    if (!controlPlane) return plan;
+    const inMesh = withWholeMesh({ ...plan, waitsMs: context.lastsMs }, controlPlane, context);
+    return withAdvice(inMesh, "control-plane", controlPlane.selected, context);
   },
 
   async inject({ targets, waitsMs }, context) {

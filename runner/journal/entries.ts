@@ -11,6 +11,7 @@ import {
   number,
   passedOn,
   revisionSchema,
+  remedySchema,
   targetSchema,
   text,
   type HealthCheck,
@@ -78,6 +79,7 @@ export const planSchema = passedOn<Plan>({
       when: text,
       targets: list(z.looseObject({ name: text, id: text, zone: text })),
       alsoHit: list(text).optional(),
+      remedies: list(remedySchema).optional(),
     }),
   ),
   spared: list(

@@ -168,6 +168,7 @@ export const runNotes = [
   }),
   fact("slept", "firedrill's machine was asleep", { forMs: number }),
   fact("clock-set", "The clock of firedrill's machine was set ahead, or back if negative", { byMs: number }),
+  fact("healed", "The platform ended a fault on one target by itself", { fault: text, id: text, says: text }),
   fact("not-confirmed", "It couldn't be checked that a fault stayed in force", { fault: text }),
   fact("not-watched", "Something couldn't be watched; the verdict doesn't depend on it", {
     what: z.enum(["machines", "cluster", "pod", "fault"]),

@@ -182,3 +182,9 @@ function gotPast(fault: FaultHistory, { events, plan, started: { scenario } }: H
   }
   return undefined;
 }
+
+/** When the platform was seen to have ended a fault on all its targets by itself. */
+export function healedAtMs({ id, targets }: FaultHistory, { notes }: Pick<History, "notes">): number | undefined {
+  const healed = notes.filter(({ fact }) => fact.code === "healed" && fact.fault === id);
+  return healed.length < targets.length ? undefined : healed.at(-1)?.atMs;
+}

@@ -10,7 +10,7 @@ import { judgeCapacity } from "./capacity.ts";
 import { causeOf } from "./causes.ts";
 import { clusterLives, instanceLives, withDowntime } from "./lives.ts";
 import { holderTimelines, judgedProbe, observationsOf } from "./lanes.ts";
-import { effectOf, withNotices } from "./effect.ts";
+import { effectOf, healedAtMs, withNotices } from "./effect.ts";
 import { allowingForSilentAgent, judgeFailovers } from "./failovers.ts";
 import { faultBar, readHistory } from "./history.ts";
 import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
@@ -198,6 +198,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
   const { id, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone } = fault;
   const lastsMs = actsOf(history.started.scenario).find((spec) => spec.id === id)?.for;
   const [effect, among] = [effectOf(fault), podsAmong(fault, history)];
+  const healedMs = healedAtMs(fault, history);
   return {
     id,
     kind,
@@ -217,6 +218,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     ...(faultTraits(kind, history.started).isChore &&
       injectedMs !== null &&
       effect?.value === "seen" && { tookMs: Math.max(injectedMs, effect.at?.max ?? 0) - faultBar(fault).min }),
+    ...(healedMs !== undefined && { healedWithinMs: healedMs - faultBar(fault).min }),
     ...(among !== undefined && { among }),
     ...(effect && { effect }),
   };

@@ -10,6 +10,7 @@ import {
   passedOn,
   probeWordingSchema,
   revisionSchema,
+  remedySchema,
   targetSchema,
   text,
   wellAgainSchema,
@@ -153,6 +154,7 @@ const fault = part({
       .describe(
         "For a fault without `for`, or one that was kept longer to overlap with others: how long it was in force",
       ),
+    healedWithinMs: number.optional().describe("The platform ended it by itself, at most this long after it began"),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),
     among: number.optional().describe("How many pods the workload had, if it hit pods of just one"),
   },
@@ -193,6 +195,7 @@ const verdict = part({
       .object({ pods: list(text), targets: list(text) })
       .describe("The workloads and target groups of which only the reports of Kubernetes or AWS are known"),
     unchecked: list(uncheckedSchema).describe("What was hit, and nothing asked"),
+    remedies: list(remedySchema).optional().describe("For a broken run: the settings that would help"),
   },
   words: {
     headline: text.describe("What happened, beginning with the verdict or with how the run ended"),

@@ -1,5 +1,5 @@
 import { exitCodes, type ExitCode } from "../core/index.ts";
-import { effectOf, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
+import { effectOf, healedAtMs, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { missedFailovers } from "./failovers.ts";
@@ -7,6 +7,7 @@ import { faultBar, hitBar } from "./history.ts";
 import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
 import { withoutGone } from "./observers.ts";
+import { remediesOf } from "./remedies.ts";
 import { idleResponses } from "./responses.ts";
 import {
   isMeasured,
@@ -65,6 +66,7 @@ export function verdictOf(history: History, slos: readonly SloFacts[], records: 
   const lostProxy = history.notes.some(({ fact }) => fact.code === "no-proxy");
   const value = breach?.afterFault || lostProxy ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
   const keySlo = keySloOf(slos, value);
+  const remedies = value === "broken" ? remediesOf(history, slos) : [];
   return {
     value,
     exitCode: exitCodeOf(history, value),
@@ -75,6 +77,7 @@ export function verdictOf(history: History, slos: readonly SloFacts[], records: 
     doubts,
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
+    ...(remedies.length > 0 && { remedies }),
     ...uncheckedOf(history, slos, records),
   };
 }
@@ -166,7 +169,7 @@ function heldWithin(history: History, records: readonly TargetFacts[]): VerdictB
   // A fault that harmed nothing leaves nothing to get back to.
   const wasHarmed = [...ofProbes, ...ofOthers, ...ofTargets].some((ms) => ms > 0);
   const ofUndos = history.faults.map((fault) =>
-    wasHarmed && fault.undone ? fault.undone.atMs - faultBar(fault).min : 0,
+    wasHarmed && fault.undone ? (healedAtMs(fault, history) ?? fault.undone.atMs) - faultBar(fault).min : 0,
   );
   const withinMs = Math.max(0, ...ofProbes, ...ofOthers, ...ofTargets, ...ofUndos);
   return { code: "held", ...(withinMs < Infinity && { withinMs }) };

@@ -23,6 +23,8 @@ export interface EffectCheck {
    * stopped machine that has since been replaced.
    */
   readonly inForce?: boolean;
+  /** The platform has dealt with it, as when a liveness probe has a frozen container killed. */
+  readonly isHealed?: boolean;
   /** The platform is visibly working on it, so the effect is waited for, up to the drill's recovery timeout. */
   readonly isUnderway?: true;
   readonly exitCode?: number;

@@ -215,6 +215,7 @@ export async function prepare(input: {
   refusals.push(...lookups.refusals);
   caveats.push(...lookups.caveats);
   const warnings = [
+    ...plan.faults.flatMap((fault) => fault.warnings ?? []),
     ...namespacedWarnings(inventory),
     ...loginWarnings(scenario, world.environment),
     ...vantageWarnings(scenario, plan),

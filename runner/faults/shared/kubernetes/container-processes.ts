@@ -213,7 +213,7 @@ export async function seenFromInside(
   const [first] = processes;
   // The kubelet reports a restart a moment after it.
   if (stops && now.every(({ is }) => !is))
-    return { id, took: false, inForce: true, says: `the stopped processes of ${name} have exited` };
+    return { id, took: false, inForce: true, isHealed: true, says: `the stopped processes of ${name} have exited` };
   if (!hit) return { id, took: false, says: `${first?.name} (${first?.pid}) of ${name} is still running` };
   const says = `${hit.name} (${hit.pid}) of ${name} ${stops ? "is stopped" : "has exited"}`;
   if (spared === undefined) return { id, took: true, says };

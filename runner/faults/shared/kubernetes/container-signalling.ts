@@ -253,9 +253,9 @@ async function checkEffect(
   const stops = signal === "STOP";
   const what = `${hit.container} of ${name}`;
   // A process that was killed while stopped, for example by a health check, does not count as resumed.
-  const ended = (says: string): EffectCheck => ({ id, took: !stops, inForce: true, says });
+  const ended = (says: string): EffectCheck => ({ id, took: !stops, inForce: true, isHealed: stops, says });
   const pod = await readPod(target, context);
-  if (!pod) return ended(`${name} is gone`);
+  if (!pod) return { ...ended(`${name} is gone`), isHealed: false };
   if (before.id !== undefined && containerId(pod, hit.container) !== before.id) {
     const restarts = containerStatusOf(pod, hit.container)?.restartCount;
     return ended(`${what} has exited${restarts ? ` (${count(restarts, "restart")} so far)` : ""}`);

@@ -7,7 +7,6 @@ import { podNames } from "../kubernetes/pods.ts";
 
 /** Adds the pods behind a ztunnel to a plan, so that the guard counts them. */
 export function withCutOff(plan: FaultPlan, pods: readonly Pod[]): FaultPlan {
-  if (pods.length === 0) return plan;
   return {
     ...plan,
     says: `${plan.says}; that cuts off ${count(pods.length, "pod")} on the same node: ${podNames(pods)}`,

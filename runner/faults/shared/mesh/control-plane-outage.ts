@@ -1,6 +1,14 @@
 /** What faults do in addition when they stop or restart a part of a mesh's control plane. */
 import { z } from "zod";
-import { listed, matchesPatterns, time, type FaultPlan, type Labels } from "../../../core/index.ts";
+import {
+  listed,
+  matchesPatterns,
+  time,
+  type FaultPlan,
+  type Labels,
+  type MeshKind,
+  type Remedy,
+} from "../../../core/index.ts";
 import {
   ownersOf,
   workloadKey,
@@ -82,6 +90,7 @@ export async function planOutage(
     says: `${plan.says}${meanwhile}`,
     participle: "stopped",
     undo: { ...plan.undo, mesh: { kind: mesh.kind, ...(unproxied && { unproxiedAfterMs }) } },
+    ...(unproxied && { remedies: [failClosed(mesh.kind)] }),
     waitsMs: goneWithinMs(own),
     effectWithinMs: context.lastsMs,
     before: { owners: ownersOf(selected), workloads, attempts: await attemptsOf(workloads, context) },
@@ -93,6 +102,15 @@ export async function planOutage(
           ]
         : []),
     ],
+  };
+}
+
+function failClosed(kind: MeshKind): Remedy {
+  const setting = kind === "linkerd" ? "webhookFailurePolicy: Fail in Linkerd's values" : "failurePolicy: Fail";
+  return {
+    symptom: "no-proxy",
+    cause: "Kubernetes may skip the injector's webhook",
+    change: `${setting}, with several replicas of the injector, as no pod can then be created without it`,
   };
 }
 

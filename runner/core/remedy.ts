@@ -1,0 +1,11 @@
+import { z } from "zod";
+
+/** A setting that the platform lacks. A plan lists them, and a broken run names those whose symptom it saw. */
+export const remedySchema = z.object({
+  symptom: z.enum(["failed-requests", "slow-requests", "not-ready", "no-proxy"]),
+  cause: z.string().describe("Why the platform probably behaved like that"),
+  change: z.string().describe("What to set, and what to consider first"),
+  command: z.string().optional().describe("A shell command that sets it"),
+});
+
+export type Remedy = z.output<typeof remedySchema>;

@@ -1,0 +1,170 @@
+/** The outages that a fault on a mesh will probably cause, and the settings that prevent them. */
+import type { FaultSpec } from "../../../../scenarios/schema.ts";
+import type { FaultPlan, Pod, Remedy, Workload } from "../../../core/index.ts";
+import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
+import {
+  matchesSelector,
+  meshFacts,
+  resources,
+  servicePortsOf,
+  unlessForbidden,
+  type V1Pod,
+  type V1Service,
+} from "../../../platform/index.ts";
+import { kubectl } from "../../../undoing/index.ts";
+import { containerOf } from "../kubernetes/pods.ts";
+import { takenAtOnce, type Live } from "../kubernetes/update-strategy.ts";
+
+type Part = NonNullable<NonNullable<FaultSpec["select"]>["mesh"]>;
+
+interface Subject {
+  readonly part: Part;
+  readonly workload: Workload;
+  readonly live: Live | undefined;
+  /** One of its pods. */
+  readonly pod: V1Pod | undefined;
+  readonly services: readonly V1Service[];
+  /** The variables of that pod's proxy; undefined unless it is Linkerd's. */
+  readonly linkerd: ReadonlyMap<string, string | undefined> | undefined;
+  /** A command in its namespace. */
+  readonly kubectl: (...args: string[]) => string;
+}
+
+interface Weakness extends Omit<Remedy, "symptom"> {
+  /** When the workload will be down, if that can be foreseen. */
+  readonly outage?: string;
+}
+
+const maxWorkloads = 3;
+
+/** @param pods those that the drill is about */
+export async function withAdvice(
+  plan: FaultPlan,
+  part: Part,
+  pods: readonly Pod[],
+  context: PlanContext,
+): Promise<FaultPlan> {
+  const samples = [...Map.groupBy(pods, workloadKey).values()].slice(0, maxWorkloads);
+  const subjects = (await Promise.all(samples.map(([pod]) => read(pod!, part, context)))).flat();
+  const weaknesses = subjects.flatMap((subject) => {
+    const outages = [singleReplica, stopsAllPods, readyWithoutDiscovery].flatMap((check) => check(subject) ?? []);
+    // No retry gets through an outage.
+    return outages.length > 0 ? outages : noRetries(subject);
+  });
+  return {
+    ...plan,
+    warnings: [
+      ...weaknesses.flatMap(({ outage, cause }) =>
+        outage === undefined ? [] : `expect an outage ${outage}: ${cause}`,
+      ),
+      ...subjects.slice(0, 1).flatMap(idleCallers),
+    ],
+    remedies: [
+      ...(plan.remedies ?? []),
+      ...weaknesses.map(({ outage: _outage, ...remedy }) => ({ symptom: "failed-requests" as const, ...remedy })),
+    ],
+  };
+}
+
+/** Advice needs no rights of its own: what can't be read is left out. */
+async function read(sample: Pod, part: Part, { world, inventory, signal }: PlanContext): Promise<Subject[]> {
+  const { namespace, name, labels } = sample;
+  const workload = inventory.kubernetes!.workloads.find(
+    (one) => one.namespace === namespace && one.ref === sample.workload,
+  );
+  if (!workload) return [];
+  const client = await world.kubernetes();
+  const ifOwn = (service: V1Service) => {
+    const { selector, clusterIP } = service.spec ?? {};
+    return selector && clusterIP !== "None" && matchesSelector({ matchLabels: selector }, labels) ? service : undefined;
+  };
+  const own = { resource: resources[`${workload.kind}s`], namespace, name: workload.name };
+  const [pod, live, services = []] = await Promise.all([
+    unlessForbidden(client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal })),
+    unlessForbidden(client.find<Live>(own, { signal })),
+    unlessForbidden(client.all(resources.services, { namespace }, ifOwn, { signal })),
+  ]);
+  const proxy = pod && containerOf(pod, meshFacts.linkerd.proxy);
+  return [
+    {
+      part,
+      workload,
+      live,
+      pod,
+      services,
+      linkerd: proxy && new Map(proxy.env?.map((variable) => [variable.name, variable.value])),
+      kubectl: (...args) => kubectl(world.environment, "-n", namespace, ...args),
+    },
+  ];
+}
+
+/** These parts are tested by a rollout, the others by the loss of one pod. */
+const needsRollout = (part: Part): boolean => part === "discovery" || part === "control-plane";
+
+function patch({ workload, kubectl: command }: Subject, spec: object): string {
+  return command("patch", workload.ref, "--type=merge", "-p", JSON.stringify({ spec }));
+}
+
+function singleReplica({ part, workload: { ref, desired } }: Subject): Weakness | undefined {
+  if (desired !== 1 || needsRollout(part)) return undefined;
+  return {
+    outage: part === "proxy" ? "until the proxy is back" : "if its pod is replaced meanwhile",
+    cause: `${ref} has only one pod`,
+    change: "replicas: 2, unless it holds state",
+  };
+}
+
+function stopsAllPods(subject: Subject): Weakness | undefined {
+  const { part, workload, live } = subject;
+  if (!needsRollout(part) || workload.kind !== "deployment" || !live) return undefined;
+  if (takenAtOnce(workload, live) < workload.desired) return undefined;
+  return {
+    outage: "during a rollout",
+    cause: `${workload.ref} stops all its pods before a new one is ready`,
+    change: "a rolling update with maxUnavailable: 0, if old and new pods may run side by side",
+    command: patch(subject, { strategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } } }),
+  };
+}
+
+/** A new proxy applies its default policy until discovery has told it better, even to the kubelet's probes. */
+function readyWithoutDiscovery(subject: Subject): Weakness | undefined {
+  const { part, workload, linkerd } = subject;
+  const policy = linkerd?.get("LINKERD2_PROXY_INBOUND_DEFAULT_POLICY") ?? "all-unauthenticated";
+  if (part !== "discovery" || !linkerd || !/unauthenticated|audit/.test(policy)) return undefined;
+  const annotations = { "config.linkerd.io/default-inbound-policy": "all-authenticated" };
+  return {
+    outage: "if it is rolled out meanwhile",
+    cause: `new pods of ${workload.ref} get ready without discovery, while its callers keep the addresses of the old ones`,
+    change:
+      "the default inbound policy all-authenticated, with which new pods wait for discovery; first authorize any callers outside the mesh",
+    command: patch(subject, { template: { metadata: { annotations } } }),
+  };
+}
+
+function noRetries({ services, pod, linkerd, kubectl: command }: Subject): Weakness[] {
+  return (linkerd ? services : []).flatMap((service) => {
+    const { name = "", annotations = {} } = service.metadata ?? {};
+    const ports = servicePortsOf(service, pod).filter(({ isAuxiliary }) => !isAuxiliary);
+    const missing = Object.entries({
+      "retry.linkerd.io/http": "gateway-error",
+      "retry.linkerd.io/limit": "3",
+      "retry.linkerd.io/timeout": "1s",
+      "balancer.linkerd.io/failure-accrual": "consecutive",
+    }).filter(([key]) => !(key in annotations));
+    if (missing.length === 0 || ports.every(({ protocol }) => protocol === "tcp" || protocol === "https")) return [];
+    return {
+      cause: `Linkerd doesn't try another pod of Service ${name} when one fails or hangs`,
+      change:
+        "retries and circuit breaking, if its requests are safe to repeat and normally take less than the timeout",
+      command: command("annotate", `service/${name}`, ...missing.map((pair) => pair.join("="))),
+    };
+  });
+}
+
+function idleCallers({ part, linkerd }: Subject): string[] {
+  if (part !== "discovery" || !linkerd) return [];
+  const timeout = linkerd.get("LINKERD2_PROXY_OUTBOUND_DISCOVERY_IDLE_TIMEOUT") ?? "5s";
+  return [
+    `expect failures in the whole mesh: without discovery, a proxy can't reach a Service that it hasn't called within ${timeout} (proxy.outboundDiscoveryCacheUnusedTimeout)`,
+  ];
+}

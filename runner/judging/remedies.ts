@@ -1,0 +1,19 @@
+import type { Remedy } from "../core/index.ts";
+import type { SloFacts } from "./judged-run.ts";
+import type { History } from "./run-history.ts";
+
+/** The remedies of the injected faults that fit what broke. */
+export function remediesOf({ plan, faults, notes }: History, slos: readonly SloFacts[]): Remedy[] {
+  const symptoms = new Set(slos.filter(({ verdict }) => verdict === "broken").map(symptomOf));
+  if (notes.some(({ fact }) => fact.code === "no-proxy")) symptoms.add("no-proxy");
+  const fitting = (plan?.faults ?? [])
+    .filter(({ id }) => faults.some((fault) => fault.id === id && fault.injectedMs !== null))
+    .flatMap(({ remedies = [] }) => remedies)
+    .filter(({ symptom }) => symptoms.has(symptom));
+  return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];
+}
+
+function symptomOf({ form, counts }: SloFacts): Remedy["symptom"] {
+  if (form === "latency") return "slow-requests";
+  return counts === "requests" ? "failed-requests" : "not-ready";
+}
