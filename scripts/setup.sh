@@ -6,6 +6,7 @@
 #   sh scripts/setup.sh test    what `npm test` needs besides: a browser, the real command line tools, and Kubernetes
 #   sh scripts/setup.sh moto    what `npm test -- moto` needs: all npm packages, Node, moto, OpenTofu and etcd
 #   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL with Patroni, Redis and MariaDB
+#   sh scripts/setup.sh kafka   what `npm test -- kafka` needs: systemd, sshd, Java, Kafka's jars and NATS
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -107,6 +108,15 @@ redis-sentinel redis-sentinel redis
 /usr/lib/python3*/*-packages/redis python3-redis python3-redis
 mariadbd mariadb-server mariadb-server-galera
 /usr/lib/python3*/*-packages/pymysql python3-pymysql python3-PyMySQL"
+elif [ "$purpose" = kafka ]; then
+  needs="$needs
+jq jq jq
+sshd openssh-server openssh-server
+systemctl systemd systemd
+javac default-jdk-headless java-devel
+mvn maven maven
+kcat kcat kcat
+nats-server nats-server nats-server"
 fi
 
 exists() { [ -e "$1" ]; }
@@ -194,21 +204,35 @@ if [ "$purpose" = test ]; then
   from_conda_forge CoreDNS coredns coredns 'the dns probe'
 fi
 
+# Ends with what can only be fetched once the system packages are there.
+finish() {
+  pom=test/kafka/platform/pom.xml kafka=$PWD/test/programs/kafka
+  if [ "$purpose" = kafka ] && ! cmp -s $pom "$kafka/fetched.xml"; then
+    echo 'setup: fetching Kafka with Maven for the tests' >&2
+    rm -rf "$kafka"
+    mkdir -p "$kafka"
+    cp $pom "$kafka"
+    attempt 'fetching Kafka' mvn --batch-mode --file "$kafka/pom.xml" dependency:copy-dependencies -DoutputDirectory="$kafka/libs"
+    mv "$kafka/pom.xml" "$kafka/fetched.xml"
+  fi
+  exit 0
+}
+
 look_for_commands
-if [ -z "$missing" ]; then exit 0; fi
+if [ -z "$missing" ]; then finish; fi
 
 if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
   echo "setup: installing system packages:$debian" >&2
   apt_install_without_services
   look_for_commands
-  if [ -z "$missing" ]; then exit 0; fi
+  if [ -z "$missing" ]; then finish; fi
   echo "setup: still not there after the install:$missing" >&2
   exit 1
 fi
 
 npm_command='npm start'
 if [ "$purpose" = test ]; then npm_command='npm test'; fi
-if [ "$purpose" = hosts ] || [ "$purpose" = moto ]; then npm_command="npm test -- $purpose"; fi
+case $purpose in hosts | moto | kafka) npm_command="npm test -- $purpose" ;; esac
 container="docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian

@@ -57,7 +57,7 @@ const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
   stages: [{ title: "Tests", files, jobs }],
 });
 
-const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts}/*"));
+const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka}/*"));
 
 const machines = inFolder(
   "e2e",
@@ -232,6 +232,7 @@ export const shards: Readonly<Record<string, Shard>> = {
     "etcd and services, on those hosts",
     restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples),
   ),
+  "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka")),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
     restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, users, ...surveys),

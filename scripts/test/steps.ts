@@ -24,6 +24,7 @@ const timeoutSeconds: Readonly<Record<string, number>> = {
   "test/alone": 300,
   "test/kubelets": 300,
   "test/hosts": 600,
+  "test/kafka": 600,
 };
 
 const nice = ["nice", "-n", "19"];

@@ -27,10 +27,13 @@ unshare --fork --kill-child --pid --mount --net "$folder/laptop"`;
 /** Until a new /proc is mounted, it shows a process's id in the outer namespace. */
 const recordPid = (file: string): string => `read -r pid _ </proc/self/stat; echo "$pid" >"${file}"`;
 
+const mountPrograms = `[ ! -e "$folder/programs" ] || mount --mkdir --bind "$folder/programs" /run/programs`;
+
 const laptop = (hosts: readonly Host[]): string => `
 ${recordPid("$folder/laptop.pid")}
 mount -t proc proc /proc
 mount -t tmpfs -o mode=755 tmpfs /run
+${mountPrograms}
 ip link set lo up
 ip link add lan up address 02:00:00:00:00:01 type bridge
 ip address add ${addresses.laptop}/24 dev lan
@@ -92,6 +95,7 @@ mount -t sysfs -o ro sysfs /sys
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
 chmod 755 /sys/fs/cgroup
 mount -t tmpfs -o mode=755 tmpfs /run
+${mountPrograms}
 [ "$1" = app ] || mount -t tmpfs tmpfs /tmp
 mkdir /run/dev
 mount -t tmpfs -o mode=755 tmpfs /run/dev

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync } from "node:fs";
+import { mkdirSync, mkdtempSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
@@ -37,6 +37,8 @@ export interface Setup {
   member(name: Member): Files | Promise<Files>;
   /** The same for the host `app`, which doesn't exist otherwise. */
   readonly app?: Files | undefined;
+  /** A folder of this machine, which every host has as /run/programs. */
+  readonly programs?: string;
 }
 
 /**
@@ -54,7 +56,8 @@ export async function bootHosts(setup: Setup): Promise<Hosts> {
   for (const name of members) configure(name, { ...sshFiles(), ...(await setup.member(name)) });
   if (app) configure("app", app);
   mkdirSync(join(folder, "ssh"));
-  const sshConfig = makeSshKeys(join(folder, "ssh"), ["KexAlgorithms curve25519-sha256"]);
+  if (setup.programs) symlinkSync(setup.programs, join(folder, "programs"));
+  makeSshKeys(join(folder, "ssh"), ["KexAlgorithms curve25519-sha256"]);
 
   // Detached, so that it can clean up after a signal to our process group.
   const platform = spawn(writeBootScripts(folder, hosts), {
@@ -70,7 +73,12 @@ export async function bootHosts(setup: Setup): Promise<Hosts> {
   afterTest(stop);
   await Promise.race([once(platform.stdout, "data"), exited]);
   assert.equal(platform.exitCode, null, "the hosts did not boot");
+  return { ...hostsIn(folder, roles, hosts), stop };
+}
 
+/** Hosts that are running already. Only the process that booted them can stop them. */
+export function hostsIn(folder: string, roles: readonly string[], hosts: readonly Host[] = members): Hosts {
+  const sshConfig = join(folder, "ssh/config");
   const sh: Hosts["sh"] = async (host, script) => {
     const env = { PATH: path, ...etcdctlVariables(host), PGCONNECT_TIMEOUT: "10" };
     const { stdout } = await promisify(execFile)(join(folder, "on"), [host, "sh", "-ec", script], { env, cwd: "/" });
@@ -97,7 +105,7 @@ export async function bootHosts(setup: Setup): Promise<Hosts> {
     limits: { zones: 3, instances: 3, etcdMembersDown: 3 },
     traffic: { hosts: hosts.map((name) => addresses[name]), maxRate: "100/s", maxRequests: 100_000 },
   };
-  return { folder, sshConfig, environment, sh, until, stop };
+  return { folder, sshConfig, environment, sh, until, stop: async () => {} };
 }
 
 /** The hosts with a healthy etcd, which requires certificates. */
