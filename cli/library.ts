@@ -23,6 +23,8 @@ export interface DrillOptions {
   readonly parameters?: Readonly<Record<string, string | number | boolean>>;
   /** Picks the same targets again on the same platform. */
   readonly seed?: number;
+  /** `false` keeps the faults for their full time even once an SLO is broken, like `--no-undo-early`. */
+  readonly undoEarly?: false;
   /** Where runs are kept, with their reports: `runs` by default. */
   readonly out?: string;
   /** The environment's name, to break one that is protected. */
@@ -47,13 +49,14 @@ export async function runDrill(drill: string, options: DrillOptions = {}): Promi
     lab,
     parameters = {},
     seed,
+    undoEarly,
     out = "runs",
     allowProtected,
     signal = new AbortController().signal,
     onEntry,
   } = options;
   const set = Object.entries(parameters).map(([name, value]) => `${name}=${value}`);
-  const words = drillWords({ drill, set, seed }, platformWords({ env: environment, lab }), allowProtected);
+  const words = drillWords({ drill, set, seed, undoEarly }, platformWords({ env: environment, lab }), allowProtected);
   let run: string | undefined;
   const onOutput = (line: string): void => {
     const entry = parseEntry(line);

@@ -108,6 +108,10 @@ export const seed = {
 export const withoutResponses = {
   help: "skip the drill's responses to its faults (respond), to see what they are worth",
 } as const;
+export const undoEarly = {
+  default: true,
+  help: "keep the faults for their full time, even once an outage has broken an SLO; stop conditions still apply",
+} as const;
 export const allowProtected = {
   value: "<name>",
   help: "the name of the environment, required if it is protected",

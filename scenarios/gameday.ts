@@ -1,4 +1,4 @@
-import { duration, identifier, parameterValue, positiveDuration } from "./values.ts";
+import { duration, identifier, parameterValue, positiveDuration, undoEarlyOverride } from "./values.ts";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import { z } from "zod";
 import { blackoutSchema, timeZoneSchema, windowSchema } from "./calendar.ts";
@@ -62,6 +62,7 @@ const stepSchema = z
       .optional()
       .describe("The go/no-go question before this drill; on its own, a question where a no-go ends the day"),
     set: settings.optional(),
+    undoEarly: undoEarlyOverride,
     countdown: countdown.optional(),
     onBroken: onBroken.optional(),
     onNoGo: onNoGo.optional(),
@@ -72,6 +73,10 @@ const stepSchema = z
   .refine((step) => step.set === undefined || step.drill !== undefined, {
     path: ["set"],
     error: "it only works with drill",
+  })
+  .refine((step) => step.undoEarly === undefined || (step.drill ?? step.draw) !== undefined, {
+    path: ["undoEarly"],
+    error: "it only works with drill and draw",
   })
   .refine(
     (step) =>
@@ -110,6 +115,7 @@ const slotSchema = z
       .optional()
       .describe("Run one after another"),
     draw: draw.optional(),
+    undoEarly: undoEarlyOverride,
   })
   .refine((slot) => (slot.drills === undefined) !== (slot.draw === undefined), { error: "give either drills or draw" });
 

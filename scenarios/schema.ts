@@ -2,6 +2,7 @@ import { duration, identifier, percentage, positiveDuration, watched } from "./v
 import type { Path, Report } from "./yaml-tree.ts";
 import { z } from "zod";
 import { faultBase, probeBase, responseBase } from "./base-keys.ts";
+import { runsOnce } from "./once.ts";
 import { parameterSchema } from "./parameters.ts";
 import { selectSchema, share, type Select } from "./select.ts";
 import { loadSchema } from "./traffic.ts";
@@ -247,7 +248,13 @@ export const scenarioSchema = z.strictObject({
       }),
     )
     .default([])
-    .describe("Stop conditions: when one holds, everything is undone at once"),
+    .describe("Stop conditions: when one holds, everything is undone at once, and the run only watches the recovery"),
+  undoEarly: z
+    .boolean()
+    .optional()
+    .describe(
+      "Undo the faults, and inject no more, as soon as an `always`, `longestOutage`, `availability` or `errorBudget` SLO is certain to be broken",
+    ),
   limits: limitsSchema.prefault({}).describe("The blast radius that this drill may reach"),
   recovery: z.strictObject({
     timeout: positiveDuration.describe("How long to wait for recovery; the lag of monitoring probes is added"),
@@ -360,6 +367,18 @@ function remember(kind: Kind, make: () => z.ZodObject): z.ZodObject {
   const schema = made.get(kind) ?? make();
   made.set(kind, schema);
   return schema;
+}
+
+/** The SLOs that have to hold while the faults are in force, and that an outage breaks for good. */
+export function uptimeSlos({ slos, probes, limits }: Pick<Scenario, "slos" | "probes" | "limits">): Slo[] {
+  if (limits.quorumLoss === "expected") return [];
+  return slos.filter(
+    (slo) =>
+      (slo.always ?? slo.longestOutage ?? slo.availability ?? slo.errorBudget) !== undefined &&
+      slo.during !== "recovery" &&
+      slo.outageUntilUndo !== "expected" &&
+      !runsOnce(probes[slo.probe]),
+  );
 }
 
 /** A drill's faults, then its responses. */

@@ -1,4 +1,4 @@
-import { identifier, parameterValue, percentage, positiveDuration } from "./values.ts";
+import { identifier, parameterValue, percentage, positiveDuration, undoEarlyOverride } from "./values.ts";
 import { basename } from "node:path";
 import { z } from "zod";
 import { loadDocument } from "./document.ts";
@@ -28,6 +28,7 @@ export const suiteDrillSchema = z.strictObject({
     .describe("What the rest of the suite and the baseline call it; by default the drill's name"),
   formerly: identifier.optional().describe("Its id before it was renamed, under which the baseline may still have it"),
   set: z.record(identifier, parameterValue).default({}).describe("Values for the drill's parameters"),
+  undoEarly: undoEarlyOverride,
   tags: z.array(identifier).default([]).describe("Tags in addition to those of the drill itself"),
   repeat: repeats.optional().describe("How many times it runs; overrides the suite's setting"),
   slower: percentage.optional().describe("How much slower than the baseline it may be; overrides the suite's setting"),

@@ -84,3 +84,9 @@ export function settingTexts(set: Readonly<Record<string, string | number | bool
 export const parameterValue = z.union([z.string(), z.number(), z.boolean()], {
   error: "give a string, a number, or true or false",
 });
+
+/** For a drill that a suite or a game day lists. */
+export const undoEarlyOverride = z
+  .literal(false, { error: "give false, or leave it out: only the drill itself can turn it on" })
+  .optional()
+  .describe("`false` keeps the faults for their full time even once an SLO is broken, like `--no-undo-early`");

@@ -25,6 +25,8 @@ export interface DrillOptions {
   readonly undoTimeout?: string | undefined;
   /** Skips the drill's responses, to measure what they gain. */
   readonly withoutResponses?: boolean | undefined;
+  /** `false` overrides the drill's key; `true` leaves it to the drill. */
+  readonly undoEarly?: boolean | undefined;
   /** Picks the variant for this environment, for callers that don't have the parameters looked up there. */
   readonly variantFor?: Environment | undefined;
 }
@@ -163,7 +165,7 @@ export function drillIn(
   read: DrillFile,
   source: string,
   kinds: Kinds,
-  { set = [], recoveryTimeout, undoTimeout, withoutResponses = false }: DrillOptions,
+  { set = [], recoveryTimeout, undoTimeout, withoutResponses = false, undoEarly = true }: DrillOptions,
 ): ChosenDrill {
   const { text, file, catalogueName } = read;
   const scenario = withDefaults(
@@ -179,7 +181,8 @@ export function drillIn(
     throw new ExpectedError(
       `--without-responses is for drills that have responses, and ${scenario.name} has none (respond); leave it out`,
     );
-  return { scenario: { ...scenario, recovery, ...(withoutResponses && { respond: [] }) }, source, read };
+  const overrides = { recovery, ...(withoutResponses && { respond: [] }), ...(!undoEarly && { undoEarly }) };
+  return { scenario: { ...scenario, ...overrides }, source, read };
 }
 
 export function parameters(set: readonly string[], example = "zone=eu-west-1a"): Record<string, string> {

@@ -71,11 +71,15 @@ async function runOnce(
   seed: number,
 ): Promise<EndedRun> {
   const { drill } = planned;
-  const { source, set } = drills.find((one) => one.drill === drill)!;
+  const { source, set, undoEarly } = drills.find((one) => one.drill === drill)!;
   const wallMs = realClock.wall();
   const startMs = realClock.now();
   const run = runId(drill.name, wallMs);
-  const words = drillWords({ drill: source, set, seed }, platforms.get(drill.environment)!.flags, allowProtected);
+  const words = drillWords(
+    { drill: source, set, seed, undoEarly },
+    platforms.get(drill.environment)!.flags,
+    allowProtected,
+  );
   const path = join(folder, `${run}.log`);
   // A file, not a pipe, so that the run survives the gate.
   const log = openSync(path, "wx", privateFile.mode);

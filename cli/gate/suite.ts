@@ -51,6 +51,7 @@ export interface LoadedDrill {
   readonly scenario: Scenario;
   readonly source: string;
   readonly set: readonly string[];
+  readonly undoEarly?: false | undefined;
 }
 
 export async function loadDrills(...input: Parameters<typeof drillLoader>): Promise<LoadedDrill[]> {
@@ -85,6 +86,7 @@ export async function drillLoader(
       scenario,
       source,
       set,
+      undoEarly: listed.undoEarly,
     };
   };
 }

@@ -57,7 +57,6 @@ export function marginRunner({ drillAt, kinds, environment, out, folder, platfor
       const hasLoad =
         scenario.load !== undefined ||
         Object.values(scenario.probes).some((spec) => "rate" in spec && kinds.probes[spec.kind]?.traffic?.(spec));
-      const beyond = watchBeyond(scenario, hasLoad, realClock);
       const judged = await runDrill({
         scenario,
         source: file,
@@ -73,10 +72,10 @@ export function marginRunner({ drillAt, kinds, environment, out, folder, platfor
         watchdog: platform && [...thisProgram(), "watchdog", ...platform],
         interrupt,
         campaign: campaignIn(environment),
-        beyond,
+        beyond: watchBeyond(scenario, hasLoad, realClock),
         // The highest value was confirmed for all of them.
         confirm: async () => {},
-        onEntry: beyond.onEntry,
+        onEntry() {},
         say: warnOnce,
         host: thisHost(),
       });

@@ -1,4 +1,16 @@
-import { allowProtected, command, env, envFrom, json, lab, out, seed, set, withoutResponses } from "../options.ts";
+import {
+  allowProtected,
+  command,
+  env,
+  envFrom,
+  json,
+  lab,
+  out,
+  seed,
+  set,
+  undoEarly,
+  withoutResponses,
+} from "../options.ts";
 
 export const plan = command({
   takes: "<drill>",
@@ -11,6 +23,7 @@ export const plan = command({
     lab,
     seed,
     set,
+    undoEarly,
     withoutResponses,
     out: { ...out, help: "where runs are kept; a run there that left something broken must be recovered first" },
     json,

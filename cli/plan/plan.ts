@@ -25,7 +25,7 @@ import {
 import type { World } from "../../runner/platform/index.ts";
 import { leftRuns, lockStanding, lockStore, type MarkFinding } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
-import type { Scenario } from "../../scenarios/schema.ts";
+import { uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { addressLines, resolveNames, type ResolvedName } from "./addresses.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
@@ -156,7 +156,11 @@ async function planForLab(
     asks: askedServices(scenario, kinds, seen),
   };
   const columns = terminalColumns(process.stdout);
-  const run = shellWords(["firedrill", "run", ...drillWords({ drill, set: options.set, seed }, [], undefined)]);
+  const run = shellWords([
+    "firedrill",
+    "run",
+    ...drillWords({ drill, set: options.set, seed, undoEarly: options.undoEarly }, [], undefined),
+  ]);
   const next = [
     ...factLines("next", `nothing was started; to run it in a lab, with the same seed: ${run}`, columns),
     ...factLines("", "to plan for your own platform, add --env", columns),
@@ -252,6 +256,7 @@ export function planText(
     addresses = [],
     probes = [],
     powers = [],
+    scenario: resolved = scenario,
     ...worth
   }: Pick<
     Prepared,
@@ -259,6 +264,7 @@ export function planText(
   > & {
     readonly addresses?: readonly ResolvedName[];
     readonly probes?: readonly ProbeTrial[];
+    readonly scenario?: Scenario;
     readonly asks?: string | undefined;
     readonly powers?: readonly string[];
   },
@@ -287,6 +293,7 @@ export function planText(
       ...sparedByZone(plan, 12).map((line, index) => [index === 0 ? "not hit" : "", line]),
       ...(plan.skipped ?? []).map(({ id, why }, index) => [index === 0 ? "left out" : "", `fault ${id}: ${why}`]),
       ...(quorum ? [["quorum", `${describeSum(quorum)}: ${quorum.holds ? "kept" : "LOST"}`]] : []),
+      ...earlyUndoLines(resolved).map((line) => ["early undo", line]),
       ...expects.map((one, index) => [index === 0 ? "expected" : "", `${one.slo}: ${expectationText(one)}`]),
       ...(asks === undefined ? [] : [["asks", asks]]),
       ...routes.map((line, index) => [index === 0 ? "services" : "", line]),
@@ -308,6 +315,16 @@ export function planText(
     ].flatMap(([what, says]) => factLines(what!, says!, columns)),
   ];
   return `${visibleLines(lines.join("\n"))}\n`;
+}
+
+function earlyUndoLines(scenario: Scenario): string[] {
+  const names = uptimeSlos(scenario).map(({ name }) => `"${name}"`);
+  if (scenario.undoEarly === undefined || names.length === 0) return [];
+  return [
+    scenario.undoEarly
+      ? `the faults end as soon as ${names.join(" or ")} is broken; --no-undo-early keeps them`
+      : "off: the faults stay for their full time, even once an SLO is broken",
+  ];
 }
 
 function factLines(what: string, says: string, columns: number | undefined): string[] {

@@ -134,7 +134,7 @@ function commandAgain(name: string, options: RunOptions, seed: number): string {
   return shellWords([
     "firedrill",
     "run",
-    ...drillWords({ drill: name, seed, set: options.set }, [], undefined),
+    ...drillWords({ drill: name, seed, set: options.set, undoEarly: options.undoEarly }, [], undefined),
     ...optionWords("--recovery-timeout", options.recoveryTimeout),
     ...optionWords("--undo-timeout", options.undoTimeout),
     ...(options.withoutResponses ? ["--without-responses"] : []),

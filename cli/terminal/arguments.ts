@@ -27,6 +27,7 @@ export interface NamedPlatform {
 export interface DrillWords {
   readonly drill: string;
   readonly set: readonly string[];
+  readonly undoEarly?: boolean | undefined;
   /** Random when omitted. */
   readonly seed?: number | undefined;
 }
@@ -41,7 +42,7 @@ export function environmentFlag(options: NamedPlatform): string {
 }
 
 export function drillWords(
-  { drill, set, seed }: DrillWords,
+  { drill, set, seed, undoEarly }: DrillWords,
   platform: readonly string[],
   allowProtected: string | undefined,
 ): string[] {
@@ -50,6 +51,7 @@ export function drillWords(
     drill.startsWith("-") ? `./${drill}` : drill,
     ...(seed === undefined ? [] : ["--seed", String(seed)]),
     ...optionWords("--set", ...set),
+    ...(undoEarly === false ? ["--no-undo-early"] : []),
     ...platform,
     ...optionWords("--allow-protected", allowProtected),
   ];

@@ -21,7 +21,7 @@ interface Series {
 export function seriesOf({ runs, comparison }: GateResult): Series[] {
   const keyOf = ({ drill, slo, of }: Pick<Series, "drill" | "slo" | "of">): string => JSON.stringify([drill, slo, of]);
   const measured = runs
-    .filter(({ stalled, judged }) => !stalled && judged?.run.outcome === "finished")
+    .filter(({ stalled, judged }) => !stalled && judged?.run.outcome === "finished" && !judged.run.undoneEarly)
     .flatMap((run) =>
       run.judged!.slos.flatMap((slo) =>
         (slo.times ?? []).map(({ of, bestMs }) => ({

@@ -188,6 +188,10 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits ${note.waitMs === undefined ? "that much" : time(note.waitMs)} longer for recovery`;
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
+    case "undone-early":
+      return `“${note.slo}” is already broken, so the faults end now`;
+    case "watching":
+      return "watching for the service to come back; once the faults are undone, Ctrl-C or firedrill stop ends the run at once";
     case "waiting":
       return `the probes are good, but not everything that was hit is back: ${firstClauses(note.absent.map(absenceInWords))}`;
     case "by-address":

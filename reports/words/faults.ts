@@ -230,9 +230,9 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   return `${deed}${where}${isRolling(id) && targets.length > 1 ? " one at a time" : ""}${lasted ? ` for ${roughTime(lastsMs)}` : ""}`;
 }
 
-/** Its `for`, unless it has none or was kept much longer. */
+/** Its `for`, unless it has none or was kept much longer or shorter. */
 function durationOf({ lastsMs, lastedMs }: FaultFacts): number | undefined {
-  return lastsMs === undefined || (lastedMs ?? 0) > 1.25 * lastsMs ? lastedMs : lastsMs;
+  return lastsMs === undefined || Math.abs((lastedMs ?? lastsMs) - lastsMs) > lastsMs / 4 ? lastedMs : lastsMs;
 }
 
 /** Empty unless all targets were hit on some ports only. */

@@ -4,6 +4,7 @@ import { roughTime, time } from "../../runner/core/durations.ts";
 import type { JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { whatBroke } from "./broken-slo.ts";
 import { whatWasChecked } from "./checks.ts";
+import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
@@ -32,6 +33,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
   const summary = [
     ...breachOf(run),
     ...story,
+    ...earlyUndoInWords(run).map(sentence),
     // Lost data is named however the run ended.
     ...writesInHeadline(run).filter((one) => !story.includes(one)),
     ...[...failoversInWords(run), ...killedPods(run)].map(sentence).filter((one) => !story.includes(one)),
@@ -153,6 +155,7 @@ function storyOf(run: RunFacts): string[] {
         outcome === "interrupted" ? interruption(gist) : `${lead}${because(gist)}`,
         ...(details ? [`at that point ${details}`] : []),
         ...(outcome === "failed" ? [] : [leftBehind(run, basis)]),
+        ...returnAfterAbort(run),
       ];
       return [...how.map(sentence), ...brokenBesides(run, "by then")];
     }
@@ -258,21 +261,14 @@ function brokenBesides({ slos }: RunFacts, when: string): string[] {
  */
 function leftBehind(
   run: RunFacts,
-  {
-    wasUndone,
-    notBack,
-    stillBad = [],
-  }: {
-    readonly wasUndone: boolean;
-    readonly notBack: readonly string[];
-    readonly stillBad?: readonly string[] | undefined;
-  },
+  { wasUndone, notBack, stillBad = [], watched }: Extract<RunFacts["verdict"]["basis"], { code: "ended-early" }>,
 ): string {
   if (actsOf(run).length === 0) return "nothing was broken";
   const restored = wasUndone ? "all faults were undone" : "there was nothing to undo";
   if (notBack.length === 0 && run.waterfall.length === 0) return restored;
   if (notBack.length > 0)
     return `${restored}, but ${listedInProse(notBack)} ${notBack.length === 1 ? "is" : "are"} not back yet`;
+  if (watched?.back === null) return restored;
   if (stillBad.length > 0) return `${restored}, but checks were still failing (probe ${listed(stillBad, 3)})`;
   return run.targets.every(({ state }) => state === "back")
     ? `${restored}, and everything that was hit is back`

@@ -172,7 +172,7 @@ function marginOf(slo: SloFacts): string {
 
 export function reasonFor(slo: SloFacts): string {
   const { lag, probe, verdict, basis } = slo;
-  if (!lag || verdict !== "inconclusive" || basis.code === "unwatched") return withDetails(slo);
+  if (!lag || verdict !== "inconclusive" || ["unwatched", "undone-early"].includes(basis.code)) return withDetails(slo);
   const lags = `probe ${probe} lags by up to ${time(lag.delayMs)}`;
   if (lag.doubt === "ended-too-soon") return `the run ended too soon to tell: ${lags}`;
   return lag.doubt
@@ -182,7 +182,8 @@ export function reasonFor(slo: SloFacts): string {
 
 function withDetails(slo: SloFacts): string {
   const { worstOf, relapse, basis } = slo;
-  if (["unwatched", "until-undo", "slower-target", "login-failed"].includes(basis.code)) return basisOf(slo);
+  if (["unwatched", "undone-early", "until-undo", "slower-target", "login-failed"].includes(basis.code))
+    return basisOf(slo);
   const worst =
     worstOf &&
     `the worst of ${worstOf.faults} was ${worstOf.fault}${worstOf.took ? `, when it hit ${listed(worstOf.took)}` : ""}: `;
@@ -211,6 +212,8 @@ function basisOf(slo: SloFacts): string {
       return `firedrill's login to ${basis.origin} failed`;
     case "unwatched":
       return `nobody watched it to the end: ${basis.hasEnded ? "the run was cut short" : "the run did not end"}`;
+    case "undone-early":
+      return "not tested in full: the faults were ended early";
     case "until-undo":
       return whyNoFailover(slo);
     case "not-exercised":

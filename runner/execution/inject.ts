@@ -94,12 +94,14 @@ export class Injector {
    */
   #marking: Promise<unknown> = Promise.resolve();
   readonly #undoing = new Set<Promise<unknown>>();
+  readonly #toInject: Set<FaultSpec>;
   #stalls: Stalls | undefined;
   /** Shared by faults that are due together, which keeps their order. */
   #renewal: Promise<Renewal> | undefined;
 
   constructor(input: InjectorInput) {
     this.#input = input;
+    this.#toInject = new Set(input.scenario.faults);
     this.#overlaps = new Overlaps(input, this.#injections);
   }
 
@@ -126,6 +128,7 @@ export class Injector {
       await clock.sleep(dueMs - clock.now(), signal);
       await this.#overlaps.waitForEarlier(spec, signal);
       await (spec.rolling ? this.#injectOneByOne(spec, signal) : this.#inject(spec, signal));
+      this.#toInject.delete(spec);
     };
     const all = actsOf(scenario).map(async (spec) => {
       await injectOnce(spec);
@@ -168,6 +171,11 @@ export class Injector {
 
   awaitsAlert(streams: readonly StreamState[]): boolean {
     return awaitedAlerts(this.#input, this.#injections, streams).length > 0;
+  }
+
+  /** Whether a fault is in force, or still to come. */
+  isUnfinished(): boolean {
+    return this.#toInject.size > 0 || this.#faults().some(({ isOpen, plan }) => isOpen && !plan.undoOnlyCleansUp);
   }
 
   hasOpen(): boolean {

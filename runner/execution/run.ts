@@ -7,21 +7,22 @@ import {
   type PhaseName,
   type RunNote,
 } from "../journal/index.ts";
-import { NoSingleHolder } from "../kinds/index.ts";
 import type { ObserverPool } from "../platform/index.ts";
 import { TargetRecords, withOperatorPods } from "../targets/index.ts";
+import type { StreamState } from "./ask-repeatedly.ts";
 import { checkAfterRecovery } from "./check-once.ts";
+import { watchSlos } from "./early-undo.ts";
 import { Injector, type InjectorInput } from "./inject.ts";
 import { ProxyCheck } from "./proxy-check.ts";
-import { noteFact, noteSleep, Stop, type Recording } from "./record.ts";
+import { noteFact, noteSleep, type Recording } from "./record.ts";
 import { recordStart, type RunStart } from "./record-start.ts";
 import { observeOthers, takenByOthers } from "./taken-by-others.ts";
 import { followManaged, recordReturn } from "./return-watch.ts";
+import { endOf, quoting, RunControl, type End } from "./run-control.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
 import { watchStopConditions } from "./stop-conditions.ts";
 import { becomesHealthy, troublesOf, waitForBaseline, waitUntilHealthy, type Hit } from "./steady-state.ts";
 import { breaksNothing } from "../judging/index.ts";
-import { StalePlan } from "./stalls.ts";
 
 export interface RunInput extends RunStart {
   readonly journal: Journal;
@@ -34,10 +35,10 @@ export interface RunInput extends RunStart {
   readonly beyond?: Beyond | undefined;
 }
 
-/** For a run that may go beyond what the platform can take, on purpose. */
+/** For a run that may go beyond what the platform can take, on purpose. Any broken SLO ends its faults early. */
 export interface Beyond {
-  /** Aborts with the name of an SLO that is already broken: the faults are undone at once then. */
-  readonly broken: AbortSignal;
+  /** How long the recovery is awaited at full load, once the faults were cut short. */
+  readonly patienceMs: number;
   /** How long `afterwards` may take. The guard adds it to the drill's own time. */
   readonly longestMs: number;
   /** Called once the faults are undone, while the probes and the load still run. */
@@ -46,17 +47,17 @@ export interface Beyond {
 
 /** All of these throw when the run is interrupted. */
 export interface Afterwards {
-  /** Sends only this share of the drill's HTTP requests from now on. */
-  setLoad(share: number): void;
+  /** Sends only this share of the drill's HTTP requests from now on; `min` is as few as the probes need. */
+  setLoad(share: number | "min"): void;
   sleep(forMs: number): Promise<void>;
   /** Waits as in the recovery phase. */
   recovers(withinMs: number): Promise<boolean>;
   note(fact: RunNote): void;
 }
 
-interface End {
-  readonly outcome: Outcome;
-  readonly because: Ending;
+interface PhasesEnd extends End {
+  /** How the wait for the recovery ended, even in an aborted run. */
+  readonly recovery?: Ending;
 }
 
 /**
@@ -64,18 +65,23 @@ interface End {
  * before this returns.
  */
 export async function run(input: RunInput): Promise<Outcome> {
-  const { journal, words, scenario, interrupt } = input;
-  const stopping = new AbortController();
-  const onInterrupt = (): void => stopping.abort(new Stop("interrupted", quoting(interrupt.reason), words));
-  const onJournalFailed = (): void => stopping.abort(new Stop("failed", quoting(journal.failed.reason), words));
+  const { journal, words, scenario, interrupt, beyond } = input;
+  const control = new RunControl(input);
+  const { stopping, ending } = control;
+  const failRun = (error: unknown): void => control.end("failed", quoting(error));
+  const onInterrupt = (): void => control.end("interrupted", quoting(interrupt.reason));
+  const onJournalFailed = (): void => failRun(journal.failed.reason);
   interrupt.addEventListener("abort", onInterrupt, { once: true });
   journal.failed.addEventListener("abort", onJournalFailed, { once: true });
   if (interrupt.aborted) onInterrupt();
-  const { beyond } = input;
-  beyond?.broken.addEventListener("abort", () =>
-    stopping.abort(new Stop("aborted", { code: "slo-broken", slo: String(beyond.broken.reason) }, words)),
-  );
-  let share = 1;
+  watchSlos({
+    ...input,
+    isEager: beyond !== undefined,
+    onBroken(slo) {
+      if (injector.isUnfinished() && !breaksNothing(scenario)) control.undoEarly(slo);
+    },
+    onError: failRun,
+  });
 
   recordStart(input);
   if (input.world.environment.aws || input.world.environment.traffic)
@@ -84,7 +90,7 @@ export async function run(input: RunInput): Promise<Outcome> {
   const names = { id: input.id, drill: scenario.name };
   const reader = { world: input.world, note: (fact: RunNote) => noteFact(input, fact) };
   const inventory = breaksNothing(scenario)
-    ? await withOperatorPods(input.inventory, reader, stopping.signal)
+    ? await withOperatorPods(input.inventory, reader, stopping)
     : input.inventory;
   const records = new TargetRecords({ ...input, ...reader, inventory });
   let watching: Watching | undefined;
@@ -92,20 +98,19 @@ export async function run(input: RunInput): Promise<Outcome> {
     waitUntilHealthy(input, watching?.streams ?? [], { injector, records }, signal);
   // What can't be undone passes to the watchdog when this run ends: no more faults are injected, and no recovery is
   // awaited.
-  const notUndone = (): void =>
-    stopping.abort(new Stop("not-undone", { code: "not-undone", faults: injector.leftBroken() }, words));
+  const notUndone = (): void => control.end("not-undone", { code: "not-undone", faults: injector.leftBroken() });
   const injector: Injector = new Injector({
     ...input,
     records,
     run: names,
-    stopping: stopping.signal,
+    stopping,
     whole,
     notUndone,
   });
   const others = takenByOthers({ ...input, inventory, records, environment: input.world.environment });
   const proxies = new ProxyCheck(input);
   const endNotes = noteSleep(input);
-  let end: End;
+  let end: PhasesEnd;
   try {
     watching = await startWatching({
       ...input,
@@ -113,14 +118,14 @@ export async function run(input: RunInput): Promise<Outcome> {
       run: names,
       hit: () => injector.hit(),
       changes: () => changes,
-      share: () => share,
+      share: () => control.load,
       inForce: (kind) => injector.inForce(kind),
-      failRun: (error) => stopping.abort(new Stop("failed", quoting(error), words)),
-      stopping: stopping.signal,
+      failRun,
+      stopping,
     });
-    end = await goThroughPhases(input, watching, { injector, records, proxies }, stopping);
+    end = await goThroughPhases(input, watching, { injector, records, proxies }, control);
   } catch (error) {
-    end = endOf(stopping.signal.aborted ? stopping.signal.reason : error);
+    end = control.reason() ?? endOf(error);
   }
   if (injector.hasOpen()) {
     enter(journal, "undo");
@@ -128,28 +133,28 @@ export async function run(input: RunInput): Promise<Outcome> {
   }
   await injector.stopLooking();
   enter(journal, "done");
-  if (beyond && watching && injector.leftBroken().length === 0 && !interrupt.aborted) {
+  if (beyond && watching && injector.leftBroken().length === 0 && end.outcome !== "interrupted") {
     // Probes that lag would show what an earlier load did.
     const streams = watching.streams.filter(({ delayMs }) => delayMs === 0);
-    const within = (timeout: number) => ({ ...scenario, recovery: { ...scenario.recovery, timeout } });
     try {
-      await beyond.afterwards(end.because, {
-        setLoad: (lower) => (share = lower),
+      interrupt.throwIfAborted();
+      await beyond.afterwards(end.recovery ?? end.because, {
+        setLoad: (share) => control.setLoad(share),
         sleep: (forMs) => input.clock.sleep(forMs, interrupt),
-        recovers: (withinMs) =>
-          becomesHealthy({ ...input, scenario: within(withinMs) }, streams, { injector, records }, interrupt),
+        recovers: (withinMs) => becomesHealthy(input, streams, { injector, records }, interrupt, () => withinMs),
         note: (fact) => noteFact(input, fact),
       });
     } catch (error) {
       end = { outcome: interrupt.aborted ? "interrupted" : "failed", because: quoting(error) };
     }
   }
-  if (injector.leftBroken().length === 0)
-    await watching?.readBack(stopping.signal).catch((error: unknown) => (end = endOf(error)));
+  // After a stop condition, a service that is still down gets no more requests.
+  if (injector.leftBroken().length === 0 && (end.outcome !== "aborted" || end.recovery?.code === "recovered"))
+    await watching?.readBack(ending).catch((error: unknown) => (end = control.reason() ?? endOf(error)));
   await stopWatching(watching, input);
   if (injector.leftBroken().length === 0) await proxies.end();
   if (end.because.code === "recovered")
-    await checkAfterRecovery(input, stopping.signal).catch((error: unknown) => (end = endOf(error)));
+    await checkAfterRecovery(input, ending).catch((error: unknown) => (end = endOf(error)));
   endNotes();
   const left = injector.leftBroken();
   if (left.length > 0) end = { outcome: "not-undone", because: { code: "not-undone", faults: left } };
@@ -164,58 +169,87 @@ async function goThroughPhases(
   input: RunInput,
   watching: Watching,
   hit: Hit & { readonly proxies: ProxyCheck },
-  stopping: AbortController,
-): Promise<End> {
-  const { journal, scenario, clock, interrupt } = input;
-  const { injector, records } = hit;
-  const onlyMeasures = scenario.faults.length === 0;
+  control: RunControl,
+): Promise<PhasesEnd> {
+  const { journal, scenario, interrupt } = input;
+  const { stopping } = control;
   enter(journal, "baseline");
-  const preflight = records.preflight(input.plan.faults, stopping.signal);
-  const { recovery } = scenario;
-  const streams = await waitForBaseline(input, watching, stopping.signal);
-  await hit.proxies.begin(await preflight, stopping.signal);
+  const preflight = hit.records.preflight(input.plan.faults, stopping);
+  const streams = await waitForBaseline(input, watching, stopping);
+  await hit.proxies.begin(await preflight, stopping);
   watching.begin();
   enter(journal, "inject");
-  const endConditions = watchStopConditions(input, streams, stopping);
-  const stopFollowing = followManaged({ clock, records });
+  const endConditions = watchStopConditions(input, streams, control.ending, (because) => {
+    // Whoever measures a deploy may be waiting for the exit code to roll it back.
+    if (breaksNothing(scenario)) return control.end("aborted", because);
+    control.abort(because);
+    if (input.beyond) return;
+    // The drill's own load may be what keeps the service down.
+    control.setLoad("min");
+    noteFact(input, { code: "watching" });
+  });
   try {
-    if (onlyMeasures) await observeOthers(input, stopping.signal);
-    else await injector.injectAll();
-    // A fault that is undone before it takes effect proves nothing.
-    if (injector.hasOpen()) await injector.effectsSeen(stopping.signal);
-    await injector.hold(streams);
-    stopFollowing();
-    await injector.undoAll();
-    enter(journal, "recover");
-    const isWhole = await becomesHealthy(input, streams, hit, stopping.signal);
-    recordReturn({ ...input, records, stableForMs: recovery.stableFor });
-    if (isWhole)
-      return {
-        outcome: "finished",
-        because: { code: "recovered", lost: troublesOf(streams.filter(({ isLost }) => isLost)) },
-      };
-    return {
-      outcome: "finished",
-      because: {
-        code: "recovery-timeout",
-        timeoutMs: recovery.timeout,
-        troubles: troublesOf(streams),
-        absent: records.absent(),
-      },
-    };
+    await injectAndUndo(input, streams, hit, control);
+    const recovery = await recover(input, streams, hit, control);
+    const { outcome, because } = control.reason() ?? { outcome: "finished", because: recovery };
+    const recovered = recovery.code === "recovered";
+    return { outcome, because: because.code === "stop-condition" ? { ...because, recovered } : because, recovery };
   } catch (error) {
-    const byHand =
-      onlyMeasures && stopping.signal.reason instanceof Stop && stopping.signal.reason.outcome === "interrupted";
-    if (!byHand) throw error;
+    if (scenario.faults.length > 0 || control.reason()?.outcome !== "interrupted") throw error;
     // What was seen so far is still judged.
     return {
       outcome: "finished",
       because: { code: "ended-by-hand", why: messageOf(interrupt.reason), troubles: troublesOf(streams) },
     };
   } finally {
-    stopFollowing();
     endConditions();
   }
+}
+
+/** Also returns if the faults were cut short, as long as their recovery is to be watched. */
+async function injectAndUndo(
+  input: RunInput,
+  streams: readonly StreamState[],
+  { injector, records }: Hit,
+  control: RunControl,
+): Promise<void> {
+  const { journal, scenario, clock } = input;
+  const { stopping, ending } = control;
+  const stopFollowing = followManaged({ clock, records });
+  try {
+    if (scenario.faults.length === 0) await observeOthers(input, stopping);
+    else await injector.injectAll();
+    // A fault that is undone before it takes effect proves nothing.
+    if (injector.hasOpen()) await injector.effectsSeen(stopping);
+    await injector.hold(streams);
+  } catch (error) {
+    if (ending.aborted || !stopping.aborted) throw error;
+    if (control.reason() && injector.hasOpen()) enter(journal, "undo");
+  } finally {
+    stopFollowing();
+  }
+  await injector.undoAll();
+}
+
+async function recover(
+  input: RunInput,
+  streams: readonly StreamState[],
+  hit: Hit,
+  control: RunControl,
+): Promise<Ending> {
+  const { journal, scenario, clock, beyond } = input;
+  const { records } = hit;
+  enter(journal, "recover");
+  const fromMs = clock.now();
+  const timeoutMs = (): number =>
+    beyond && control.stoppedMs !== undefined
+      ? Math.max(0, Math.round(control.stoppedMs - fromMs)) + beyond.patienceMs
+      : scenario.recovery.timeout;
+  const isHealthy = await becomesHealthy(input, streams, hit, control.ending, timeoutMs);
+  recordReturn({ ...input, records, stableForMs: scenario.recovery.stableFor });
+  return isHealthy
+    ? { code: "recovered", lost: troublesOf(streams.filter(({ isLost }) => isLost)) }
+    : { code: "recovery-timeout", timeoutMs: timeoutMs(), troubles: troublesOf(streams), absent: records.absent() };
 }
 
 /** A failure to close only gets a note: the measurements are still valid. */
@@ -225,16 +259,6 @@ async function stopWatching(watching: Watching | undefined, recording: Recording
   } catch (error) {
     noteFact(recording, { code: "close-error", why: messageOf(error) });
   }
-}
-
-function endOf(error: unknown): End {
-  if (error instanceof NoSingleHolder)
-    return { outcome: "failed", because: { code: "no-single-holder", why: error.reasons[0]! } };
-  return error instanceof Stop ? error : { outcome: "failed", because: quoting(error) };
-}
-
-function quoting(error: unknown): Ending {
-  return { code: "recorded", text: messageOf(error), ...(error instanceof StalePlan && { isStall: true }) };
 }
 
 function recordCalls({ journal, world }: RunInput): void {

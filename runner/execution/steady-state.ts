@@ -66,13 +66,14 @@ export async function becomesHealthy(
   streams: readonly StreamState[],
   { injector, records }: Hit,
   signal: AbortSignal,
+  timeoutMs = (): number => input.scenario.recovery.timeout,
 ): Promise<boolean> {
   const {
     scenario: { recovery },
     clock,
   } = input;
   const watch = new ReturnWatch({ ...input, records, stableForMs: recovery.stableFor });
-  const untilMs = clock.now() + recovery.timeout + Math.max(0, ...streams.map(({ delayMs }) => delayMs));
+  const fromMs = clock.now() + Math.max(0, ...streams.map(({ delayMs }) => delayMs));
   const [walls, own] = [streams.filter(({ isWall }) => isWall), streams.filter(({ isWall }) => !isWall)];
   let sinceMs = clock.now();
   const restart = (): void => {
@@ -87,7 +88,7 @@ export async function becomesHealthy(
     const wholeMs = Math.max(sinceMs, ...own.map(({ goodSince = sinceMs }) => goodSince));
     return !injector.awaitsAlert(own) && walls.every((wall) => wall.isKnownSince(wholeMs));
   };
-  while (clock.now() < untilMs) {
+  while (clock.now() < fromMs + timeoutMs()) {
     if (injector.isLooking()) restart();
     // Reading the platform during an outage would disturb its measurement.
     else if (own.every(({ isLost, value }) => isLost || value === "good")) {

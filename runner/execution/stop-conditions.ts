@@ -2,23 +2,25 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import type { Clock } from "../core/index.ts";
 import type { Ending } from "../journal/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
-import { Stop, type Recording } from "./record.ts";
+import type { Recording } from "./record.ts";
 
 const lookEveryMs = 50;
 
-/** Returns a function that stops watching. */
+/** Calls `onMet` for the first one that is met, unless `ending` is aborted by then. Returns a function that stops watching. */
 export function watchStopConditions(
   { journal, words, scenario, clock }: Recording & { readonly scenario: Scenario; readonly clock: Clock },
   streams: readonly StreamState[],
-  stopping: AbortController,
+  ending: AbortSignal,
+  onMet: (because: Ending) => void,
 ): () => void {
   let takeBack = (): void => {};
   const look = (): void => {
+    if (ending.aborted) return;
     for (const { probe, badFor } of scenario.abort) {
       const bad = streams.find(
         (stream) => stream.probe === probe && clock.now() - (stream.badSince ?? Infinity) >= badFor,
       );
-      if (!bad || stopping.signal.aborted) continue;
+      if (!bad) continue;
       // Its last answer may be unknown: that doesn't end a bad streak.
       const because: Ending = {
         code: "stop-condition",
@@ -26,9 +28,9 @@ export function watchStopConditions(
         badForMs: badFor,
       };
       journal.append("abort", { reason: words.ending(because), because });
-      stopping.abort(new Stop("aborted", because, words));
+      return onMet(because);
     }
-    if (!stopping.signal.aborted) takeBack = clock.schedule(clock.now() + lookEveryMs, look);
+    takeBack = clock.schedule(clock.now() + lookEveryMs, look);
   };
   look();
   return () => takeBack();

@@ -99,7 +99,7 @@ export function summaryOf(judged: JudgedRun): RunSummary {
     exitCode: verdict.exitCode,
     headline: verdict.headline,
     score,
-    complete: run.outcome === "finished" && faults.some(({ injectedMs }) => injectedMs !== null),
+    complete: run.outcome === "finished" && !run.undoneEarly && faults.some(({ injectedMs }) => injectedMs !== null),
     ...(plan?.quorum && { keepsQuorum: plan.quorum.holds }),
     slos: slos.map(summedSlo),
     steps: ownLengths(waterfall),

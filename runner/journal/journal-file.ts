@@ -30,6 +30,8 @@ export interface Journal {
   runTime(clockMs: number): number;
   /** Queues an entry; see {@link commit}. Never throws. */
   append<T extends EntryType>(type: T, body: EntryBodies[T]): void;
+  /** Calls `listener` with each entry from now on. Returns a function that stops it. */
+  listen(listener: (entry: Entry) => void): () => void;
   /** Resolves when all entries so far are in the file, or among {@link unwritten}. Never rejects. */
   written(): Promise<void>;
   /**
@@ -89,6 +91,7 @@ export async function openJournal({
   const lineOf = hashedLines(sink.before);
   const failure = new AbortController();
   const unwritten: Entry[] = [];
+  const listeners = new Set(onEntry ? [onEntry] : []);
   let seq = (after?.seq ?? -1) + 1;
   let queued: Entry[] = [];
   let writing: Promise<void> = Promise.resolve();
@@ -127,7 +130,11 @@ export async function openJournal({
         failure.abort(new JournalFailed(path, cannotBeUndone(holder)));
       queued.push(entry);
       writing = writing.then(drain);
-      onEntry?.(entry);
+      for (const listener of listeners) listener(entry);
+    },
+    listen(listener) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
     },
     async written() {
       await writing;

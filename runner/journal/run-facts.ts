@@ -99,8 +99,17 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
     "The probes weren't good for `forMs` in a row; `stalled` if firedrill itself got too little CPU time",
     unsteady,
   ),
-  fact("stop-condition", "A stream was bad for as long as a stop condition allows", { trouble, badForMs: number }),
-  fact("slo-broken", "firedrill margin undid the faults early, because this SLO was already broken", { slo: text }),
+  fact("stop-condition", "A stream was bad for as long as a stop condition allows", {
+    trouble,
+    badForMs: number,
+    recovered: z
+      .boolean()
+      .optional()
+      .describe("Whether everything came back; left out unless that was watched to the end"),
+  }),
+  fact("slo-broken", "An earlier version of firedrill margin aborted the run, because this SLO was already broken", {
+    slo: text,
+  }),
   fact("halted", "A rolling fault stopped before its next target", {
     at: z.enum(["timeout", "loss", "open-wall"]),
     timeoutMs: number,
@@ -160,6 +169,8 @@ export const runNotes = [
     fault: text,
     lastedMs: number,
   }),
+  fact("undone-early", "The faults were ended early, because this SLO was already broken", { slo: text }),
+  fact("watching", "A stop condition was met, and the run only watches the recovery, with as few requests as it can"),
   fact("waiting", "The probes are good, and the run waits for what was hit", { absent }),
   fact("load-step", "After the run proper, firedrill margin waited for recovery at this share of the load", {
     share: number,

@@ -350,7 +350,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   // Every stream reports the same stall.
   const stalledSpans = joined(blind);
   const rules = first.rules ?? 1;
-  const probes = probesOf(first, raw, notes.flatMap(({ fact }) => (fact.code === "slow-api" && fact.raised) || [])[0]);
+  const probes = probesOf(first, raw, notes);
   return {
     started: first,
     rules,

@@ -45,3 +45,4 @@ export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";
+export { alreadyBroken } from "./already-broken.ts";

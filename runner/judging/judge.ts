@@ -26,6 +26,7 @@ import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwa
 import { allowingForExercise } from "./slo/exercise.ts";
 import { allowingForNoLeases } from "./slo/node-leases.ts";
 import { judgeOnce } from "./slo/once.ts";
+import { allowingForEarlyUndo, undoneEarlyIn } from "./undone-early.ts";
 import { allowingForUndo } from "./until-undo.ts";
 import { judgeTargets } from "./target-records.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
@@ -47,7 +48,7 @@ export interface JudgeOptions {
 export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): RunFacts =>
   judgeHistory(readHistory(entries), options);
 
-function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
+export function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
   const history = withNotices(read);
   const consistency = history.recorded.map(({ probe }) => ({
     probe,
@@ -63,6 +64,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
   const url = reportUrl(started.environment, started.run);
   const verdict = verdictOf(history, slos, records);
   const measured = measuredIn(history);
+  const undoneEarly = undoneEarlyIn(history);
   const capacity = judgeCapacity(history.capacity);
   const failovers = judgeFailovers(history);
   const observers = judgedObservers(history);
@@ -89,6 +91,7 @@ function judgeHistory(read: History, { recorded, observations = false }: JudgeOp
       outcome: ended?.outcome ?? null,
       outcomeReason: ended?.reason ?? "",
       ...(ended?.because && { ending: ended.because }),
+      ...(undoneEarly && { undoneEarly }),
       ...(url !== null && { reportUrl: url }),
       ...(started.platform && { platform: started.platform }),
       ...(started.by && { by: started.by }),
@@ -163,24 +166,19 @@ function judgeSlos(
       : probe?.streams[0]?.by
         ? byObservers(slo, probe, part, history, judgeIn)
         : allowingForDelay(probe, part, history, judgeIn);
-    const judged = unwatched(
-      allowingForLogins(
-        noBetterThanTable(
-          allowingForNoLeases(
-            allowingForExercise(allowingForUnrest(allowingForSilentAgent(found, history), history), probe, history),
-            probe,
-            history,
-          ),
-          probe,
-          history,
-          recoveries,
-        ),
-        history,
-      ),
-      history,
-    );
+    const corrections: ((facts: SloFacts, history: History) => SloFacts)[] = [
+      allowingForSilentAgent,
+      allowingForUnrest,
+      (facts) => allowingForExercise(facts, probe, history),
+      (facts) => allowingForNoLeases(facts, probe, history),
+      (facts) => noBetterThanTable(facts, probe, history, recoveries),
+      allowingForLogins,
+      unwatched,
+      allowingForEarlyUndo,
+    ];
+    const judged = corrections.reduce((facts, correct) => correct(facts, history), found);
     const causedBy =
-      isOnce || ["until-undo", "login-failed"].includes(judged.basis.code)
+      isOnce || ["until-undo", "undone-early", "login-failed"].includes(judged.basis.code)
         ? undefined
         : causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);
@@ -212,7 +210,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     undone,
     open: isOpen(fault),
     ...(lastsMs !== undefined && { lastsMs }),
-    ...((lastsMs === undefined || lastsMs !== fault.lastsMs) &&
+    ...((lastsMs === undefined || lastsMs !== fault.lastsMs || undoneEarlyIn(history)) &&
       fault.undoingMs !== undefined &&
       injectedMs !== null && { lastedMs: Math.max(0, fault.undoingMs - injectedMs) }),
     ...(faultTraits(kind, history.started).isChore &&

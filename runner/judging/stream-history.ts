@@ -7,7 +7,7 @@ import { describeLocation, destinationOf } from "../kinds/index.ts";
 import { spacingOf } from "../platform/index.ts";
 import { ObservationColumns, type Observation, type Stall } from "./observations.ts";
 import { findOutages, toldIn, type Outages, type Told } from "./outages.ts";
-import type { AskedBy, ProbeHistory, StreamHistory } from "./run-history.ts";
+import type { AskedBy, History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { toleratedMs } from "./slo/finding.ts";
 import { withStalls } from "./traffic/stalls.ts";
 import { findRequestOutages, readWindow, type ValuedWindow } from "./traffic/window.ts";
@@ -77,8 +77,10 @@ export function readObservation(
 export function probesOf(
   { scenario, environment, kinds, rules = 1 }: EntryBodies["run.started"],
   raw: ReadonlyMap<string, ReadonlyMap<string, StreamRead>>,
-  raised?: { readonly probes: readonly string[]; readonly timeoutMs: number },
+  notes: History["notes"] = [],
 ): ProbeHistory[] {
+  const [raised] = notes.flatMap(({ fact }) => (fact.code === "slow-api" && fact.raised) || []);
+  const fullRateUntilMs = notes.find(({ fact }) => fact.code === "watching")?.atMs ?? Infinity;
   const walls = wallsOf(environment).probes;
   const specs = { ...scenario.probes, ...walls };
   const names = new Set([...Object.keys(specs).filter((name) => !runsOnce(specs[name])), ...raw.keys()]);
@@ -116,7 +118,7 @@ export function probesOf(
               delayMs,
               onlyWhatWasSeen(
                 windows.length > 0
-                  ? ofRequests(windows, rules)
+                  ? ofRequests(windows, rules, fullRateUntilMs)
                   : findOutages(observations, everyMs, {
                       mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
                       told,
@@ -168,10 +170,11 @@ function delayedBy<T extends Outages>(delayMs: number, found: T): T {
 function ofRequests(
   valued: readonly ValuedWindow[],
   rules: number,
+  fullRateUntilMs: number,
 ): Outages & Required<Pick<StreamHistory, "requests">> {
   const inOrder = valued.toSorted((a, b) => a.window.fromMs - b.window.fromMs);
   const windows = inOrder.map(({ window }) => window);
-  const spacingMs = spacingOf(windows);
+  const spacingMs = spacingOf(windows.filter(({ toMs }, index) => index === 0 || toMs <= fullRateUntilMs));
   const { outages, silences } = findRequestOutages(inOrder, spacingMs);
   return { requests: { windows, spacingMs }, outages: rules < 4 ? outages : withStalls(outages, windows), silences };
 }

@@ -1,4 +1,4 @@
-import { exitCodes, type ExitCode } from "../core/index.ts";
+import { exitCodes, type Bar, type ExitCode } from "../core/index.ts";
 import { effectOf, healedAtMs, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import type { TargetFacts } from "./facts/targets.ts";
@@ -17,7 +17,7 @@ import {
   type History,
   type ProbeHistory,
 } from "./run-history.ts";
-import { windowOf } from "./slo/finding.ts";
+import { windowOf, type Window } from "./slo/finding.ts";
 import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
 import { uncheckedOf } from "./unchecked.ts";
 import { notTogether, tooShort } from "./timing.ts";
@@ -136,12 +136,25 @@ function endOf(history: History, records: readonly TargetFacts[]): VerdictBasis 
       wasUndone,
       notBack: notBackOf(records),
       stillBad: stillBad(history, windowOf(history).toMs).map(({ stream }) => stream),
+      ...watchedAfterAbort(history),
     };
   const [first] = started.scenario.faults;
   return {
     code: "no-baseline",
     of: first === undefined ? "measurement" : first.kind === workOfCommand.kind ? "command" : "faults",
   };
+}
+
+function watchedAfterAbort(history: History): { watched?: Window & { back: Bar | null } } {
+  const fromMs = history.notes.find(({ fact }) => fact.code === "watching")?.atMs;
+  if (fromMs === undefined || history.faults.length === 0 || !history.phases.some(({ phase }) => phase === "recover"))
+    return {};
+  const { toMs } = windowOf(history);
+  const bars = recoveriesOf(history, toMs).flatMap(({ wasBad, at }) => (wasBad ? at : []));
+  // A breached wall stops a run in which no service was down.
+  if (bars.length === 0) return {};
+  const back = { min: Math.max(...bars.map(({ min }) => min)), max: Math.max(...bars.map(({ max }) => max)) };
+  return { watched: { fromMs, toMs, back: back.max === Infinity ? null : back } };
 }
 
 /** The longest from a fault until it was undone, and its targets and the probes had recovered. */

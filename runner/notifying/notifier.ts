@@ -48,6 +48,7 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
   const ofFaults: Entry[] = [];
   let plan: Plan | undefined;
   let aborted = false;
+  let isUndoneEarly = false;
   let failedAtEnd = false;
 
   const deliver = async (receiver: Receiver, notice: Notice): Promise<void> => {
@@ -75,6 +76,9 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
       if (entry.type === "run.ended") failedAtEnd = false;
       if (entry.type === "run.ended" && entry.outcome === "not-undone" && started)
         tell(brokenNotice(started, entry.at, openFaults(ofFaults, started), 1, words));
+      isUndoneEarly ||= entry.type === "note" && entry.fact?.code === "undone-early";
+      // An injection that an early undo cuts short aborts nothing.
+      if (isUndoneEarly && entry.type === "fault.failed") return;
       if (aborted || !started || !isAborting(entry)) return;
       aborted = true;
       tell(abortNotice(started, entry, words));

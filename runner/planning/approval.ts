@@ -113,7 +113,8 @@ export function drillFingerprint(scenario: Scenario, environment: Environment): 
 }
 
 function whatItDoes(scenario: Scenario): unknown {
-  const { title: _title, why: _why, failsWhen: _tests, ...drill } = trackedDrill(scenario);
+  // An approval is for the faults' full time, which undoEarly can only shorten.
+  const { title: _title, why: _why, failsWhen: _tests, undoEarly: _undoEarly, ...drill } = trackedDrill(scenario);
   return drill;
 }
 

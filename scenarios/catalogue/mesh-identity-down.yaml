@@ -34,6 +34,7 @@ slos:
   - { name: requests succeed afterwards, probe: requests, recoversWithin: $recovers-within }
   - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 60s }
 

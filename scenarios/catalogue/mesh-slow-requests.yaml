@@ -41,6 +41,7 @@ slos:
   - { name: every pod of the namespace stays ready, probe: pods, always: true }
   - { name: requests succeed afterwards, probe: requests, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: pods, badFor: 60s }
 

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
-import type { Watch } from "../../runner/campaigns/margin/beyond.ts";
+import type { Beyond } from "../../runner/execution/index.ts";
 import { createMask, type Answer } from "../../runner/core/index.ts";
 import { openCredentials } from "../../runner/platform/credentials/client.ts";
 import { run } from "../../runner/execution/run.ts";
@@ -139,7 +139,7 @@ export async function runDrill(
     faults?: Kinds["faults"];
     probes?: Kinds["probes"];
     world?: (clock: SimulatedClock) => Partial<World>;
-    beyond?: (scenario: Scenario, clock: SimulatedClock) => Watch;
+    beyond?: (scenario: Scenario, clock: SimulatedClock) => Beyond;
   } = {},
 ): Promise<Ran> {
   const clock = simulatedClock();
@@ -163,7 +163,6 @@ export async function runDrill(
   const written: string[] = [];
   const beyond = options.beyond?.(scenario, clock);
   const journal = await openJournal({
-    onEntry: beyond?.onEntry,
     folder: tmpdir(),
     clock,
     mask: createMask(),

@@ -25,6 +25,7 @@ export interface PlannedDrill {
   readonly title: string;
   /** `name=value`, one for each parameter that is set. */
   readonly set: readonly string[];
+  readonly undoEarly?: false | undefined;
   readonly seed: number;
   /** The draw as written in the file; null if the file names the drill. */
   readonly drawnBy: string | null;
@@ -100,6 +101,7 @@ function stepsOf(step: GamedayStep, gameday: Gameday, drills: Drills, rng: Rng):
     drill,
     title,
     set: settingTexts(step.set),
+    ...(step.undoEarly === false && { undoEarly: false }),
     seed: 0,
     drawnBy: step.draw ? drawText(step.draw) : null,
     ask: step.ask ?? null,

@@ -119,9 +119,9 @@ function measured(runs: readonly EndedRun[], drill: GateDrill): JudgedRun[] {
   );
 }
 
-/** A run that ended early cut its recovery short, so a missing recovery says nothing. */
+/** A run that ended early cut its faults or its recovery short, so its times say nothing. */
 function isMeasurement({ run, faults }: JudgedRun): boolean {
-  return run.outcome === "finished" && faults.length > 0;
+  return run.outcome === "finished" && !run.undoneEarly && faults.length > 0;
 }
 
 function hasSameMeasure({ measure, unmaskedMeasure }: GateDrill, before: DrillBaseline): boolean {

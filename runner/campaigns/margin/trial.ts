@@ -39,8 +39,9 @@ const shortestEndMs = 2_000;
 export function trialOf(judged: JudgedRun, value: number, mayOverload: boolean): Trial {
   const { run, verdict, notes, scenario } = judged;
   const steps = notes.flatMap(({ atMs, fact }) => (fact?.code === "load-step" ? [{ ...fact, atMs }] : []));
-  const code = run.ending?.code;
-  const backAt = code === "recovered" ? 1 : (steps.find(({ isBack }) => isBack)?.share ?? null);
+  const { ending } = run;
+  const hasRecovered = ending?.code === "recovered" || (ending?.code === "stop-condition" && ending.recovered);
+  const backAt = hasRecovered ? 1 : (steps.find(({ isBack }) => isBack)?.share ?? null);
   const hasFault = run.firstFaultAt !== null;
   const toMs =
     steps.find((step) => step.share === 1)?.atMs ??

@@ -76,6 +76,7 @@ export interface SlotDrill {
   readonly drill: string;
   /** `name=value`, one for each parameter that is set. */
   readonly set: readonly string[];
+  readonly undoEarly?: false | undefined;
   readonly seed: number;
 }
 
@@ -97,6 +98,7 @@ export function drillsOf(
   return chosen.map(({ drill, set }, index) => ({
     drill: named(drill),
     set: settingTexts(set),
+    ...(slot.undoEarly === false && { undoEarly: false }),
     seed: seedFor(index, `drill ${slot.key}`),
   }));
 }

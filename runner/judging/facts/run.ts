@@ -172,6 +172,13 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
       wasUndone: z.boolean(),
       notBack: list(text),
       stillBad: list(text).optional().describe("The probes that were still failing"),
+      watched: z
+        .object({
+          ...stretch,
+          back: bar.nullable().describe("When the last probe became good for good; null if one didn't"),
+        })
+        .optional()
+        .describe("From a stop condition until the run stopped watching the recovery"),
     },
   ),
   fact("journal-gaps", "Entries of the journal are missing", { gaps: number }),

@@ -1,0 +1,123 @@
+import { uptimeSlos, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import { outageLimitMs, type Clock, type Plan } from "../core/index.ts";
+import { wallsOf } from "../environment/index.ts";
+import { letterOf, type Entry, type Journal } from "../journal/index.ts";
+import { alreadyBroken } from "../judging/index.ts";
+import { undoMs, type Kinds } from "../kinds/index.ts";
+import { longestDrillMs, withLag } from "../planning/index.ts";
+import type { World } from "../platform/index.ts";
+
+/** Judging holds up the probes, so it gets a small share of the time, and becomes less frequent as the journal grows. */
+const judging = { everyMs: 250, maxEveryMs: 5_000, growth: 1.02, share: 0.04 };
+
+interface EarlyUndoInput {
+  readonly scenario: Scenario;
+  readonly plan: Plan;
+  readonly lagMs?: number;
+  readonly kinds: Kinds;
+  readonly world: World;
+  readonly journal: Journal;
+  readonly clock: Clock;
+  /** The run overloads the platform on purpose: any SLO counts, and no time is allowed for a slow recovery. */
+  readonly isEager: boolean;
+  onBroken(slo: string): void;
+  onError(error: unknown): void;
+}
+
+/**
+ * Judges the journal while the faults are in force, and reports the first SLO that is certain to be broken. Has to be
+ * called before the journal's first entry.
+ */
+export function watchSlos(input: EarlyUndoInput): void {
+  const { journal, clock } = input;
+  const slos = slosToWatch(input);
+  if (slos.length === 0) return;
+  const entries: Entry[] = [];
+  const mayBreak = breachFilter(slos);
+  const findBroken = () => alreadyBroken(entries, slos, (slo, soFarMs) => maxPartMs(slo, soFarMs, input));
+  let [isInjecting, isSuspect, dueMs, pauseMs] = [false, false, 0, judging.everyMs];
+  let cancel: (() => void) | undefined;
+
+  const check = (): void => {
+    cancel = undefined;
+    const fromMs = clock.now();
+    try {
+      const slo = findBroken();
+      if (slo !== undefined) {
+        stopListening();
+        input.onBroken(slo);
+      }
+    } catch (error) {
+      input.onError(error);
+    }
+    dueMs = clock.now() + Math.max(pauseMs, (clock.now() - fromMs) / judging.share);
+    pauseMs = Math.min(judging.maxEveryMs, pauseMs * judging.growth);
+  };
+
+  const stopListening = journal.listen((entry) => {
+    if (entry.type === "phase" && entry.phase !== "baseline") {
+      isInjecting = entry.phase === "inject";
+      cancel?.();
+      if (!isInjecting) return stopListening();
+    }
+    if (entry.type === "load" || entry.type === "writes") return;
+    if (entry.type === "observations" && !slos.some(({ probe }) => probe === entry.probe)) return;
+    entries.push({ ...entry, seq: entries.length });
+    // The first time is slow: get it over with before anything is measured.
+    if (entry.type === "plan") findBroken();
+    if (!isInjecting) return;
+    // An SLO that broke before a fault was seen to take effect counts from then on.
+    const isNews = entry.type === "observations" ? mayBreak(entry) : isSuspect && entry.type.startsWith("fault.");
+    isSuspect ||= isNews;
+    if (isNews) cancel ??= clock.schedule(Math.max(dueMs, clock.now()), check);
+  });
+}
+
+function slosToWatch({ scenario, world, isEager }: EarlyUndoInput): Slo[] {
+  if (!isEager) return scenario.undoEarly ? uptimeSlos(scenario) : [];
+  return [...scenario.slos, ...wallsOf(world.environment).slos].filter(({ during }) => during !== "recovery");
+}
+
+/** A cheap test for answers that could break an SLO, so that a failover within its limit is measured undisturbed. */
+function breachFilter(slos: readonly Slo[]): (entry: Extract<Entry, { type: "observations" }>) => boolean {
+  const firstBadMs = new Map<string, number>();
+  return ({ probe, raw, t }) => {
+    const own = slos.filter((slo) => slo.probe === probe);
+    if (own.some(({ never, latency }) => never ?? latency)) return true;
+    const bad = raw.find(([, , letter]) => letter === letterOf.bad);
+    if (!bad) return false;
+    if (!firstBadMs.has(probe)) firstBadMs.set(probe, bad[0]);
+    return own.some(
+      (slo) => slo.recoversWithin !== undefined || t - firstBadMs.get(probe)! >= (outageLimitMs(slo) ?? 0),
+    );
+  };
+}
+
+/** The longest that an SLO's part of the run could become if the drill went on. */
+function maxPartMs({ during }: Slo, soFarMs: number, input: EarlyUndoInput): number {
+  const { scenario, plan, kinds, isEager } = input;
+  if (isEager) {
+    const plannedMs = Math.max(soFarMs, ...scenario.faults.map(({ id }) => plannedEndMs(id, scenario)));
+    return plannedMs + (during === "fault" ? 0 : scenario.recovery.stableFor);
+  }
+  const [first, ...others] = scenario.faults;
+  // The judge leaves out such a fault's setup and cleanup.
+  if (during === "fault" && others.length === 0 && first?.for && kinds.faults[first.kind]!.traits?.hasSetup)
+    return Math.max(soFarMs, first.for);
+  const drill = withLag(scenario, input);
+  const { timeout, undoTimeout } = drill.recovery;
+  const faultsMs = longestDrillMs(drill, plan.faults) - drill.baseline.within - timeout;
+  const undosMs = plan.faults.map(({ kind, undo }) => (undo ? (undoTimeout ?? undoMs(kinds.faults[kind]!, undo)) : 0));
+  // A kill lasts until its targets are back.
+  const endsWithUndo = during === "fault" && plan.faults.every(({ undo }) => undo);
+  return Math.max(soFarMs, faultsMs) + Math.max(0, ...undosMs) + (endsWithUndo ? 0 : timeout);
+}
+
+function plannedEndMs(id: string, { faults }: Scenario): number {
+  const startOf = (of: string | undefined): number => {
+    const fault = faults.find((one) => one.id === of);
+    return fault ? startOf(fault.after) + (fault.at ?? 0) : 0;
+  };
+  const fault = faults.find((one) => one.id === id)!;
+  return startOf(id) + (fault.for ?? fault.minDuration ?? 0);
+}

@@ -1,0 +1,21 @@
+import type { RunFacts, SloFacts } from "./judged-run.ts";
+import type { History } from "./run-history.ts";
+
+/** When the faults were ended early, and for which SLO; undefined if they weren't. */
+export function undoneEarlyIn({ notes }: Pick<History, "notes">): RunFacts["run"]["undoneEarly"] {
+  return notes.flatMap(({ atMs, fact }) => (fact.code === "undone-early" ? { slo: fact.slo, atMs } : []))[0];
+}
+
+/** What held under shortened faults wasn't tested, and neither was what only broke because they were gone. */
+export function allowingForEarlyUndo(facts: SloFacts, history: History): SloFacts {
+  const early = undoneEarlyIn(history);
+  if (!early) return facts;
+  const { verdict, basis, form } = facts;
+  const isUntested =
+    verdict === "held" ||
+    basis.code === "until-undo" ||
+    basis.code === "not-exercised" ||
+    (basis.code === "not-fired" && basis.faultLastedMs !== undefined) ||
+    (basis.code === "wrong-answer" && form === "never" && basis.atMs >= early.atMs);
+  return isUntested ? { ...facts, verdict: "inconclusive", used: null, basis: { code: "undone-early" } } : facts;
+}
