@@ -53,7 +53,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
 
 /** The original errors of the first probes that found no baseline; the notes have all. */
 function baselineErrors({ run: { ending }, notes }: RunFacts): string[] {
-  const troubles = ending?.code === "no-baseline" ? ending.troubles : [];
+  const troubles = ending?.code === "no-baseline" && !ending.denied ? ending.troubles : [];
   return notes
     .flatMap(({ fact }) => (fact.code === "request-error" && fact.of === "probe" ? [fact] : []))
     .filter(({ name, kind }) =>

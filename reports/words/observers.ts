@@ -48,6 +48,12 @@ export function isToldByObservers(name: string, run: RunFacts): boolean {
 
 /** What to try if there was no baseline because requests didn't arrive. */
 export function routeHint({ run: { ending }, probes }: RunFacts): string[] {
+  const denied = probes.find(({ name }) => ending?.code === "no-baseline" && ending.denied?.includes(name));
+  if (denied)
+    return [
+      `Unless the application itself denies these requests, an authorization policy of the mesh does: admit the observers' service account to Service ${denied.service}.`,
+      "With the right to read Linkerd's policies, firedrill plan prints what to apply.",
+    ];
   for (const { stream, why = "" } of ending?.code === "no-baseline" ? ending.troubles : []) {
     const { service, internalHost } = probes.find(({ name }) => name === stream.split("/")[0]) ?? {};
     if (!/^dns|timeout|timed out|unreachable|no answer|no address|ENOTFOUND|UNREACH/.test(why)) continue;

@@ -342,7 +342,9 @@ export const observersSettingsSchema = z
       .string()
       .min(1)
       .optional()
-      .describe("For its image pull secrets; its token is not mounted")
+      .describe(
+        "Their identity in a mesh, and their image pull secrets; its token is not mounted. In Linkerd, the default is `firedrill-observer` if that exists",
+      )
       .register(keys, { is: "plain" }),
     nodeSelector: quantities
       .optional()

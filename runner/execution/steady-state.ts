@@ -2,6 +2,7 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Clock } from "../core/index.ts";
 import type { Absence, Trouble } from "../journal/index.ts";
+import { routeOf } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import type { TargetRecords } from "../targets/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
@@ -13,6 +14,8 @@ import type { Watching } from "./run-probes.ts";
 const lookEveryMs = 50;
 /** Stalls above this share of the baseline can break every streak by themselves. */
 const muchStill = 0.1;
+/** Enough for a policy that was just applied to reach the proxies. */
+const maxDeniedMs = 5_000;
 
 interface WaitInput extends Recording {
   readonly scenario: Scenario;
@@ -38,12 +41,25 @@ export async function waitForBaseline(
   const { baseline } = scenario;
   const fromMs = clock.now();
   const isSteady = (): boolean => streams.every((stream) => stream.isSteady(baseline.for, clock.now()));
+  const isDenied = ({ probe, value, why, badSince = Infinity }: StreamState): boolean =>
+    value === "bad" &&
+    clock.now() - badSince > maxDeniedMs &&
+    /^(403,|PERMISSION_DENIED)/.test(why) &&
+    probe in scenario.probes &&
+    routeOf(scenario.probes[probe]!)?.mesh !== undefined;
   // The self-test takes time, so the baseline is checked again after it.
   while (!isSteady() || !(await selfTest(signal).then(isSteady))) {
     const tookMs = clock.now() - fromMs;
-    if (tookMs > baseline.within) {
+    const denied = [...new Set(streams.filter(isDenied).map(({ probe }) => probe))];
+    if (tookMs > baseline.within || (denied.length > 0 && scenario.faults.length > 0)) {
       const stalled = stalledMs() > muchStill * tookMs && { stalled: { forMs: stalledMs(), ofMs: tookMs } };
-      const unsteady = { forMs: baseline.for, withinMs: baseline.within, troubles: troublesOf(streams), ...stalled };
+      const unsteady = {
+        forMs: baseline.for,
+        withinMs: Math.min(tookMs, baseline.within),
+        troubles: troublesOf(streams),
+        ...stalled,
+        ...(denied.length > 0 && { denied }),
+      };
       // If nothing is to be broken, something that is already down doesn't prevent measuring the rest.
       const steady =
         scenario.faults.length === 0 ? streams.filter((stream) => stream.isSteady(baseline.for, clock.now())) : [];

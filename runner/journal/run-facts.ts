@@ -89,6 +89,7 @@ const unsteady = {
   withinMs: number,
   troubles,
   stalled: z.object({ forMs: number, ofMs: number }).optional(),
+  denied: z.array(text).optional().describe("The probes whose requests through a mesh were denied"),
 };
 
 export const endingSchema = oneOf("ending", "Why a run ended", [

@@ -121,6 +121,7 @@ export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./me
 export { destinationOf, routeOf, serviceNamedBy, withService, type ServiceRoute } from "./service-probes.ts";
 export {
   findService,
+  podsBehind,
   readBackends,
   requireServicesOf,
   servicesOfWorkload,

@@ -77,6 +77,6 @@ export const observerRules = {
     inNamespaces("", ["secrets", "pods/proxy"], ["create"]),
     inNamespaces("", ["events"], ["list"]),
   ],
-  fit: [inNamespaces("", ["limitranges", "resourcequotas"], ["list"])],
+  fit: [inNamespaces("", ["limitranges", "resourcequotas"], ["list"]), inNamespaces("", ["serviceaccounts"], ["get"])],
   remove: [inNamespaces("batch", ["jobs"], ["delete", "list"]), inNamespaces("", ["pods"], ["list"])],
 };

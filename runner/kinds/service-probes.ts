@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { ProbeSpec } from "../../scenarios/schema.ts";
 import { parseService, serviceHelp, serviceHost, serviceSchema, type ServiceRef } from "../../scenarios/service.ts";
 import type { PodMesh } from "../core/index.ts";
+import { policyTypes } from "../platform/index.ts";
 import type { Probe } from "./probe.ts";
 import { inNamespaces } from "./rbac.ts";
 import type { ServiceSupport } from "./service-requests.ts";
@@ -45,7 +46,10 @@ const rbac = [
   inNamespaces("", ["pods"], ["get", "list"]),
   inNamespaces("discovery.k8s.io", ["endpointslices"], ["list"]),
 ];
-const optionalRbac = [inNamespaces("networking.k8s.io", ["networkpolicies"], ["list"])];
+const optionalRbac = [
+  inNamespaces("networking.k8s.io", ["networkpolicies"], ["list"]),
+  ...policyTypes.map(({ group, name }) => inNamespaces(group, [name], ["list"])),
+];
 
 const mesh = z
   .boolean()

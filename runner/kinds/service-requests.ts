@@ -83,7 +83,8 @@ export const httpService: ServiceSupport = {
     };
     if (typeof path === "string")
       return { spec: { ...request, url: origin + path }, asks: `${spec["method"] as string} ${origin}${path}` };
-    if (protocol === "grpc" && readiness)
+    // Without a readiness probe it may lack the health service, so that is only tried if the drill needs requests.
+    if (protocol === "grpc" && (readiness || (service.mesh && !(tcpFallback ?? spec.optional))))
       return { ...grpcService.aim(asKind("grpc", spec), service, environment), onlyAsks: "gRPC's health check" };
 
     const isOther = protocol === "grpc" || protocol === "tcp";

@@ -46,6 +46,11 @@ export interface FoundService extends Omit<ServicePort, "name"> {
   readonly pinnedBy: string | undefined;
   readonly mesh: PodMesh | undefined;
   readonly podLabels: Labels | undefined;
+  readonly selector: Labels | undefined;
+  /** One of its pods, in full. */
+  readonly pod: V1Pod | undefined;
+  /** All that serve gRPC to clients. */
+  readonly grpcPorts: readonly number[];
   /** The workload's other Services, and this one's other ports, unless the choice was given. */
   readonly alternatives: readonly string[];
 }
@@ -72,7 +77,7 @@ function endpointsOf(service: string, { slices }: Pick<Backends, "slices">) {
   return slices.flatMap((slice) => (slice.service === service ? slice.endpoints : []));
 }
 
-function podsBehind<P extends { readonly uid: string }>(
+export function podsBehind<P extends { readonly uid: string }>(
   service: string,
   backends: Omit<Backends<P>, "namespace">,
 ): P[] {
@@ -198,6 +203,11 @@ export async function findService(
       .filter((one) => !isProxyContainer(one.name))
       .flatMap((one) => one.ports?.map(({ containerPort }) => containerPort) ?? []),
     podLabels: sample?.labels,
+    selector: service.spec.selector,
+    pod,
+    grpcPorts: ports
+      .filter((one) => !one.isAuxiliary && [one.protocol, one.name].includes("grpc"))
+      .map(({ port }) => port),
     alternatives: [...otherPorts.map(({ port }) => `${name}:${port}`), ...others],
   };
 }

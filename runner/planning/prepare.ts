@@ -27,6 +27,7 @@ import {
   type Needs,
   type UnverifiedLink,
   type World,
+  withOneManifest,
 } from "../platform/index.ts";
 import { mayStandIn } from "./affected-resources.ts";
 import { fingerprint, isSameFault, type GivenApproval } from "./approval.ts";
@@ -241,7 +242,7 @@ export async function prepare(input: {
     inventory,
     plan,
     planHash,
-    refusals,
+    refusals: withOneManifest(refusals),
     ...(plan.observers && { observing: observersInWords(scenario, plan, world.environment, kinds) }),
     ...(untried.length > 0 ? { untried } : {}),
     ...(lacks.deniedBy.length > 0 ? { deniedBy: lacks.deniedBy } : {}),

@@ -16,6 +16,7 @@ import {
   type ServiceRoute,
 } from "../kinds/index.ts";
 import { knock, meshFacts, type ObserverPool, type World } from "../platform/index.ts";
+import { requireMeshAccess } from "./mesh-access.ts";
 import { matchesHost } from "./traffic.ts";
 
 const reachWithinMs = 1_500;
@@ -44,6 +45,12 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   const { says, observers, host: reached = host, ...route } = await chooseRoute(written, service, context);
   const { spec, asks, onlyAsks } = kind.service!.aim(settings, { ...service, host: reached }, world.environment);
   if (written.optional && route.obstacle) throw new ExpectedError(route.obstacle);
+  const missesGrpc = route.mesh && "url" in spec && ref.port === undefined && service.grpcPorts.length > 0;
+  if (missesGrpc && written["mesh"] === true && service.protocol === "grpc")
+    throw new Refused([
+      `port ${port} of Service ${name} speaks gRPC, which a plain request for a path doesn't measure; leave out path to call its health service, or name the port in the probe's service`,
+    ]);
+  await requireMeshAccess({ ...spec, optional: written.optional }, service, route, world);
   return {
     spec: { ...spec, ...(observers && { observers }), serviceRoute: { service: `${namespace}/${name}`, ...route } },
     says: `${asks}, ${says}${alternatives.length > 0 ? `; not asked: ${listed(alternatives)}` : ""}`,
@@ -59,6 +66,9 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
     ],
     caveats: [
       ...missedContainer(service, hit, backends),
+      ...(missesGrpc
+        ? [`makes no gRPC call to port ${service.grpcPorts[0]} of Service ${name}; add a grpc probe`]
+        : []),
       ...(pinnedBy ? [`may only reach some pods of Service ${name}, because of its ${pinnedBy}`] : []),
       ...(service.mesh && !route.mesh && written["mesh"] === undefined
         ? ["asks from outside the mesh, without the routes and retries that meshed clients have"]

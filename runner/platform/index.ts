@@ -11,6 +11,7 @@ export * from "./etcd/index.ts";
 export type * from "./events/index.ts";
 export * from "./http/index.ts";
 export * from "./kubernetes/index.ts";
+export * from "./linkerd/index.ts";
 export * from "./machines/index.ts";
 export type * from "./monitoring/index.ts";
 export * from "./observers/index.ts";

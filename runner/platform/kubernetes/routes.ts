@@ -1,5 +1,7 @@
 /** The custom resources by which meshes route requests. */
 import type { Resource } from "./api.ts";
+import type { KubernetesConnection } from "./connection.ts";
+import { unlessGone } from "./failure.ts";
 
 /** By the name that kubectl takes. Versions are tried in this order. */
 export const routeKinds = {
@@ -21,4 +23,12 @@ export const writtenRouteTypes = [
 export function routeResource(type: RouteType, version: string = routeKinds[type].versions[0]): Resource {
   const [name = "", ...group] = type.split(".");
   return { base: `/apis/${group.join(".")}/${version}`, name };
+}
+
+/** Whether the cluster has a type. A denied list doesn't tell, as one that doesn't exist is forbidden too. */
+export async function isServed({ base, name }: Resource, connection: KubernetesConnection): Promise<boolean> {
+  const served = await unlessGone(
+    connection.request<{ resources: { name: string }[] }>({ verb: "get", resource: "", path: base }),
+  );
+  return served?.resources.some((one) => one.name === name) ?? false;
 }

@@ -81,6 +81,49 @@ export async function withResources(
   return { ...settings, resources: resourcesWithin(ranges, quotas) };
 }
 
+/** Pods in Linkerd use it if their namespace has it, so that a policy can admit them alone. */
+export const ownServiceAccount = "firedrill-observer";
+
+export interface PodAccount {
+  readonly namespace: string;
+  readonly name: string;
+  /** Creating {@link ownServiceAccount} wouldn't be enough to have it used. */
+  readonly needsSetting: boolean;
+}
+
+function configuredAccount(settings: ObserversSettings, namespace: string): string | undefined {
+  return (settings.namespace ?? namespace) === namespace ? settings.serviceAccount : undefined;
+}
+
+/** The service account by which Linkerd knows firedrill's pods. */
+export async function podAccountIn(
+  namespace: string,
+  settings: ObserversSettings,
+  client: KubernetesClient,
+): Promise<PodAccount> {
+  const name = configuredAccount(settings, namespace);
+  if (name !== undefined) return { namespace, name, needsSetting: true };
+  const resource = { base: "/api/v1", name: "serviceaccounts" };
+  const mayGet = await mayWe({ apiGroup: "", resource: resource.name, verb: "get", namespace }, client.connection);
+  const exists = mayGet
+    ? await client.find({ resource, namespace, name: ownServiceAccount })
+    : settings.serviceAccount === ownServiceAccount;
+  return { namespace, name: exists ? ownServiceAccount : "default", needsSetting: !mayGet };
+}
+
+/** The settings with the resources and the service account for a pod in this place. */
+export async function podSettings(
+  { namespace, mesh }: Placement,
+  settings: ObserversSettings,
+  client: KubernetesClient,
+): Promise<ObserversSettings> {
+  const serviceAccount =
+    mesh?.kind === "linkerd"
+      ? (await podAccountIn(namespace, settings, client)).name
+      : configuredAccount(settings, namespace);
+  return { ...(await withResources(settings, client, namespace)), serviceAccount };
+}
+
 /** True also without the right to find out. */
 export async function mayHaveQuota(client: KubernetesClient, namespace: string): Promise<boolean> {
   if (!(await mayList(client, resourceQuotas, namespace))) return true;
@@ -128,7 +171,7 @@ async function dryRun(
   if (!(await mayWe({ apiGroup: "", resource: "pods", verb: "create", namespace }, connection))) return undefined;
   const group = { in: "pods", names: ["pod"], probes: [], ...(mesh && { mesh }) } as const;
   const delivery = { run: "plan", environment: "", lastsMs: 0 };
-  const job = observersJob(group, delivery, await withResources(settings, client, namespace), 0);
+  const job = observersJob(group, delivery, await podSettings({ namespace, mesh }, settings, client), 0);
   const { metadata, spec } = job.spec.template;
   const body = { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name: "firedrill-observer" }, spec };
   const request = requestFor("create", { resource: resources.pods, namespace });

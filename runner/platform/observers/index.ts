@@ -4,4 +4,4 @@ export { networkImage, observerImage, scriptPodSpec } from "./image.ts";
 export { observerPort, startWithinMs as observersStartWithinMs } from "./way.ts";
 export { seal, unseal } from "./sealed.ts";
 export { hostFile, type HostRequest, type HostSettings, type HostState, type Opening } from "./session.ts";
-export { withResources } from "./admission.ts";
+export { ownServiceAccount, podAccountIn, podSettings, withResources, type PodAccount } from "./admission.ts";

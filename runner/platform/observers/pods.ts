@@ -12,7 +12,7 @@ import {
   type V1Job,
   type V1Pod,
 } from "../kubernetes/index.ts";
-import { withResources } from "./admission.ts";
+import { podSettings } from "./admission.ts";
 import {
   containerName,
   environmentAnnotation,
@@ -50,7 +50,7 @@ export async function createJob(
 ): Promise<V1Job> {
   const { client, clock, namespace } = cluster;
   const { signal, files } = delivery;
-  const job = observersJob(group, delivery, await withResources(settings, client, namespace), clock.wall());
+  const job = observersJob(group, delivery, await podSettings({ ...group, namespace }, settings, client), clock.wall());
   const { name, labels } = job.metadata;
   const create = <T extends KubernetesObject>(kind: "jobs" | "secrets", object: object): Promise<T> =>
     client.create<T>(resources[kind], namespace, object, { signal }).catch((error: unknown) => {

@@ -36,6 +36,7 @@ export function clientOf(cluster: FakeKubernetes, change: Change): KubernetesCli
   const placeOf = ({ resource, namespace, name }: ObjectRef) => ({ resource: resource.name, namespace, name });
   const request = async ({ verb, resource, namespace, name, query, body }: Raw): Promise<unknown> => {
     if (resource === "pods/proxy") return answered(() => cluster.routes.samples(query.via));
+    if (resource === "") return { resources: [{ name: "servers" }] };
     if (verb === "delete")
       return client.remove!(
         { resource: { base: "", name: resource }, namespace, name },

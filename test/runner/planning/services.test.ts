@@ -80,7 +80,11 @@ function resolved(probe: object = {}, changes: Partial<typeof platform> = {}) {
       ...environment,
     },
     {
-      kubernetes: async () => ({ find }),
+      kubernetes: async () => ({
+        find,
+        all: async () => [],
+        connection: { request: async () => ({ status: { allowed: true } }) },
+      }),
       dns: async () => ({ addresses: async () => resolvesTo }),
       observers: async () => ({ preflight }),
     },

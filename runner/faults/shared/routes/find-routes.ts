@@ -3,6 +3,7 @@ import { listed, matchesPattern, type MeshKind } from "../../../core/index.ts";
 import {
   groupOf,
   isForbidden,
+  isServed,
   mayWe,
   routeKinds,
   routeResource,
@@ -42,7 +43,10 @@ export async function findRoutes(client: KubernetesClient, subject: Subject) {
   const [written, overriding] = await Promise.all([read(typesOf[mesh].written), read(typesOf[mesh].overriding)]);
   const objections = [
     ...overriding.flatMap(({ type, objects }) =>
-      objects.map((one) => `${titleOf(type, one)} takes precedence over the route that this fault would write`),
+      objects.map(
+        (one) =>
+          `${titleOf(type, one)} takes precedence over the route that this fault would write; ${type === grpc ? "limit its parentRefs to the gRPC port" : "replace it with an HTTPRoute and retry.linkerd.io annotations, or delete it for the drill"}`,
+      ),
     ),
     ...written.flatMap(({ type, objects }) => objects.flatMap((one) => whyNotEdited(type, one, subject) ?? [])),
   ];
@@ -66,7 +70,10 @@ export async function findRoutes(client: KubernetesClient, subject: Subject) {
     for (const verb of uid === undefined ? ["create", "get", "delete"] : ["get", "patch"])
       if (!(await may(client, verb, type, namespace)))
         objections.push(`these credentials may not ${verb} ${type} in ${namespace}; see firedrill permissions`);
-  return { routes, objections: [...new Set(objections)] };
+  const annotated = new Map([[`service/${name}`, subject.object.metadata?.annotations ?? {}]]);
+  for (const { type, objects } of written)
+    for (const { metadata } of objects) annotated.set(`${type}/${metadata?.name}`, metadata?.annotations ?? {});
+  return { routes, annotated, objections: [...new Set(objections)] };
 }
 
 function may({ connection }: KubernetesClient, verb: string, type: RouteType, namespace?: string): Promise<boolean> {
@@ -86,16 +93,7 @@ async function readType<T extends RouteType>(client: KubernetesClient, type: T, 
       if (objects)
         return { type, version, objects: objects.toSorted((a, b) => (titleOf(type, a) < titleOf(type, b) ? -1 : 1)) };
     } catch (error) {
-      if (!isForbidden(error)) throw error;
-      // A type that doesn't exist is forbidden too.
-      const served = await unlessGone(
-        client.connection.request<{ resources: { name: string }[] }>({
-          verb: "get",
-          resource: "",
-          path: resource.base,
-        }),
-      );
-      if (served?.resources.some(({ name }) => name === resource.name)) throw error;
+      if (!isForbidden(error) || (await isServed(resource, client.connection))) throw error;
     }
   }
   return undefined;
@@ -134,9 +132,10 @@ function whyNotEdited(type: RouteType, route: RouteObject, subject: Subject): st
   const marked = alreadyAnnotated(title, metadata.annotations);
   if (marked) return marked;
   if (metadata.namespace !== subject.namespace)
-    return `${title} routes this Service's requests from another namespace, so they would miss the fault`;
+    return `${title} routes this Service's requests from another namespace, so they would miss the fault; move it to ${subject.namespace}, or delete it for the drill`;
   const owner = metadata.ownerReferences?.find(({ controller }) => controller);
-  if (owner) return `${title} is controlled by ${owner.kind} ${owner.name}, which would revert the fault`;
+  if (owner)
+    return `${title} is controlled by ${owner.kind} ${owner.name}, which would revert the fault; use the drill dependency-loss, which changes no route`;
   const others = [
     ...parentRefs.flatMap((one) => (isParentOf(subject, one, route) ? [] : `${one.kind} ${one.name}`)),
     ...hosts.filter((host) => !isHostOf(subject, host, route)),
@@ -144,7 +143,8 @@ function whyNotEdited(type: RouteType, route: RouteObject, subject: Subject): st
   if (others.length > 0)
     return `${title} also routes ${listed(others, 3)}, which would be hit as well; give this Service a route of its own`;
   if (rules.some(({ fault }) => fault)) return `${title} already injects a fault; remove that first`;
-  if (rules.some((rule) => rule["delegate"])) return `${title} delegates requests, which would miss the fault`;
+  if (rules.some((rule) => rule["delegate"]))
+    return `${title} delegates requests, which would miss the fault; move the delegate's rules into it`;
   const isForAllPorts = parentRefs.some(({ port }) => !port) && subject.object.spec!.ports!.length > 1;
   if (isForAllPorts && rules.some(({ backendRefs }) => !backendRefs?.length))
     return `${title} covers several ports without naming a backend; add a port to its parentRefs`;

@@ -1,8 +1,9 @@
-// The pod that a route fault places in the mesh: it sends the requests that show the effect, and is the slow backend.
+// The pod that a route fault places in the mesh: it sends the requests that show the effect, and may be its backend.
 import { serviceHost } from "../../../../scenarios/service.ts";
 import { messageOf, mostFrequent, type Labels, type PodMesh } from "../../../core/index.ts";
 import { staysAnnotations, type FaultContext, type InjectContext, type ObserveContext } from "../../../kinds/index.ts";
 import {
+  defaultPolicyAnnotation,
   deleteJob,
   isConflict,
   jobProgress,
@@ -10,12 +11,12 @@ import {
   meshOptIn,
   observerPort,
   podMeshOf,
+  podSettings,
   requestFor,
   resources,
   routeHelperLabels,
   scriptPodSpec,
   withMarks,
-  withResources,
   type KubernetesObject,
   type ObjectRef,
   type V1Job,
@@ -24,7 +25,7 @@ import {
 } from "../../../platform/index.ts";
 import { patiently } from "../../../undoing/index.ts";
 import { objectName } from "../undo-records.ts";
-import { helperScript, type Sample } from "./helper-script.ts";
+import { helperScript, notVerified, type PodPort, type Sample } from "./helper-script.ts";
 import { slowUpstreams, type RouteRecord } from "./record.ts";
 import { errorStatus, firstSlowPort, type Disruption } from "./rules.ts";
 
@@ -45,8 +46,10 @@ export function hitsAmong(samples: readonly Sample[], { delayMs }: Disruption): 
   // A route's own timeout may cut a delay short.
   const isHit = ([outcome, tookMs]: Sample): boolean =>
     delayMs === undefined ? outcome === errorStatus : outcome === "timeout" || outcome === 504 || tookMs >= delayMs;
-  return samples.filter(isHit).length;
+  return samples.filter((one) => wasDiverted(one) || isHit(one)).length;
 }
+
+export const wasDiverted = (sample: Sample): boolean => sample[2] === true;
 
 /** Its name is unique to this fault of this run, so a conflict means that an earlier attempt got through. */
 export function createOnce<T extends KubernetesObject>(ref: ObjectRef, object: object, context: FaultContext) {
@@ -66,6 +69,28 @@ export interface HelperPlan {
   readonly mesh: PodMesh;
   /** The Service's selector and ports, for a twin without routes. */
   readonly direct: Pick<NonNullable<V1Service["spec"]>, "selector" | "ports">;
+  /** Linkerd retries a backend's errors, but not its own for a backend that doesn't exist. */
+  readonly answersErrors?: true;
+  /** Proxies may stop sending requests to the helper, though the route is in force. */
+  readonly hasCircuitBreaker?: true;
+  /** Whom Linkerd admits to the helper unless a Server selects it; by default every caller in the mesh. */
+  readonly defaultPolicy?: string;
+  /** A path that Linkerd allows anybody on the workload, and so has to on the helper. */
+  readonly probePath?: string;
+  /** The pods that it would relay to without knowing their policies. */
+  readonly unverified?: readonly PodPort[];
+}
+
+/** By which a policy selects the helper of one Service. */
+export const backendLabels = (service: string): Labels => ({ "firedrill/backend-for": service });
+
+export function helperMarks({ service }: RouteRecord, { mesh, defaultPolicy = "all-authenticated" }: HelperPlan) {
+  const labels = { ...routeHelperLabels, ...backendLabels(service) };
+  const annotations = {
+    ...staysAnnotations,
+    ...(mesh.kind === "linkerd" && { [defaultPolicyAnnotation]: defaultPolicy }),
+  };
+  return withMarks({ labels, annotations }, meshOptIn(mesh, [observerPort]));
 }
 
 /**
@@ -77,7 +102,11 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
   const { namespace, service, port, delayMs = 0 } = record;
   const { world, clock } = context;
   const name = objectName(record.fault, context);
-  const settings = await withResources(world.environment.observers ?? {}, await world.kubernetes(), namespace);
+  const settings = await podSettings(
+    { namespace, mesh: plan.mesh },
+    world.environment.observers ?? {},
+    await world.kubernetes(),
+  );
   const { startWithin = defaultStartMs } = settings;
   const lifeMs = startWithin + record.lastsMs + graceMs;
   const relays = slowUpstreams(record).map(({ name: to, namespace: where = namespace, port: at = port }, index) => ({
@@ -86,7 +115,9 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
     host: serviceHost({ namespace: where, name: to === service && where === namespace ? `${name}-direct` : to }),
     port: at,
   }));
-  const isBackend = relays.length > 0;
+  const failing = plan.answersErrors && { listen: firstSlowPort, status: errorStatus };
+  const ports = (failing ? [failing] : relays).map(({ listen }) => ({ name: `http-${listen}`, port: listen }));
+  const isBackend = ports.length > 0;
   const urlOf = (to: string, at: number) => `http://${serviceHost({ namespace, name: to })}:${at}${plan.path}`;
   const script = helperScript({
     controlPort: observerPort,
@@ -94,30 +125,44 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
     requests: batchSize(record),
     waitMs,
     relays,
+    unverified: (plan.unverified ?? []).map(({ address, port: at }) => {
+      const origin = `http://${address.includes(":") ? `[${address}]` : address}`;
+      return {
+        url: `${origin}:${at}${plan.path}`,
+        metricsUrl: `${origin}:${meshFacts.linkerd.proxyMetrics.port}/metrics`,
+        port: at,
+      };
+    }),
+    ...(failing && { failing }),
     delayMs,
     untilMs: clock.wall() + lifeMs,
   });
   const labels = routeHelperLabels;
   // Somebody else's route doesn't go with the Job, and would be left without its backend.
-  const mayExpire = !isBackend || record.routes.every(({ uid }) => uid === undefined);
+  const mayExpire = relays.length === 0 || record.routes.every(({ uid }) => uid === undefined);
+  const pod = scriptPodSpec("helper", script, settings);
+  // It never runs: declaring it is what opens the path.
+  if (plan.probePath !== undefined)
+    pod.containers[0]!.livenessProbe = {
+      httpGet: { port: firstSlowPort, path: plan.probePath },
+      initialDelaySeconds: 2 ** 30,
+    };
   const spec = {
     ...(mayExpire && { activeDeadlineSeconds: Math.ceil(lifeMs / 1_000) }),
     ttlSecondsAfterFinished: 0,
     template: {
-      metadata: withMarks({ labels, annotations: staysAnnotations }, meshOptIn(plan.mesh, [observerPort])),
-      spec: {
-        ...scriptPodSpec("helper", script, settings),
-        serviceAccountName: (settings.namespace ?? namespace) === namespace ? settings.serviceAccount : undefined,
-        nodeSelector: settings.nodeSelector,
-      },
+      metadata: helperMarks(record, plan),
+      spec: { ...pod, serviceAccountName: settings.serviceAccount, nodeSelector: settings.nodeSelector },
     },
   };
   const type = { apiVersion: "batch/v1", kind: "Job" };
   const ref = { resource: resources.jobs, namespace, name };
   const job = await createOnce<V1Job>(ref, { ...type, metadata: { name, labels, annotations }, spec }, context);
   const owned = { labels, ownerReferences: [{ ...type, name, uid: job.metadata?.uid }] };
-  const ports = relays.map(({ listen }) => ({ name: `http-${listen}`, port: listen }));
-  const services = { [name]: { selector: { "job-name": name }, ports }, [`${name}-direct`]: plan.direct };
+  const services = {
+    [name]: { selector: { "job-name": name }, ports },
+    ...(!failing && { [`${name}-direct`]: plan.direct }),
+  };
   for (const [own, its] of isBackend ? Object.entries(services) : [])
     await createOnce(
       { resource: resources.services, namespace, name: own },
@@ -165,7 +210,10 @@ async function whyNotServed(record: RouteRecord, isBackend: boolean, context: Fa
   if (hitsAmong(samples, record) > 0)
     return `requests to Service ${record.service} are that slow even without the fault; give a longer delay, or another path`;
   const detour = isBackend && failureOf(await sendRequests(record, context, "detour"));
-  return detour ? `requests through the slow backend fail (${detour}); ${remedy}` : undefined;
+  if (detour === notVerified)
+    return `a policy of Linkerd's may deny the delayed requests to Service ${record.service}, and these credentials may not list Servers; see firedrill permissions`;
+  if (!detour || (record.delayMs === undefined && detour === String(errorStatus))) return undefined;
+  return `requests through the ${record.delayMs === undefined ? "failing" : "slow"} backend fail (${detour}); ${remedy}`;
 }
 
 /** Has the helper send one batch. @throws if it can't be asked */

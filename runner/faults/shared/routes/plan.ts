@@ -13,6 +13,7 @@ import {
   clusterOf,
   findService,
   pickWorkloads,
+  podsBehind,
   readBackends,
   servicesOfWorkload,
   workloadTarget,
@@ -31,6 +32,7 @@ import {
 import { findRoutes } from "./find-routes.ts";
 import { requestsPerSecond } from "./helper-script.ts";
 import { defaultStartMs, propagationMs, type HelperPlan } from "./helper.ts";
+import { fitToLinkerd } from "./linkerd.ts";
 import { editsOf, slowUpstreams, type RouteRecord } from "./record.ts";
 import { errorStatus } from "./rules.ts";
 
@@ -56,7 +58,13 @@ export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanC
       `fault ${spec.id}: the pods of Service ${name} are in neither Linkerd 2 nor Istio; use network-slow or network-deny, or mesh-latency for linkerd 1.x`,
     );
   const object = (await client.find<V1Service>({ resource: resources.services, namespace, name }))!;
-  const { routes, objections } = await findRoutes(client, { namespace, name, port, mesh: mesh.kind, object });
+  const { routes, annotated, objections } = await findRoutes(client, {
+    namespace,
+    name,
+    port,
+    mesh: mesh.kind,
+    object,
+  });
   const record: RouteRecord = {
     fault: spec.id,
     lastsMs,
@@ -69,23 +77,51 @@ export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanC
     routes,
   };
   const { selector = {}, ports = [] } = object.spec!;
-  const helper = {
+  const plain = {
     path: spec.path ?? service.readiness?.path ?? "/",
     mesh,
     direct: { selector, ports: ports.map(({ nodePort: _nodePort, ...one }) => one) },
   } satisfies HelperPlan;
   const home = clusterOf(inventory, spec.id).namespaces.find((one) => one.name === namespace);
   const waypoint = { ...home?.labels, ...object.metadata?.labels }[waypointLabel];
+  const obstacles = [...serviceObjections(service, waypoint), ...objections, ...ruleObjections(record)];
+  // Nobody should change a policy for a fault that is refused anyway.
+  const { helper, unverified, ...advice } =
+    mesh.kind === "linkerd" && obstacles.length === 0
+      ? await fitToLinkerd(
+          { record, helper: plain, service, annotated, upstreams: await findUpstreams(record, client) },
+          world,
+        )
+      : { helper: plain, unverified: [], objections: obstacles };
   return {
     targets: workloads.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
     says: describe(record, helper),
     undo: record,
-    settings: helper,
-    before: { uid: object.metadata?.uid },
+    settings: { ...helper },
+    before: { uid: object.metadata?.uid, ...(unverified.length > 0 && { unverified }) },
     hitsWholeService: true,
     waitsMs: (world.environment.observers?.startWithin ?? defaultStartMs) + propagationMs + (spec.delay ?? 0),
-    objections: [...serviceObjections(service, waypoint), ...objections, ...ruleObjections(record)],
+    ...advice,
   };
+}
+
+function backendsIn(namespace: string, client: KubernetesClient) {
+  const list: ClusterWatch["list"] = ({ collection }) =>
+    client.all(resources[collection], { namespace }, shrinkers[collection]);
+  return readBackends({ list }, namespace);
+}
+
+/** Where each port of the slow backend leads, once for each workload there: their policies may differ. */
+function findUpstreams(record: RouteRecord, client: KubernetesClient): Promise<FoundService[][]> {
+  return Promise.all(
+    slowUpstreams(record).map(async ({ name, namespace = record.namespace, port = record.port }) => {
+      const backends = await backendsIn(namespace, client);
+      const groups = Map.groupBy(podsBehind(name, backends), ({ workload }) => workload);
+      return Promise.all(
+        [...groups.values()].map((pods) => findService({ namespace, name, port }, { ...backends, pods }, client)),
+      );
+    }),
+  );
 }
 
 /** The selected workload's Service, and every workload behind it. */
@@ -94,9 +130,7 @@ async function serviceOf(spec: FaultSpec & RouteSettings, client: KubernetesClie
   if (picked.length > 1)
     throw new ExpectedError(`fault ${spec.id} selects ${picked.length} workloads; name one with select.owner`);
   const { namespace, ref } = picked[0]!;
-  const list: ClusterWatch["list"] = ({ collection }) =>
-    client.all(resources[collection], { namespace }, shrinkers[collection]);
-  const backends = await readBackends({ list }, namespace);
+  const backends = await backendsIn(namespace, client);
   const wanted = { namespace, workload: ref, name: spec.service, port: spec.port };
   const service = await findService(wanted, backends, client, ({ protocol }) => protocol === "http");
   const workloads = clusterOf(context.inventory, spec.id).workloads.filter(
@@ -111,7 +145,7 @@ function serviceObjections({ name, port, protocol = "http", isHeadless, mesh }: 
   return [
     isHeadless && `Service ${name} is headless, and routes need a cluster IP; name another with service`,
     protocol !== "http" &&
-      `port ${port} of Service ${name} speaks ${protocol}, and the effect can only be seen with plain HTTP/1; name another with port`,
+      `port ${port} of Service ${name} speaks ${protocol}, and the effect can only be seen with plain HTTP/1; name another with port, or use the drill dependency-loss on a caller, which works with any protocol`,
     mesh?.kind === "istio-ambient" &&
       waypoint === "none" &&
       `Service ${name} has no waypoint, and ztunnel ignores routes; give it one, with the label ${waypointLabel}`,
@@ -141,7 +175,7 @@ function ruleObjections(record: RouteRecord): string[] {
   ].filter((one) => one !== false);
 }
 
-function describe(record: RouteRecord, { path }: HelperPlan): string {
+function describe(record: RouteRecord, { path, answersErrors }: HelperPlan): string {
   const { namespace, service, port, percent, delayMs, routes } = record;
   const isNew = routes.every(({ uid }) => uid === undefined);
   const requests = `${percent}% of meshed callers' requests to Service ${service}${isNew ? `:${port}` : ""} in ${namespace}`;
@@ -152,6 +186,11 @@ function describe(record: RouteRecord, { path }: HelperPlan): string {
   const how = routes.map(({ type, name }) =>
     name ? `a change to ${routeKinds[type].kind} ${name}` : `a new ${routeKinds[type].kind}`,
   );
-  const relays = slowUpstreams(record).length > 0 ? "relays the delayed requests, and " : "";
+  const relays =
+    slowUpstreams(record).length > 0
+      ? "relays the delayed requests, and "
+      : answersErrors
+        ? "sends the errors, so that retries apply, and "
+        : "";
   return `have ${meshFacts[record.mesh].title} ${what}, through ${listed(how)}; a helper pod ${relays}checks the effect with GET ${path} at up to ${requestsPerSecond}/s (undone by ${isNew ? "deleting both" : "restoring the rules and deleting the pod"})`;
 }

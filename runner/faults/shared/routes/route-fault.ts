@@ -6,6 +6,7 @@ import { messageOf } from "../../../core/index.ts";
 import { inNamespaces, inventoryRules, workloadSelects, type Fault, type FaultContext } from "../../../kinds/index.ts";
 import {
   groupOf,
+  policyTypes,
   resources,
   routeKinds,
   routeResource,
@@ -23,7 +24,15 @@ import {
   withoutMarks,
 } from "../../../undoing/index.ts";
 import { objectName, requireAdmitted } from "../undo-records.ts";
-import { createOnce, hitsAmong, removeHelper, sendRequests, startHelper, type HelperPlan } from "./helper.ts";
+import {
+  createOnce,
+  hitsAmong,
+  removeHelper,
+  sendRequests,
+  startHelper,
+  wasDiverted,
+  type HelperPlan,
+} from "./helper.ts";
 import { planRoutes, type RouteSettings } from "./plan.ts";
 import {
   editsOf,
@@ -87,7 +96,12 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
       inNamespaces("batch", ["jobs"], ["create", "delete", "get", "list"]),
     ],
     // Which of them it needs depends on the mesh, so its plan checks that.
-    optionalRbac: (Object.keys(routeKinds) as RouteType[]).map(ruleFor),
+    optionalRbac: [
+      ...(Object.keys(routeKinds) as RouteType[]).map(ruleFor),
+      ...policyTypes.map(({ group, name }) => inNamespaces(group, [name], ["list"])),
+      inNamespaces("", ["serviceaccounts"], ["get"]),
+      inNamespaces("", ["services"], ["create"]),
+    ],
   },
 
   plan: planRoutes,
@@ -96,7 +110,12 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
     const record = recordSchema.parse(undo);
     const { fault, lastsMs, namespace, ...left } = record;
     const marks = () => annotationsFor(fault, lastsMs, left, context);
-    const owned = await startHelper(record, settings as unknown as HelperPlan, marks(), context);
+    const owned = await startHelper(
+      record,
+      { ...settings, unverified: before?.["unverified"] } as HelperPlan,
+      marks(),
+      context,
+    );
     // The helper may have taken minutes to start.
     const client = await context.world.kubernetes();
     const ref = { resource: resources.services, namespace, name: record.service };
@@ -115,7 +134,7 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
     );
   },
 
-  async observe({ undo, targets }, context) {
+  async observe({ undo, targets, settings }, context) {
     const record = recordSchema.parse(undo);
     const client = await context.world.kubernetes();
     for (const edit of editsOf(record, objectName(record.fault, context))) {
@@ -130,7 +149,9 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
     const samples = await sendRequests(record, context);
     const hits = hitsAmong(samples, record);
     const says = `${hits} of ${samples.length} requests to Service ${record.service} from inside the mesh ${record.delayMs === undefined ? `got ${errorStatus}` : "were delayed"}`;
-    return targets.map(({ id }) => ({ id, took: hits >= minHits, inForce: hits > 0, says }));
+    const took = hits >= minHits || samples.some(wasDiverted);
+    const inForce = hits > 0 || (settings as unknown as HelperPlan).hasCircuitBreaker === true;
+    return targets.map(({ id }) => ({ id, took, inForce, says }));
   },
 
   async undo(undoRecord, context) {
