@@ -185,6 +185,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "partial-baseline":
       return `measuring the remaining probes, though there was ${endingInWords({ ...note, code: "no-baseline" })}`;
     case "lagging":
+      if (note.delayMs === 0 && note.waitMs !== undefined)
+        return `probe ${note.stream} takes up to ${time(note.waitMs)} to notice a problem, so the run waits that much longer for recovery`;
       return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits ${note.waitMs === undefined ? "that much" : time(note.waitMs)} longer for recovery`;
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;

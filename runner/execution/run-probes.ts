@@ -322,25 +322,16 @@ export function traces(
       sent: (batch) => journal.append("writes", { probe, ...batch, sent: batch.sent.map((ms) => journal.runTime(ms)) }),
       read: (batch) => journal.append("writes.read", { probe, ...batch }),
     },
-    events({ keys, published, arrived, ended }) {
+    events({ published, arrived, ended, ...layout }) {
       const fates = {
+        probe,
+        ...layout,
         published: published.map((value, index) => (index % 3 === 1 ? journal.runTime(value) : rounded(value, 2))),
         arrived: arrived.map((value, index) => (index % 2 === 1 ? journal.runTime(value) : value)),
       };
-      journal.append("events", {
-        probe,
-        keys,
-        ...fates,
-        ...(ended
-          ? {
-              ended: {
-                readUntil: journal.runTime(ended.readUntilMs),
-                lostMs: ended.lostMs,
-                ...(ended.inHand === undefined ? {} : { inHand: ended.inHand }),
-              },
-            }
-          : {}),
-      });
+      if (!ended) return void journal.append("events", fates);
+      const { readUntilMs, ...rest } = ended;
+      journal.append("events", { ...fates, ended: { readUntil: journal.runTime(readUntilMs), ...rest } });
     },
   };
 }

@@ -56,7 +56,9 @@ export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>
     await requireWorkloads(targets, world, signal);
     const log = await world.events();
     const publish = async (): Promise<void> => {
-      const why = await new Promise<string | undefined>((resolve) => log.publish({ topic, key: "0", text }, resolve));
+      const why = await new Promise<string | undefined>((resolve) =>
+        log.publish({ topic, key: "0", text }, (kind, message) => resolve(message || kind)),
+      );
       if (why !== undefined) throw new ExpectedError(`the event was not published to ${topic}: ${why}`);
     };
     await strike(

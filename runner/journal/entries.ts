@@ -363,14 +363,23 @@ const entrySchemas = {
   /**
    * A probe's events since the previous entry. `published`: number, time sent, and milliseconds until acknowledged, or
    * -1; the key is the number modulo `keys`. `arrived`: number and time of each delivery. `ended`, in the last entry:
-   * when reading stopped, and how many events consumers were still processing.
+   * when reading stopped, and how many events consumers were still processing. `found`: the ranges of numbers that the
+   * log had at the end, each as its first and the one after its last; with an `error`, it may have had others too.
    */
   events: z.object({
     probe: text,
     keys: number,
+    partitions: number.optional(),
     published: list(number),
     arrived: list(number),
-    ended: z.object({ readUntil: number, lostMs: number, inHand: number.optional() }).optional(),
+    ended: z
+      .object({
+        readUntil: number,
+        lostMs: number,
+        inHand: number.optional(),
+        readBack: z.object({ found: list(number), error: text.optional() }).optional(),
+      })
+      .optional(),
   }),
   ...writeEntries,
   /** firedrill's own process stalled, and couldn't observe. */

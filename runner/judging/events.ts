@@ -1,9 +1,11 @@
-import type { EntryBodies } from "../journal/index.ts";
+import { notRead, type EntryBodies } from "../journal/index.ts";
 import { tally, type Fates } from "./fates.ts";
 import type { Outage } from "./judged-run.ts";
 import type { Silence } from "./outages.ts";
+import { byPartition } from "./partitions.ts";
 import type { EventHistory, ProbeHistory, StreamHistory } from "./run-history.ts";
-import type { Window } from "./slo/finding.ts";
+import type { SloInput, Window } from "./slo/finding.ts";
+import { fatesOfWrites } from "./writes.ts";
 
 /** When each event first arrived, by its number; undefined where it did not. */
 export function firstArrivals({ arrivals }: EventHistory): (number | undefined)[] {
@@ -51,6 +53,32 @@ export function fatesOfEvents(events: EventHistory, { fromMs, toMs }: Window): F
   };
 }
 
+/** What the log still had at the end, judged like a database's writes. Earlier versions only recorded arrivals. */
+export function fatesAtEnd(events: EventHistory, input: SloInput): Fates {
+  const { sentMs, ackedMs, ended } = events;
+  if (!ended?.readBack) return fatesOfEvents(events, input.window);
+  const { found, error } = ended.readBack;
+  const undelivered = fatesOfEvents(events, { fromMs: -Infinity, toMs: Infinity });
+  // Even without a read-back, the live reader may have seen that events were lost.
+  if (error !== undefined && found.length === 0) {
+    const live = fatesOfEvents(events, input.window);
+    if (live.lost.length > 0) return live;
+  }
+  const copies = new Int32Array(sentMs.length).fill(error === undefined ? 0 : notRead);
+  for (const n of undelivered.lost) copies[n] = 0;
+  for (let at = 0; at < found.length; at += 2) copies.fill(1, found[at], found[at + 1]);
+  const read = { countsCopies: false, ...(error !== undefined && { error }) };
+  const hasGaps = (found.at(-1) ?? 0) > sentMs.length;
+  const fates = fatesOfWrites({ sentMs, ackedMs, copies, ended: read, hasGaps }, input);
+  // Consumers may still pass these on.
+  const due = new Set(undelivered.missing);
+  return {
+    ...fates,
+    lost: fates.lost.filter((n) => !due.has(n)),
+    missing: [...fates.missing, ...fates.lost.filter((n) => due.has(n))],
+  };
+}
+
 function newestArrived({ keys, sentMs, arrivals }: EventHistory): number[] {
   const newest = Array.from({ length: keys }, () => -Infinity);
   for (let at = 0; at < arrivals.length; at += 2) {
@@ -91,10 +119,10 @@ export function orderOf(events: EventHistory, window: Window): { followed: numbe
 
 export function addEvents(
   all: Map<string, EventHistory>,
-  { probe, keys, published, arrived, ended }: EntryBodies["events"],
+  { probe, keys, partitions = 1, published, arrived, ended }: EntryBodies["events"],
   zeroMs: number,
 ): void {
-  const events = all.get(probe) ?? { keys, sentMs: [], ackedMs: [], arrivals: [], ended: null };
+  const events = all.get(probe) ?? { keys, partitions, sentMs: [], ackedMs: [], arrivals: [], ended: null };
   all.set(probe, events);
   for (let at = 0; at < published.length; at += 3) {
     const [n, sent, tookMs] = [published[at]!, published[at + 1]!, published[at + 2]!];
@@ -102,12 +130,9 @@ export function addEvents(
     events.ackedMs[n] = tookMs < 0 ? Infinity : sent - zeroMs + tookMs;
   }
   for (let at = 0; at < arrived.length; at += 2) events.arrivals.push(arrived[at]!, arrived[at + 1]! - zeroMs);
-  if (ended)
-    events.ended = {
-      readUntilMs: ended.readUntil - zeroMs,
-      lostMs: ended.lostMs,
-      ...(ended.inHand === undefined ? {} : { inHand: ended.inHand }),
-    };
+  if (!ended) return;
+  const { readUntil, ...rest } = ended;
+  events.ended = { readUntilMs: readUntil - zeroMs, ...rest };
 }
 
 interface Wait extends Silence {
@@ -125,7 +150,9 @@ export function withLateDeliveries(probe: ProbeHistory, events: EventHistory | u
   return {
     ...probe,
     streams: probe.streams.map((stream) =>
-      stream.name === `${probe.name}/delivery` ? sinceAcknowledged(stream, waits) : stream,
+      stream.name === `${probe.name}/delivery`
+        ? sinceAcknowledged(stream, waits)
+        : byPartition(stream, events, probe.timeoutMs),
     ),
   };
 }

@@ -1,3 +1,4 @@
+import type { EventOutcomes } from "../kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Bar, Counterpart, Expectation, Plan, ProbeTraits, Target, UndoRecord } from "../core/index.ts";
 import type { Detail, EntryBodies, Milestone, PhaseName, TargetCheck, TargetRecord } from "../journal/index.ts";
@@ -112,13 +113,15 @@ export interface FaultHistory {
 /** Times are milliseconds from the first fault. */
 export interface EventHistory {
   keys: number;
+  /** A key's partition is the key modulo this. */
+  readonly partitions: number;
   /** Indexed by event number; `ackedMs` is infinite for an event that was never acknowledged. */
   readonly sentMs: number[];
   readonly ackedMs: number[];
   /** Pairs of event number and time, in order of arrival. */
   readonly arrivals: number[];
   /** When reading stopped, and how long until a missing event counts as lost; null if reading was cut short. */
-  ended: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number } | null;
+  ended: NonNullable<EventOutcomes["ended"]> | null;
 }
 
 /** A journal's contents, grouped by subject. Times are milliseconds from the first fault. */

@@ -9,8 +9,11 @@ import { isMeasured, type FaultHistory, type History } from "./run-history.ts";
 import { gapIn, toleratedMs, type SloInput, type Window } from "./slo/finding.ts";
 import type { WriteHistory } from "./write-history.ts";
 
+/** Writes or events, and what the read-back found of them. */
+type Stored = Pick<WriteHistory, "sentMs" | "ackedMs" | "copies" | "ended" | "hasGaps">;
+
 /** The writes that an SLO is about. A fault also destroys what was written before it, so those count as its own. */
-export function fatesOfWrites(writes: WriteHistory, input: SloInput): Fates {
+export function fatesOfWrites(writes: Stored, input: SloInput): Fates {
   const { slo, window } = input;
   const fates =
     slo.during === "fault"
@@ -22,14 +25,14 @@ export function fatesOfWrites(writes: WriteHistory, input: SloInput): Fates {
 }
 
 /** Several SLOs and the report need the same pass over all writes. */
-const cache = new WeakMap<WriteHistory, Fates>();
+const cache = new WeakMap<Stored, Fates>();
 
-function fatesOfAll(writes: WriteHistory): Fates {
+function fatesOfAll(writes: Stored): Fates {
   if (!cache.has(writes)) cache.set(writes, fatesIn(writes, { fromMs: -Infinity, toMs: Infinity }));
   return cache.get(writes)!;
 }
 
-function fatesIn(writes: WriteHistory, { fromMs, toMs }: Window): Fates {
+function fatesIn(writes: Stored, { fromMs, toMs }: Window): Fates {
   const { sentMs, ackedMs, copies, ended, hasGaps } = writes;
   const isInside = (n: number): boolean => sentMs[n]! >= fromMs && sentMs[n]! <= toMs;
   // A replica that lags has nothing newer either.
@@ -61,7 +64,7 @@ function fatesIn(writes: WriteHistory, { fromMs, toMs }: Window): Fates {
 const recentMs = 5_000;
 
 /** A fault only puts writes to the test if some were acknowledged just before it, and some since. */
-function untested({ sentMs, ackedMs }: WriteHistory, { faults, probe }: SloInput): SloBasis | undefined {
+function untested({ sentMs, ackedMs }: Stored, { faults, probe }: SloInput): SloBasis | undefined {
   const { min, max } = faultBar(faults[0]!);
   const sinceMs = min - Math.max(recentMs, 3 * probe.everyMs);
   let [before, after] = [false, false];

@@ -14,7 +14,7 @@ import type {
   UndoRecord,
 } from "../core/index.ts";
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
-import type { JournalSink, Milestone } from "../journal/index.ts";
+import type { EntryBodies, JournalSink, Milestone } from "../journal/index.ts";
 import type { AwsService, Change, PlatformWatch, RequestWindow, Sender, World } from "../platform/index.ts";
 import type { FaultContext, Permissions } from "./fault.ts";
 import type { ServiceSupport } from "./service-requests.ts";
@@ -162,15 +162,13 @@ export interface ProbeContext {
 export interface EventOutcomes {
   /** The key of an event is its number modulo this. */
   readonly keys: number;
+  readonly partitions: number;
   /** Three numbers per event: its number, when it was sent, and the milliseconds until it was acknowledged, or -1. */
   readonly published: readonly number[];
   /** Two numbers per delivery: the event's number, and when it arrived. */
   readonly arrived: readonly number[];
-  /**
-   * Set on the last report: when reading stopped, how long until an acknowledged event counts as lost, and how many
-   * events consumers were still processing.
-   */
-  readonly ended?: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number };
+  /** Set on the last report. */
+  readonly ended?: { readonly readUntilMs: number } & Omit<NonNullable<EntryBodies["events"]["ended"]>, "readUntil">;
 }
 
 /** What a probe can inspect before the run starts. The environment has everything that the kind needs. */

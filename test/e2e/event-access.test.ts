@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { createHash, createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { promisify } from "node:util";
 import type { JetStreamManager } from "@nats-io/jetstream";
 import { credsAuthenticator, type ConnectionOptions } from "@nats-io/transport-node";
 import { realClock as clock } from "../../runner/core/clock.ts";
@@ -12,7 +10,6 @@ import { readStream } from "../../runner/platform/events/nats-reader.ts";
 import { tempFolder, put } from "../scratch.ts";
 import { worldFor } from "../world.ts";
 import { writeCertificates } from "./certificates.ts";
-import type { KafkaLogin } from "./kafka-sasl.ts";
 import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats } from "./local-nats.ts";
 import { writeAccounts } from "./nats-accounts.ts";
@@ -38,14 +35,14 @@ describe("an event log with authentication", () => {
     const log = await world.events();
     const texts = Array.from({ length: 20 }, (_, n) => `event ${n}`);
     const arrived: string[] = [];
-    const stopReading = await log.read(topic, (text) => arrived.push(text));
+    const reader = await log.read(topic, (text) => arrived.push(text));
     const answers = await Promise.all(
       texts.map((text, n) => new Promise((resolve) => log.publish({ topic, key: `${n}`, text }, resolve))),
     );
     assert.deepEqual(new Set(answers), new Set([undefined]));
     while (arrived.length < texts.length) await sleep(20);
     assert.deepEqual(arrived.toSorted(), texts.toSorted());
-    await stopReading();
+    await reader.stop();
     await world.close();
   }
 
@@ -58,7 +55,14 @@ describe("an event log with authentication", () => {
   const accounts = writeAccounts(folder);
   const user = { username: "drill", password: "what-drill-knows" };
   const tlsFlags = ["--jetstream", "--tls", "--tlscert", cert, "--tlskey", key, "--tlscacert", ca];
-  const nats: { by: string; flags: readonly string[]; access: ConnectionOptions; settings: object; wrong: object }[] = [
+  const nats: {
+    by: string;
+    flags: readonly string[];
+    access: ConnectionOptions;
+    settings: object;
+    wrong: object;
+    says?: RegExp;
+  }[] = [
     {
       by: "a password",
       flags: ["--jetstream", "--user", user.username, "--pass", user.password],
@@ -80,24 +84,36 @@ describe("an event log with authentication", () => {
       settings: { credentials: accounts.credentials },
       wrong: {},
     },
-    { by: "TLS", flags: tlsFlags, access: { tls: { caFile: ca } }, settings: { tls: { ca } }, wrong: { tls: {} } },
+    {
+      by: "TLS",
+      flags: tlsFlags,
+      access: { tls: { caFile: ca } },
+      settings: { tls: { ca } },
+      wrong: { tls: {} },
+      says: /the certificate of NATS at .* is not trusted .*; check events\.nats\.tls\.ca/,
+    },
     {
       by: "a certificate",
       flags: [...tlsFlags, "--tlsverify"],
       access: { tls: { caFile: ca, certFile: cert, keyFile: key } },
       settings: { tls: { ca, cert, key } },
       wrong: { tls: { ca } },
+      says: /requires a client certificate/,
     },
   ];
-  for (const { by, flags, access, settings, wrong } of nats) {
+  for (const {
+    by,
+    flags,
+    access,
+    settings,
+    wrong,
+    says = /refuses the login: wrong password, token or credentials/,
+  } of nats) {
     it(`NATS, by ${by}`, async () => {
       const local = await startLocalNats(1, flags, access);
       await makeStream(local, "drills", 1);
       await expectToWork({ nats: { servers: local.servers, ...settings } }, "drills.one");
-      await expectRefusal(
-        { nats: { servers: local.servers, ...wrong } },
-        /^ExpectedError: NATS can't be reached at 127\.0\.0\.1:\d+: .+; check events\.nats in the environment file$/,
-      );
+      await expectRefusal({ nats: { servers: local.servers, ...wrong } }, says);
       await local.close();
     });
   }
@@ -123,7 +139,7 @@ describe("an event log with authentication", () => {
           }),
       },
     } as unknown as JetStreamManager;
-    const stop = await readStream({
+    const { stop } = await readStream({
       manager: watched,
       topic: "drills.one",
       stream: "drills",
@@ -138,71 +154,16 @@ describe("an event log with authentication", () => {
     await local.close();
   });
 
-  const serverTls = { cert: readFileSync(cert), key: readFileSync(key), ca: readFileSync(ca) };
-  const scram = (bits: 256 | 512) => ({ mechanism: `SCRAM-SHA-${bits}`, ...user }) as const;
-  const kafka: { by: string; mutual?: boolean; login?: KafkaLogin; settings: object; wrong: object }[] = [
-    { by: "TLS", settings: { tls: { ca } }, wrong: { tls: {} } },
-    { by: "a certificate", mutual: true, settings: { tls: { ca, cert, key } }, wrong: { tls: { ca } } },
-    {
-      by: "SASL PLAIN",
-      login: { mechanism: "PLAIN", ...user },
-      settings: { tls: { ca }, sasl: { mechanism: "plain", ...user } },
-      wrong: { tls: { ca }, sasl: { mechanism: "plain", ...user, password: "guessed" } },
-    },
-    {
-      by: "SCRAM-SHA-256",
-      login: scram(256),
-      settings: { tls: { ca }, sasl: { mechanism: "scram-sha-256", ...user } },
-      wrong: { tls: { ca }, sasl: { mechanism: "scram-sha-256", ...user, password: "guessed" } },
-    },
-    {
-      by: "SCRAM-SHA-512",
-      login: scram(512),
-      settings: { tls: { ca }, sasl: { mechanism: "scram-sha-512", ...user } },
-      wrong: { tls: { ca }, sasl: { mechanism: "scram-sha-256", ...user } },
-    },
-    {
-      by: "MSK's IAM",
-      login: { mechanism: "OAUTHBEARER", accepts: isSignedForMsk },
-      settings: { tls: { ca }, sasl: { mechanism: "aws-iam" } },
-      wrong: { tls: { ca } },
-    },
-  ];
-  for (const { by, mutual = false, login, settings, wrong } of kafka) {
-    it(`Kafka, by ${by}`, async () => {
-      const local = await startMockKafka("drills", {
-        tls: { ...serverTls, requestCert: mutual, rejectUnauthorized: mutual },
-        ...(login && { login }),
-      });
-      // A third-party client accepts this as a broker, too.
-      if (login?.username !== undefined) {
-        const options = {
-          "security.protocol": "SASL_SSL",
-          "ssl.ca.location": ca,
-          "sasl.mechanism": login.mechanism,
-          "sasl.username": login.username,
-          "sasl.password": login.password,
-        };
-        const { stdout } = await promisify(execFile)(
-          "kcat",
-          [
-            "-L",
-            "-b",
-            local.brokers[0]!,
-            ...Object.entries(options).flatMap(([name, value]) => ["-X", `${name}=${value}`]),
-          ],
-          { timeout: 30_000 },
-        );
-        assert.match(stdout, /topic "drills" with 4 partitions/);
-      }
-      await expectToWork({ kafka: { brokers: local.brokers, ...settings } }, "drills");
-      await expectRefusal(
-        { kafka: { brokers: local.brokers, ...wrong } },
-        /^ExpectedError: Kafka can't be reached at 127\.0\.0\.1:\d+, .+; check events\.kafka in the environment file$/,
-      );
-      await local.close();
+  it("Kafka, by MSK's IAM", async () => {
+    const local = await startMockKafka("drills", {
+      tls: { cert: readFileSync(cert), key: readFileSync(key) },
+      login: isSignedForMsk,
     });
-  }
+    const kafka = { brokers: local.brokers, tls: { ca } };
+    await expectToWork({ kafka: { ...kafka, sasl: { mechanism: "aws-iam" } } }, "drills");
+    await expectRefusal({ kafka }, /Kafka can't be reached at .* may need other tls or sasl settings/);
+    await local.close();
+  });
 });
 
 /** Whether a token is a request URL that this identity signed with AWS Signature Version 4. */

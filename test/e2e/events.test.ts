@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AckPolicy, type JetStreamManager } from "@nats-io/jetstream";
-import { Admin } from "@platformatic/kafka";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
 import { addEvents, fatesOfEvents, orderOf } from "../../runner/judging/events.ts";
@@ -11,7 +10,6 @@ import { readStream } from "../../runner/platform/events/nats-reader.ts";
 import { failedIn, type RequestWindow } from "../../runner/platform/http/request.ts";
 import events from "../../runner/probes/events.ts";
 import { worldFor } from "../world.ts";
-import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats, type LocalNats } from "./local-nats.ts";
 
 const everything = { fromMs: -Infinity, toMs: Infinity };
@@ -109,7 +107,10 @@ describe("events on a real three-server NATS cluster", () => {
             if ((made += 1) === 2) throw lost;
             // No answer, so that another consumer is requested.
             return made === 1
-              ? { consume: () => Promise.resolve({ status: () => [], close: () => Promise.resolve() }) }
+              ? {
+                  info: () => consumer.info(true),
+                  consume: () => Promise.resolve({ status: () => [], close: () => Promise.resolve() }),
+                }
               : consumer;
           },
         },
@@ -120,7 +121,7 @@ describe("events on a real three-server NATS cluster", () => {
       },
     } as unknown as JetStreamManager;
     const arrived: string[] = [];
-    const stop = await readStream({
+    const { stop } = await readStream({
       manager: losing,
       topic: "drills.three",
       stream: "drills",
@@ -150,7 +151,7 @@ describe("events on a real three-server NATS cluster", () => {
     );
     assert.deepEqual(answers, [undefined, undefined, undefined]);
     // The group's server may be the restarted one, which catches up a little later.
-    while ((await log.backlog("drills.two", "ledger")) !== 3) await sleep(20);
+    while ((await log.backlog("drills.two", "ledger"))[0]!.waiting !== 3) await sleep(20);
     assert.equal(await log.inHand(), 0);
     await (await nats.manager.jetstream().consumers.get("drills", "ledger")).next();
     assert.equal(await log.inHand(), 1, "taken, and not processed yet");
@@ -176,51 +177,6 @@ describe("events on a real three-server NATS cluster", () => {
       /NATS can't be reached at 127\.0\.0\.1:1: .*; check events\.nats in the environment file/,
     );
   });
-});
-
-it("Kafka events are published, read back from all partitions, and counted for a group", async () => {
-  const kafka = await startMockKafka("drills");
-  const world = worldFor({ events: { kafka: { brokers: kafka.brokers } } });
-  const log = await world.events();
-  const texts = Array.from({ length: 40 }, (_, n) => `event ${n}`);
-  const arrived: string[] = [];
-  const stopReading = await log.read("drills", (text) => arrived.push(text));
-  const answers = await Promise.all(
-    texts.map((text, n) => new Promise((resolve) => log.publish({ topic: "drills", key: `${n % 10}`, text }, resolve))),
-  );
-  assert.deepEqual(new Set(answers), new Set([undefined]));
-  await until(() => arrived.length >= texts.length);
-  assert.deepEqual(arrived.toSorted(), texts.toSorted());
-  for (let key = 0; key < 10; key += 1) {
-    const ofKey = (all: readonly string[]): string[] => all.filter((text) => Number(text.slice(6)) % 10 === key);
-    assert.deepEqual(ofKey(arrived), ofKey(texts), "those of one key keep their order");
-  }
-  const admin = new Admin({ clientId: "test", bootstrapBrokers: [...kafka.brokers] });
-  const commit = (groupId: string, partitions: readonly number[]) =>
-    admin.alterConsumerGroupOffsets({
-      groupId,
-      topics: [{ name: "drills", partitionOffsets: partitions.map((partition) => ({ partition, offset: 0n })) }],
-    });
-  await commit("ledger", [0, 1, 2, 3]);
-  assert.equal(await log.backlog("drills", "ledger"), 40);
-  await commit("newcomer", [0]);
-  assert.equal(
-    await log.backlog("drills", "newcomer"),
-    40,
-    "where it has never committed anything, all is yet to be worked off",
-  );
-  await assert.rejects(
-    log.backlog("drills", "nobody"),
-    /Kafka group nobody has never processed anything from topic drills/,
-  );
-  await stopReading();
-  await admin.close();
-  await kafka.close();
-  assert.match(
-    String(await new Promise((resolve) => log.publish({ topic: "drills", key: "0", text: "late" }, resolve))),
-    /^(unreachable|reset)$/,
-  );
-  await world.close();
 });
 
 async function until(holds: () => boolean): Promise<void> {

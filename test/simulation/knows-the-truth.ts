@@ -15,6 +15,8 @@ interface Event {
   readonly sentMs: number;
   readonly ackedMs: number;
   readonly cameMs: readonly number[];
+  /** The topic has no copy of it at the end. */
+  readonly isAbsent: boolean;
 }
 
 /** The longest delay before an event is read. */
@@ -33,11 +35,20 @@ function contradictionOfEvents(
 ): string[] {
   const { fromMs, toMs } = part!;
   const topic = String(spec["readFrom"] ?? spec["topic"]);
-  const events = [...fates].flatMap(([id, { sentMs, ackedMs, storedMs }]): Event[] => {
+  const events = [...fates].flatMap(([id, { sentMs, ackedMs, storedMs, goneFrom }]): Event[] => {
     const [, of, n] = id.split(".");
     const cameMs = (storedMs.get(topic) ?? []).map((atMs) => atMs + startMs);
+    const isAbsent = goneFrom.filter((one) => one === topic).length === cameMs.length;
     return of === probe
-      ? [{ key: Number(n) % Number(spec["keys"]), sentMs: sentMs + startMs, ackedMs: ackedMs + startMs, cameMs }]
+      ? [
+          {
+            key: Number(n) % Number(spec["keys"]),
+            sentMs: sentMs + startMs,
+            ackedMs: ackedMs + startMs,
+            cameMs,
+            isAbsent,
+          },
+        ]
       : [];
   });
   const says = (truth: string): string[] => [
@@ -45,11 +56,11 @@ function contradictionOfEvents(
   ];
   if (slo.lossless) {
     const acked = events.filter(({ ackedMs }) => ackedMs < toMs);
-    const gone = acked.filter(({ cameMs }) => cameMs.length === 0);
-    if (verdict === "held" && gone.length > 0) return says(`${gone.length} acknowledged events never arrived`);
+    const gone = acked.filter(({ isAbsent }) => isAbsent);
+    if (verdict === "held" && gone.length > 0) return says(`${gone.length} acknowledged events are absent`);
     const isLate = ({ ackedMs, cameMs }: Event): boolean =>
       (cameMs[0] ?? Infinity) > ackedMs + Number(spec["lostAfter"]) - slackMs;
-    if (verdict === "broken" && !events.some((event) => event.ackedMs < Infinity && isLate(event)))
+    if (verdict === "broken" && !events.some((event) => event.ackedMs < Infinity && (event.isAbsent || isLate(event))))
       return says("every acknowledged event arrived in time");
   }
   if (slo.duplicates !== undefined) {

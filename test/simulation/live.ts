@@ -294,17 +294,20 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     ),
   );
   const events = new Map(
-    [...(platform.cluster?.events?.fates() ?? [])].map(([id, { sentMs, ackedMs, storedMs }]): [string, EventFate] => {
-      const onItsClock = (atMs: number): number => atMs - journalBeganMs;
-      return [
-        id,
-        {
-          sentMs: onItsClock(sentMs),
-          ackedMs: onItsClock(ackedMs),
-          storedMs: new Map([...storedMs].map(([topic, times]) => [topic, times.map(onItsClock)])),
-        },
-      ];
-    }),
+    [...(platform.cluster?.events?.fates() ?? [])].map(
+      ([id, { sentMs, ackedMs, storedMs, goneFrom }]): [string, EventFate] => {
+        const onItsClock = (atMs: number): number => atMs - journalBeganMs;
+        return [
+          id,
+          {
+            goneFrom,
+            sentMs: onItsClock(sentMs),
+            ackedMs: onItsClock(ackedMs),
+            storedMs: new Map([...storedMs].map(([topic, times]) => [topic, times.map(onItsClock)])),
+          },
+        ];
+      },
+    ),
   );
   return {
     life,

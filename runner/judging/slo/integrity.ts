@@ -1,5 +1,5 @@
 import { shortName } from "../../core/index.ts";
-import { fatesOfEvents, orderOf } from "../events.ts";
+import { fatesAtEnd, fatesOfEvents, firstArrivals, orderOf } from "../events.ts";
 import { timeLost, type Fates } from "../fates.ts";
 import type { Measure, SloBasis } from "../facts/slo.ts";
 import { hitBar } from "../history.ts";
@@ -62,8 +62,8 @@ export function judgeOrdered(input: SloInput): Finding {
 
 /** None of these holds unless events or writes were acknowledged and read back, and the probe watched to the end. */
 function judgeFates(input: SloInput, read: (fates: Fates) => Reading): Finding {
-  const { probe, events, writes, window } = input;
-  const fates = writes ? fatesOfWrites(writes, input) : events && fatesOfEvents(events, window);
+  const { probe, window } = input;
+  const fates = fatesOf(input);
   if (!fates) return notMeasured({ code: "no-events", stage: "published" });
   const { acked, arrived, lost, missing, doubt } = fates;
   // It explains whatever else is amiss.
@@ -81,6 +81,13 @@ function judgeFates(input: SloInput, read: (fates: Fates) => Reading): Finding {
   return { verdict: "held", measure, basis: { code: "arrived", events: arrived, of: acked }, ...figures };
 }
 
+/** Losses go by what is stored at the end; the duplicates and order of events, by what a consumer received. */
+function fatesOf(input: SloInput): Fates | undefined {
+  const { slo, events, writes, window } = input;
+  if (writes) return fatesOfWrites(writes, input);
+  return events && (slo.lossless || slo.rpo !== undefined ? fatesAtEnd(events, input) : fatesOfEvents(events, window));
+}
+
 function noneOf(numbers: readonly number[], input: SloInput): Pick<Reading, "used" | "broken"> {
   const [n] = numbers;
   if (n === undefined) return { used: 0 };
@@ -88,6 +95,8 @@ function noneOf(numbers: readonly number[], input: SloInput): Pick<Reading, "use
   const { writes, events } = input;
   if (writes) return { used, broken: { code: "write", id: writes.idOf(n), sentMs: writes.sentMs[n]! } };
   const sentMs = events!.sentMs[n]!;
+  if (!input.slo.ordered && firstArrivals(events!)[n] !== undefined)
+    return { used, broken: { code: "write", id: String(n), sentMs } };
   const hit = whoWasHit(input, sentMs);
   return { used, broken: { code: "event", n, sentMs, ...(hit && { hit }) } };
 }

@@ -24,5 +24,5 @@ export async function connectEvents(
   if (nats) return (await import("./nats.ts")).connectNats(nats, { name, mask, clock });
   const token = async (): Promise<string> =>
     (await import("./msk-token.ts")).mskToken({ ...(await aws()), userAgent: name });
-  return (await import("./kafka.ts")).connectKafka(kafka!, { name, clock, token });
+  return (await import("./kafka/client.ts")).connectKafka(kafka!, { name, clock, token });
 }

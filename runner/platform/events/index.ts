@@ -1,2 +1,11 @@
 /** Event logs: Kafka and NATS, behind one interface. */
-export type { EventLog, KeptTopics } from "./event-log.ts";
+export type {
+  Backlog,
+  BrokerState,
+  ClusterState,
+  ControllerQuorum,
+  EventLog,
+  KeptTopics,
+  TopicReader,
+  TopicState,
+} from "./event-log.ts";

@@ -1,29 +1,26 @@
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { checkServerIdentity, type ConnectionOptions as TlsConnectionOptions } from "node:tls";
-import { jetstreamManager, type JetStreamManager, type StreamInfo } from "@nats-io/jetstream";
+import { jetstreamManager, RetentionPolicy } from "@nats-io/jetstream";
 import {
+  AuthorizationError,
   connect,
   createInbox,
   credsAuthenticator,
+  PermissionViolationError,
+  TimeoutError,
   type ConnectionOptions,
   type Msg,
   type NatsConnection,
 } from "@nats-io/transport-node";
-import {
-  ExpectedError,
-  fewAtOnce,
-  matchesPattern,
-  messageOf,
-  shortName,
-  type Clock,
-  type Mask,
-} from "../../core/index.ts";
+import { BadSetting, ExpectedError, messageOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import type { EventSettings } from "../../environment/index.ts";
 import { hostOf } from "../network.ts";
-import type { FailureKind } from "../http/index.ts";
-import type { EventLog, KeptTopic, KeptTopics, PublishedEvent } from "./event-log.ts";
+import type { EventLog, OnPublished, PublishedEvent } from "./event-log.ts";
 import { readStream } from "./nats-reader.ts";
+import { keptStreams, listConsumers, metaGroupOf, stateOfStreams } from "./nats-state.ts";
+import { causesOf, tlsRefusal } from "./refusals.ts";
+import { retryUntil } from "./retry.ts";
 
 type NatsSettings = NonNullable<EventSettings["nats"]>;
 
@@ -52,16 +49,39 @@ export async function connectNats(
     streams.set(topic, stream);
     return stream;
   };
+  const streamsInput = (patterns: readonly string[] | undefined) => ({
+    manager,
+    addresses: settings.servers,
+    connectedTo: connection.info?.server_name ?? "",
+    patterns,
+  });
+  /** A ping fails once the client gives up a server that hangs. If none is left, the next request says so. */
+  const leaveHungServer = (): Promise<unknown> =>
+    withDeadline(clock, 3 * pingEveryMs + dialTimeoutMs, "NATS", async (signal) =>
+      retryUntil(signal, clock, () => connection.rtt()),
+    ).catch((error: unknown) => error);
   return {
     publish: (event, done) => publisher.publish(event, done),
-    read: async (topic, arrived) => readStream({ manager, topic, stream: await streamOf(topic), clock, arrived }),
+    async describe(topic) {
+      const stream = await streamOf(topic);
+      // Publishing needs no right to this, and reading names the right itself.
+      const info = await manager.streams.info(stream).catch(() => undefined);
+      const retention = info?.config.retention ?? RetentionPolicy.Limits;
+      return { partitions: 1, denied: [], ...(retention !== RetentionPolicy.Limits && { retention }) };
+    },
+    async read(topic, arrived) {
+      const stream = await streamOf(topic);
+      return found(readStream({ manager, topic, stream, clock, arrived }), `NATS has no stream ${stream}`);
+    },
     async backlog(topic, group) {
       const stream = await streamOf(topic);
-      const { num_pending: notSent, num_ack_pending: inHand } = await found(
-        manager.consumers.info(stream, group),
-        `NATS stream ${stream} has no consumer ${group}`,
-      );
-      return notSent + inHand;
+      const {
+        num_pending: notSent,
+        num_ack_pending: inHand,
+        delivered,
+      } = await found(manager.consumers.info(stream, group), `NATS stream ${stream} has no consumer ${group}`);
+      // The acknowledgement floor would stand still behind a single event that keeps failing.
+      return [{ waiting: notSent + inHand, position: delivered.stream_seq - inHand }];
     },
     async inHand() {
       let all = 0;
@@ -69,8 +89,10 @@ export async function connectNats(
         for await (const { num_ack_pending: its } of manager.consumers.list(stream)) all += its;
       return all;
     },
-    kept: (patterns) =>
-      keptStreams({ manager, addresses: settings.servers, connectedTo: connection.info?.server_name ?? "", patterns }),
+    kept: (patterns) => keptStreams(streamsInput(patterns)),
+    state: (patterns) => leaveHungServer().then(() => stateOfStreams(streamsInput(patterns))),
+    quorum: () => leaveHungServer().then(() => metaGroupOf(connection, settings.servers, askTimeoutMs)),
+    groups: () => found(listConsumers(manager), "a NATS stream was deleted while its consumers were listed"),
     close: () => publisher.close(),
   };
 }
@@ -105,10 +127,16 @@ async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<N
     mask.add(text, { of: "events.nats.credentials" });
     return await connect({ ...options, authenticator: credsAuthenticator(new TextEncoder().encode(text)) });
   } catch (error) {
-    throw new ExpectedError(
-      `NATS can't be reached at ${servers.join(", ")}: ${messageOf(error)}; check events.nats in the environment file`,
-      undefined,
-      { cause: error },
+    const at = servers.join(", ");
+    // With TLS 1.3 our certificate is refused after the handshake, and the library drops that error.
+    const hint = tls && error instanceof TimeoutError ? " (or it requires a client certificate that it trusts)" : "";
+    const problem =
+      error instanceof AuthorizationError
+        ? `NATS at ${at} refuses the login: wrong password, token or credentials (${error.message})`
+        : `NATS can't be reached at ${at}: ${messageOf(error)}${hint}`;
+    throw (
+      tlsRefusal(error, `NATS at ${at}`, "events.nats") ??
+      new BadSetting(problem, "check events.nats", undefined, { cause: error })
     );
   }
 }
@@ -137,7 +165,7 @@ function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, "checkS
 class Publisher {
   readonly #connection: NatsConnection;
   readonly #inbox = createInbox();
-  readonly #waiting = new Map<string, (why?: FailureKind) => void>();
+  readonly #waiting = new Map<string, { readonly topic: string; readonly done: OnPublished }>();
   readonly #following: Promise<void>;
   #isConnected = true;
   #next = 0;
@@ -148,10 +176,10 @@ class Publisher {
     this.#following = this.#followConnection();
   }
 
-  publish({ topic, text }: PublishedEvent, done: (why?: FailureKind) => void): void {
+  publish({ topic, text }: PublishedEvent, done: OnPublished): void {
     if (!this.#isConnected) return done("unreachable");
     const reply = `${this.#inbox}.${(this.#next += 1)}`;
-    this.#waiting.set(reply, done);
+    this.#waiting.set(reply, { topic, done });
     this.#connection.publish(topic, text, { reply });
   }
 
@@ -161,30 +189,40 @@ class Publisher {
   }
 
   #heard(answer: Msg): void {
-    const done = this.#waiting.get(answer.subject);
+    const event = this.#waiting.get(answer.subject);
     this.#waiting.delete(answer.subject);
-    done?.(whyNot(answer));
+    event?.done(...whyNot(answer));
   }
 
   async #followConnection(): Promise<void> {
-    for await (const { type } of this.#connection.status()) {
-      if (type === "reconnect") this.#isConnected = true;
-      if (type !== "disconnect") continue;
-      this.#isConnected = false;
-      const lost = [...this.#waiting.values()];
-      this.#waiting.clear();
-      for (const done of lost) done("reset");
+    for await (const status of this.#connection.status()) {
+      if (status.type === "reconnect") this.#isConnected = true;
+      else if (status.type === "disconnect") {
+        this.#isConnected = false;
+        this.#fail(undefined, "reset");
+      } else if (status.type === "error" && status.error instanceof PermissionViolationError)
+        this.#fail(status.error.subject, "refused", status.error.message);
+    }
+  }
+
+  /** @param subject all by default */
+  #fail(subject: string | undefined, ...outcome: Parameters<OnPublished>): void {
+    for (const [reply, { topic, done }] of this.#waiting) {
+      if (topic !== (subject ?? topic)) continue;
+      this.#waiting.delete(reply);
+      done(...outcome);
     }
   }
 }
 
 /**
- * Undefined when JetStream has stored the event. Without a stream, or while it has no leader, nobody is there to
+ * Empty when JetStream has stored the event. Without a stream, or while it has no leader, nobody is there to
  * answer.
  */
-function whyNot(answer: Msg): FailureKind | undefined {
-  if (answer.data.length === 0) return "unreachable";
-  return "error" in answer.json<object>() ? "refused" : undefined;
+function whyNot(answer: Msg): Parameters<OnPublished> {
+  if (answer.data.length === 0) return ["unreachable"];
+  const { error } = answer.json<{ error?: { description?: string } }>();
+  return error ? ["refused", error.description ?? ""] : [];
 }
 
 async function found<T>(asked: Promise<T>, otherwise: string): Promise<T> {
@@ -193,93 +231,12 @@ async function found<T>(asked: Promise<T>, otherwise: string): Promise<T> {
   } catch (error) {
     if (/not found|no stream matches/.test(messageOf(error)))
       throw new ExpectedError(otherwise, undefined, { cause: error });
-    throw error;
+    const denied = causesOf(error).find((one) => one instanceof PermissionViolationError);
+    if (!denied) throw error;
+    throw new ExpectedError(
+      `NATS's permissions deny ${denied.operation} on ${denied.subject}; allow it for firedrill's user`,
+      undefined,
+      { cause: error },
+    );
   }
-}
-
-const askedAtOnce = 8;
-
-interface StreamsInput {
-  readonly manager: JetStreamManager;
-  /** `nats-0.example.com:4222`, as the environment file names them. */
-  readonly addresses: readonly string[];
-  readonly connectedTo: string;
-  /** Subject patterns; all if omitted. */
-  readonly patterns: readonly string[] | undefined;
-}
-
-/**
- * The streams that hold matching subjects. Each is queried separately, since a list omits those that have lost their
- * majority.
- *
- * @throws ExpectedError when JetStream doesn't list them
- */
-export async function keptStreams({ manager, addresses, connectedTo, patterns }: StreamsInput): Promise<KeptTopics> {
-  const topics: KeptTopic[] = [];
-  await fewAtOnce(await namesOf(manager), askedAtOnce, async ({ name }) => {
-    const kept = await streamNamed(name, manager, connectedTo, patterns);
-    if (kept) topics.push(kept);
-  });
-  const hosts = addresses.map((address) => address.replace(/:\d+$/, ""));
-  const names = new Set(topics.flatMap(({ inSync }) => inSync.flat()));
-  return {
-    topics: topics.sort((a, b) => (a.name < b.name ? -1 : 1)),
-    brokers: [...names].map((name) => ({ name, hosts: [...hosts.filter((host) => shortName(host) === name), name] })),
-  };
-}
-
-async function namesOf(manager: JetStreamManager): Promise<{ name: string }[]> {
-  const found: { name: string }[] = [];
-  try {
-    for await (const name of manager.streams.names()) found.push({ name });
-  } catch (error) {
-    throw new ExpectedError(`NATS does not list its streams: ${messageOf(error)}`, undefined, { cause: error });
-  }
-  return found;
-}
-
-/** Undefined for one that is gone, or that has none of these subjects. */
-async function streamNamed(
-  name: string,
-  manager: JetStreamManager,
-  connectedTo: string,
-  patterns: readonly string[] | undefined,
-): Promise<KeptTopic | undefined> {
-  let info: StreamInfo;
-  try {
-    info = await manager.streams.info(name);
-  } catch (error) {
-    const why = messageOf(error);
-    return /not found/.test(why) ? undefined : { kind: "stream", name, copies: 0, needs: 0, inSync: [], silence: why };
-  }
-  const {
-    config: { num_replicas: copies, ...config },
-    cluster,
-  } = info;
-  // A mirror has none of its own.
-  const told: Partial<typeof config> = config;
-  const { subjects = [] } = told;
-  const wanted = patterns?.filter((pattern) => subjects.some((subject) => overlap(subject, pattern)));
-  if (wanted?.length === 0) return undefined;
-  const allowed = subjects.filter((subject) => patterns?.some((pattern) => matchesPattern(subject, pattern)) ?? true);
-  const exact = [...(wanted ?? []), ...allowed].find((subject) => !/[*>]/.test(subject));
-  const others = (cluster?.replicas ?? []).filter(({ current, offline }) => current && !offline).map((one) => one.name);
-  const leader = cluster ? cluster.leader : connectedTo;
-  const inSync = [...(leader ? [leader] : []), ...others].sort();
-  return {
-    kind: "stream",
-    name,
-    copies,
-    needs: Math.floor(copies / 2) + 1,
-    inSync: [inSync],
-    ...(exact === undefined ? {} : { subject: exact }),
-  };
-}
-
-/**
- * Whether a stream's subject, such as `orders.>`, can overlap with a pattern such as `orders.placed`, or the other way
- * round.
- */
-function overlap(subject: string, pattern: string): boolean {
-  return matchesPattern(subject, pattern) || matchesPattern(pattern, subject.replace(/>$/, "*"));
 }

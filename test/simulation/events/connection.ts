@@ -1,6 +1,13 @@
 import { ExpectedError } from "../../../runner/core/errors.ts";
-import type { EventLog, PublishedEvent } from "../../../runner/platform/events/event-log.ts";
+import type {
+  Backlog,
+  ClusterState,
+  EventLog,
+  PublishedEvent,
+  TopicReader,
+} from "../../../runner/platform/events/event-log.ts";
 import type { FailureKind } from "../../../runner/platform/http/request.ts";
+import { retryUntil } from "../../../runner/platform/events/retry.ts";
 import { Happenings } from "../happenings.ts";
 import type { SimulatedProcess } from "../process.ts";
 import type { Standing } from "./containers.ts";
@@ -13,7 +20,8 @@ interface ConnectionInput {
   readonly fates: EventFates;
   standingOf(broker: string): Standing;
   streamOf(topic: string): SimulatedStream;
-  backlog(topic: string, group: string): number;
+  backlog(topic: string, group: string): Backlog;
+  readonly streams: ReadonlyMap<string, SimulatedStream>;
   append(event: StoredEvent, done: (taken: Taken) => void): void;
 }
 
@@ -83,7 +91,33 @@ export class EventConnection implements EventLog {
     throw new ExpectedError("the simulated brokers do not tell who keeps what");
   }
 
-  async read(topic: string, arrived: (text: string) => void): Promise<() => Promise<void>> {
+  async describe(topic: string): ReturnType<EventLog["describe"]> {
+    this.#input.streamOf(topic);
+    return { partitions: 1, denied: [] };
+  }
+
+  async state(patterns?: readonly string[]): Promise<ClusterState> {
+    const { process, brokers, streams } = this.#input;
+    await process.clock.sleep(2 * legMs);
+    const working = this.#working();
+    if (working.length === 0) throw new ExpectedError("no broker answers");
+    return {
+      brokers: brokers.map((name) => ({ name, id: name, hosts: [name], isUp: working.includes(name) })),
+      topics: [...streams]
+        .filter(([name]) => patterns?.some((pattern) => pattern === "*" || pattern.startsWith(`${name}.`)) ?? true)
+        .map(([name, stream]) => ({ name, subjects: [`${name}.>`], partitions: [stream.state()] })),
+    };
+  }
+
+  async quorum(): ReturnType<EventLog["quorum"]> {
+    return { unknown: "the simulated brokers have no controllers", isPermanent: true };
+  }
+
+  async groups(): ReturnType<EventLog["groups"]> {
+    return [];
+  }
+
+  async read(topic: string, arrived: (text: string) => void): Promise<TopicReader> {
     const {
       process: { clock },
       streamOf,
@@ -99,9 +133,17 @@ export class EventConnection implements EventLog {
       }
     };
     this.#readers.add(read);
-    return async () => {
-      isOver = true;
-      this.#readers.delete(read);
+    return {
+      stop: async () => {
+        isOver = true;
+        this.#readers.delete(read);
+      },
+      readAgain: (found, signal) =>
+        retryUntil(signal, clock, async () => {
+          if (!this.#isConnected() || !stream.hasLeader()) throw new Error("no broker answers");
+          for (let at = 0; at < stream.length; at += 1) if (stream.at(at).topic === topic) found(stream.at(at).text);
+          return { isTrimmed: false };
+        }),
     };
   }
 
@@ -109,7 +151,7 @@ export class EventConnection implements EventLog {
     return 0;
   }
 
-  async backlog(topic: string, group: string): Promise<number> {
+  async backlog(topic: string, group: string): Promise<Backlog[]> {
     const {
       process: { clock },
       streamOf,
@@ -118,7 +160,7 @@ export class EventConnection implements EventLog {
     const stream = streamOf(topic);
     await clock.sleep(2 * legMs);
     if (!this.#isConnected() || !stream.hasLeader()) throw new Error("no broker answers");
-    return backlog(topic, group);
+    return [backlog(topic, group)];
   }
 
   async close(): Promise<void> {

@@ -8,12 +8,16 @@ export class ConsumerGroup {
   #waiting: StoredEvent[] = [];
   readonly #inHand = new Map<string, readonly StoredEvent[]>();
 
+  /** How many events were ever added. */
+  total = 0;
+
   /** How many events are unprocessed. */
   get backlog(): number {
     return [...this.#inHand.values()].reduce((sum, { length }) => sum + length, this.#waiting.length);
   }
 
   add(event: StoredEvent): void {
+    this.total += 1;
     this.#waiting.push(event);
   }
 

@@ -58,7 +58,10 @@ export class SimulatedEvents {
             tell,
             brokerNow: (broker) => this.#brokerNow(broker),
             stored: (event) => this.#stored(event),
-            forgotten: (events) => this.#consumers.forEach(({ group }) => group.forget(events)),
+            forgotten: (events) => {
+              for (const { group } of this.#consumers) group.forget(events);
+              for (const { topic, text } of events) this.#fates.forgotten(topic, text);
+            },
             elected: () => this.#wake(),
           }),
         ];
@@ -101,7 +104,11 @@ export class SimulatedEvents {
       fates: this.#fates,
       standingOf: (broker) => this.#containers.broker(broker, brokerSet.namespace)?.standing ?? "ended",
       streamOf: (topic) => this.#streamOf(topic),
-      backlog: (topic, group) => this.#groupOf(topic, group).backlog,
+      backlog: (topic, group) => {
+        const { backlog, total } = this.#groupOf(topic, group);
+        return { waiting: backlog, position: total - backlog };
+      },
+      streams: this.#streams,
       append: (event: StoredEvent, done: (taken: Taken) => void) => this.#streamOf(event.topic).append(event, done),
     });
     this.#connections.push(connection);

@@ -4,6 +4,8 @@ export interface EventFate {
   ackedMs: number;
   /** When it was stored in each topic; more than once if it was republished. */
   readonly storedMs: ReadonlyMap<string, readonly number[]>;
+  /** The topic of each copy that the brokers have lost since. */
+  readonly goneFrom: string[];
 }
 
 /** The id of the harness's event that a text is about; undefined if there is none. */
@@ -25,12 +27,16 @@ export class EventFates {
   sent(text: string, nowMs: number): void {
     const event = eventIn(text);
     if (event === undefined) this.strange += 1;
-    else this.#fates.set(event, { sentMs: nowMs, ackedMs: Infinity, storedMs: new Map() });
+    else this.#fates.set(event, { sentMs: nowMs, ackedMs: Infinity, storedMs: new Map(), goneFrom: [] });
   }
 
   acked(text: string, nowMs: number): void {
     const fate = this.#fates.get(eventIn(text) ?? "");
     if (fate) fate.ackedMs = nowMs;
+  }
+
+  forgotten(topic: string, text: string): void {
+    this.#fates.get(eventIn(text) ?? "")?.goneFrom.push(topic);
   }
 
   stored(topic: string, text: string, nowMs: number): void {

@@ -1,4 +1,5 @@
 import type { Clock } from "../../../runner/core/clock.ts";
+import type { PartitionState } from "../../../runner/platform/events/event-log.ts";
 
 export interface StoredEvent {
   readonly topic: string;
@@ -72,6 +73,17 @@ export class SimulatedStream {
 
   hasLeader(): boolean {
     return this.#leader !== undefined;
+  }
+
+  state(): PartitionState {
+    const { brokers, brokerNow } = this.#input;
+    const current = this.#leader ? this.#majority().filter(({ length }) => length >= this.#stored) : [];
+    return {
+      leader: this.#leader?.broker,
+      replicas: brokers,
+      inSync: current.map(({ broker }) => broker),
+      offline: brokers.filter((broker) => !brokerNow(broker)?.works),
+    };
   }
 
   append(event: StoredEvent, done: (taken: Taken) => void): void {

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import type { JetStreamManager } from "@nats-io/jetstream";
-import type { Admin } from "@platformatic/kafka";
-import { keptTopics } from "../../../../runner/platform/events/kafka.ts";
-import { keptStreams } from "../../../../runner/platform/events/nats.ts";
+import { Cluster } from "../../../../runner/platform/events/kafka/cluster.ts";
+import type { Connections } from "../../../../runner/platform/events/kafka/connections.ts";
+import { keptTopics } from "../../../../runner/platform/events/kafka/state.ts";
+import { keptStreams } from "../../../../runner/platform/events/nats-state.ts";
+import { simulatedClock } from "../../simulated-clock.ts";
 
 describe("the brokers of a topic", () => {
   const peer = (name: string, change: object = {}): object => ({ name, current: true, offline: false, ...change });
@@ -61,35 +63,47 @@ describe("the brokers of a topic", () => {
     assert.deepEqual(await named("elsewhere"), []);
   });
 
-  const partition = (replicas: number[], isr: number[]) => ({
-    leader: isr[0] ?? -1,
-    leaderEpoch: 0,
-    replicas,
-    isr,
-    offlineReplicas: [],
+  const listed = [
+    { nodeId: 1, host: "b-1.example.com", port: 9092, rack: "eu-west-1a" },
+    { nodeId: 2, host: "b-2.example.com", port: 9092, rack: null },
+  ];
+  const partitionsOf = (leaderEpoch: number, ...sets: number[][]) =>
+    sets.map((isrNodes, partitionIndex) => ({
+      partitionIndex,
+      leaderId: isrNodes[0],
+      leaderEpoch,
+      replicaNodes: [1, 2, 3],
+      isrNodes,
+      offlineReplicas: [],
+    }));
+  const metadataKey = 3;
+
+  /** @param configs or the error code for them */
+  function kafka(
+    configs: readonly object[] | number,
+    viewOf = (_broker: number) => partitionsOf(0, [1, 2, 3], [3, 1, 2], [2]),
+  ) {
+    const result = typeof configs === "number" ? { errorCode: configs } : { errorCode: 0, configs };
+    const send = async ({ nodeId }: { nodeId: number }, [{ key }]: [{ key: number }]) =>
+      key === metadataKey
+        ? {
+            brokers: listed,
+            topics: ["orders", "other"].map((name) => ({ name, topicId: name, partitions: viewOf(nodeId) })),
+          }
+        : { results: [{ resourceName: "orders", ...result }] };
+    return new Cluster({ send } as unknown as Connections, listed, simulatedClock());
+  }
+
+  it("are not taken from a Kafka broker that is out of date", async () => {
+    for (const stale of [1, 2])
+      for (const epoch of [0, 1]) {
+        const cluster = kafka([], (id) => (id === stale ? partitionsOf(0, [1, 2, 3]) : partitionsOf(epoch, [3])));
+        assert.deepEqual((await keptTopics(cluster, ["orders"])).topics[0]!.inSync, [["broker 3"]]);
+      }
   });
-  const admin = (settings: readonly object[]) =>
-    ({
-      listTopics: async () => ["orders", "other"],
-      metadata: async ({ topics }: { topics: string[] }) => ({
-        topics: new Map(
-          topics.map((name) => [
-            name,
-            {
-              partitions: [partition([1, 2, 3], [1, 2, 3]), partition([3, 2, 1], [3, 1, 2]), partition([2, 3, 1], [2])],
-            },
-          ]),
-        ),
-        brokers: new Map([
-          [1, { host: "b-1.example.com", port: 9092, rack: "eu-west-1a" }],
-          [2, { host: "b-2.example.com", port: 9092, rack: null }],
-        ]),
-      }),
-      describeConfigs: async () => [{ resourceName: "orders", configs: settings }],
-    }) as unknown as Admin;
 
   it("come from Kafka's distinct partitions and min.insync.replicas", async () => {
-    const { topics, brokers } = await keptTopics(admin([{ name: "min.insync.replicas", value: "1" }]), ["ord*"]);
+    const { topics, brokers } = await keptTopics(kafka([{ name: "min.insync.replicas", value: "1" }]), ["ord*"]);
     assert.deepEqual(topics, [
       {
         kind: "topic",
@@ -105,39 +119,32 @@ describe("the brokers of a topic", () => {
       { name: "broker 2", hosts: ["b-2.example.com"] },
     ]);
     assert.equal(
-      (await keptTopics(admin([]), ["orders"])).topics[0]!.needs,
+      (await keptTopics(kafka([]), ["orders"])).topics[0]!.needs,
       2,
       "a majority, where there is no such setting",
     );
   });
 
   it("need no more replicas than they have", async () => {
-    const { topics } = await keptTopics(admin([{ name: "min.insync.replicas", value: "4" }]), ["orders"]);
+    const { topics } = await keptTopics(kafka([{ name: "min.insync.replicas", value: "4" }]), ["orders"]);
     assert.equal(topics[0]!.needs, 3);
   });
 
   it("leave the required replicas open if that can't be read", async () => {
-    const closed = {
-      ...admin([]),
-      describeConfigs: async () => Promise.reject(new Error("not authorized")),
-    } as unknown as Admin;
-    assert.deepEqual((await keptTopics(closed, ["orders"])).topics, [
+    assert.deepEqual((await keptTopics(kafka(29), ["orders"])).topics, [
       {
         kind: "topic",
         name: "orders",
         copies: 3,
         needs: 0,
         inSync: [],
-        silence: "min.insync.replicas: not authorized",
+        silence: "min.insync.replicas: Kafka's ACLs deny DescribeConfigs",
       },
     ]);
   });
 
   it("are an expected error if they don't answer", async () => {
-    const refusing = {
-      ...admin([]),
-      listTopics: async () => Promise.reject(new Error("not authorized")),
-    } as unknown as Admin;
+    const refusing = kafka([], () => assert.fail("not authorized"));
     await assert.rejects(keptTopics(refusing, undefined), {
       name: "ExpectedError",
       message: /Kafka did not report the replicas of its topics: not authorized/,
