@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { parseAllDocuments } from "yaml";
+import routeDelay from "../../../runner/faults/route-delay.ts";
+import routeError from "../../../runner/faults/route-error.ts";
+import { authorize } from "../../../runner/platform/linkerd/authorization.ts";
+import {
+  defaultPolicyAnnotation,
+  identityOf,
+  inboundOf,
+  policyTypes,
+  withOneManifest,
+} from "../../../runner/platform/linkerd/index.ts";
+import type { Raw } from "../../raw.ts";
+import { FakeMesh } from "../faults/fake-mesh.ts";
+import { platformFor, underTest, type AnyFault } from "../faults/fault-under-test.ts";
+import { account, byRoute, clients, onServer, paths, policy, policyCases, server } from "./linkerd-policies.ts";
+
+const spec = { path: "/cart", select: { namespace: "shop", owner: "deployment/web" } };
+const onlyFront = [server("web"), policy("front", onServer("web"), account("front"))];
+
+function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = routeDelay) {
+  const one = underTest(fault, platformFor(routeError));
+  const cluster = one.kubernetes;
+  const mesh = new FakeMesh(cluster, "linkerd");
+  const pods = cluster.all("pods").filter(({ metadata }) => metadata.labels.app === "web");
+  for (const pod of pods) {
+    pod.metadata.annotations[defaultPolicyAnnotation] = defaultPolicy;
+    pod.metadata.labels["linkerd.io/control-plane-ns"] = "linkerd";
+    pod.spec.containers[1].ports = [{ name: "http", containerPort: 8080 }];
+    pod.spec.containers[1].readinessProbe = { httpGet: { port: "http", path: "/healthz" } };
+    cluster.put("pods", pod);
+  }
+  function apply(all: Raw[]): void {
+    for (const object of all)
+      cluster.put(policyTypes.find(({ kind }) => kind === object.kind)?.name ?? "serviceaccounts", {
+        ...object,
+        metadata: { namespace: "shop", ...object.metadata },
+      });
+  }
+  function answersOf(pod: Raw = pods[0], port = 8080): string[] {
+    const inbound = inboundOf(
+      pod,
+      port,
+      policyTypes.flatMap(({ name }) => cluster.all(name)),
+    );
+    const signs = { allowed: "+", denied: "-", "no-route": "?" };
+    return clients.map((name) => {
+      const client = { identity: name && identityOf(name, "shop", pod), address: "10.1.2.3" };
+      return paths
+        .map((path) => signs[authorize(inbound, client, { method: "GET", url: `http://web${path}` }).outcome])
+        .join("");
+    });
+  }
+  const refusal = async () => withOneManifest((await one.plan(spec)).objections).join("\n");
+  const paste = async () =>
+    apply(parseAllDocuments(/<<'EOF'\n(.*)EOF$/s.exec(await refusal())?.[1] ?? "").map((document) => document.toJS()));
+  apply(objects);
+  return { ...one, mesh, apply, answersOf, refusal, paste };
+}
+
+describe("Linkerd's policies", () => {
+  for (const [name, answers, objects, defaultPolicy] of policyCases("shop"))
+    it(`${name}: what the plan prints allows a delay, and nobody gains or loses access`, async () => {
+      const one = onLinkerd(objects, defaultPolicy);
+      assert.equal(one.answersOf().join(" "), answers);
+      await one.paste();
+      assert.equal(await one.refusal(), "");
+      assert.equal(one.answersOf().join(" "), answers);
+
+      await one.inject(await one.plan(spec));
+      const helper = one.kubernetes.all("jobs")[0].spec.template;
+      helper.metadata.namespace = "shop";
+      const [relayed, direct] = [one.answersOf(helper, 8000), one.answersOf()];
+      assert.deepEqual(relayed.slice(0, 2), direct.slice(0, 2));
+      assert.ok([direct[2], "---"].includes(relayed[2]), relayed[2]);
+    });
+
+  it("refuse a delay although the readiness path is open", async () => {
+    const { objections } = await onLinkerd(onlyFront, "all-unauthenticated").plan({ select: spec.select });
+    assert.match(objections.join(), /^delayed requests would get 403/);
+  });
+
+  it("refuse a delay once the helper admits other callers than the workload", async () => {
+    const one = onLinkerd(onlyFront);
+    await one.paste();
+    one.apply([policy("jobs", onServer("web"), account("jobs"))]);
+    assert.match(await one.refusal(), /doesn't admit their callers to the helper pod;/);
+    one.kubernetes.drop("authorizationpolicies", one.kubernetes.get("authorizationpolicies", "front"));
+    assert.match(await one.refusal(), /delete AuthorizationPolicy firedrill-web-8000-front in shop/);
+  });
+
+  it("ask only for the requested route if nothing is relayed", async () => {
+    const refusal = await onLinkerd(byRoute, "deny", routeError).refusal();
+    assert.deepEqual(refusal.match(/targetRef.*/g), [
+      "targetRef: { group: policy.linkerd.io, kind: HTTPRoute, name: cart }",
+    ]);
+  });
+
+  it("that can't be read refuse a delay under deny, and otherwise leave the check to the helper", async () => {
+    const [closed, open] = [onLinkerd(onlyFront), onLinkerd(onlyFront, "all-unauthenticated")];
+    for (const { kubernetes } of [closed, open]) kubernetes.routes.denied.add("list servers");
+    assert.match(await closed.refusal(), /may not list servers.policy.linkerd.io in shop/);
+    assert.equal(await open.refusal(), "");
+    await open.inject(await open.plan(spec));
+    assert.match(JSON.stringify(open.kubernetes.all("jobs")), /:4191\/metrics/);
+  });
+});
+
+describe("Linkerd's retries", () => {
+  const planWith = (annotations: object, fault: AnyFault) => {
+    const one = onLinkerd([], "all-unauthenticated", fault);
+    one.kubernetes.get("services", "web").metadata.annotations = annotations;
+    return one.plan(spec);
+  };
+
+  it("are named as the remedy, keeping what is set", async () => {
+    const set = { "retry.linkerd.io/http": "429", "retry.linkerd.io/limit": "5", "retry.linkerd.io/timeout": "1s" };
+    assert.match((await planWith(set, routeError)).remedies![0]!.command!, /web '?retry.linkerd.io\/http=429,5xx'?$/);
+    assert.match((await planWith(set, routeDelay)).remedies![0]!.command!, /web '?retry.linkerd.io\/timeout=300ms'?$/);
+  });
+
+  it("get errors from a real backend", async () => {
+    const { says, remedies } = await planWith(
+      { "retry.linkerd.io/http": "5xx", "retry.linkerd.io/limit": "3" },
+      routeError,
+    );
+    assert.match(says, /a helper pod sends the errors/);
+    assert.deepEqual(remedies, []);
+  });
+});
