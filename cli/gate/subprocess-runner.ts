@@ -98,12 +98,14 @@ async function runOnce(
     startedAt: new Date(wallMs).toISOString(),
     tookMs: realClock.now() - startMs,
     judged: (await judgedJustNow(join(out, run))) ?? null,
-    lastWords: lastWordsOf(readFileSync(path, "utf8"), ended),
+    lastWords: lastWordsOf(path, ended),
   };
 }
 
-function lastWordsOf(log: string, { code, killedBy }: ChildEnd): string {
+function lastWordsOf(path: string, { code, killedBy }: ChildEnd): string {
   if (killedBy !== null) return `killed by ${killedBy}`;
+  // A here-document wouldn't work on one line.
+  const log = readFileSync(path, "utf8").replace(/:\n.*<<'EOF'\n[^]*?\nEOF$/gm, () => ` the command in ${path}`);
   const lines = withoutPointer(log).trim().split("\n");
   // Hints may follow the reasons. Bad input ends a run before it has printed anything but warnings.
   const first = lines.findIndex((line) =>
