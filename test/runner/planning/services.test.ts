@@ -60,6 +60,7 @@ const platform = {
   services: { web, cart: ["cart-1"] } as Record<string, string[]>,
   resolvesTo: [] as string[],
   injects: true,
+  defaultPolicy: "all-unauthenticated",
   obstacle: undefined as string | undefined,
   environment: {},
   target: {},
@@ -69,7 +70,10 @@ function resolved(probe: object = {}, changes: Partial<typeof platform> = {}) {
   const { service, containers, services, resolvesTo, injects, obstacle, environment } = { ...platform, ...changes };
   const find = async ({ resource, name }: { resource: { name: string }; name: string }) =>
     resource.name === "pods"
-      ? { spec: { containers } }
+      ? {
+          metadata: { labels: {}, annotations: { "config.linkerd.io/default-inbound-policy": changes.defaultPolicy } },
+          spec: { containers },
+        }
       : services[name] && { spec: { clusterIP: "127.0.0.1", ports: [{ port: 80, targetPort: "api" }], ...service } };
   const preflight = async ({ mesh }: { mesh?: object }) => ({ isMeshed: injects && !!mesh, obstacle });
   const world = bareWorld(
@@ -107,6 +111,23 @@ describe("a probe that names a Service", () => {
       observers: { pods: 1 },
       serviceRoute: { service: "shop/web", namespace: "shop" },
     });
+  });
+
+  it("is refused if Linkerd would deny its path, unless it expects that", async () => {
+    const denying = { containers: meshed, defaultPolicy: "deny" };
+    await assert.rejects(async () => resolved({ path: "/cart" }, denying), /doesn't allow GET \/cart.*\nkubectl apply/);
+    await assert.rejects(async () => resolved({ path: "/cart", mesh: false }, denying), /from outside the mesh/);
+    await resolved({}, denying);
+    await resolved({ path: "/cart", expect: { status: 403 } }, denying);
+  });
+
+  it("makes gRPC calls to a gRPC port in a mesh, or says that it doesn't", async () => {
+    const port = { name: "grpc", port: 9000 };
+    const only = { containers: meshed, service: { ports: [port] } };
+    assert.equal((await resolved({ mesh: true }, only)).spec.kind, "grpc");
+    await assert.rejects(async () => resolved({ mesh: true, path: "/" }, only), /leave out path/);
+    const both = { containers: meshed, service: { ports: [port, { port: 3000 }] } };
+    assert.match((await resolved({}, both)).caveats!.join(), /makes no gRPC call to port 9000/);
   });
 
   const rewritten = "/app-health/app/readyz";

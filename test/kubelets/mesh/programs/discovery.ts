@@ -2,7 +2,14 @@
 import type { ServerResponse } from "node:http";
 import type { V1ConfigMap, V1EndpointSlice, V1Namespace, V1Pod, V1Service } from "@kubernetes/client-node";
 import { watch } from "./api.ts";
-import { installation, type Destination, type Resource, type Settings, type Snapshot } from "./model.ts";
+import {
+  installation,
+  type Destination,
+  type MeshedPod,
+  type Resource,
+  type Settings,
+  type Snapshot,
+} from "./model.ts";
 
 /** @returns a function that subscribes a proxy */
 export async function startDiscovery(): Promise<(response: ServerResponse) => void> {
@@ -30,9 +37,13 @@ export async function startDiscovery(): Promise<(response: ServerResponse) => vo
     all<Resource>("serviceprofiles", ...(linkerd ? ["apis/linkerd.io/v1alpha2"] : [])),
     all<Resource>("virtualservices", ...(linkerd ? [] : ["apis/networking.istio.io/v1"])),
   ]);
+  const [servers, authorizationPolicies] = await Promise.all([
+    all<Resource>("servers", ...(linkerd ? ["apis/policy.linkerd.io/v1beta3"] : [])),
+    all<Resource>("authorizationpolicies", ...(linkerd ? ["apis/policy.linkerd.io/v1alpha1"] : [])),
+  ]);
 
   function destinationsOf({ metadata, spec }: V1Service): Destination[] {
-    const { namespace = "", name = "", labels } = metadata!;
+    const { namespace = "", name = "", labels, annotations = {} } = metadata!;
     const inherited = namespaces().find((one) => one.metadata!.name === namespace)?.metadata!.labels;
     const own = slices().filter(
       (slice) =>
@@ -43,6 +54,7 @@ export async function startDiscovery(): Promise<(response: ServerResponse) => vo
       name,
       host: spec!.clusterIP!,
       port: port.port,
+      annotations,
       waypoint: ({ ...inherited, ...labels }["istio.io/use-waypoint"] ?? "none") !== "none",
       endpoints: own.flatMap((slice) => {
         const target = slice.ports?.find((one) => one.name === (port.name ?? ""))?.port;
@@ -61,8 +73,10 @@ export async function startDiscovery(): Promise<(response: ServerResponse) => vo
       meshed: Object.fromEntries(
         pods()
           .filter(isMeshed)
-          .map((pod) => [pod.status!.podIP!, { node: pod.spec!.nodeName!, skippedPorts: skippedPortsOf(pod) }]),
+          .map((pod) => [pod.status!.podIP!, describePod(pod)]),
       ),
+      servers: servers(),
+      authorizationPolicies: authorizationPolicies(),
       httpRoutes: routes(),
       serviceProfiles: profiles(),
       virtualServices: virtualServices(),
@@ -82,6 +96,13 @@ function isMeshed({ metadata, status }: V1Pod): boolean {
   const marks = ["linkerd.io/proxy-version", "sidecar.istio.io/status", "ambient.istio.io/redirection"];
   const ended = status?.phase === "Succeeded" || status?.phase === "Failed";
   return status?.podIP !== undefined && !ended && marks.some((mark) => metadata!.annotations?.[mark]);
+}
+
+function describePod(pod: V1Pod): MeshedPod {
+  const { namespace = "", labels = {} } = pod.metadata!;
+  const declared = pod.spec!.containers.flatMap((container) => container.ports ?? []);
+  const ports = Object.fromEntries(declared.map(({ name = "", containerPort }) => [name, containerPort]));
+  return { node: pod.spec!.nodeName!, namespace, labels, ports, skippedPorts: skippedPortsOf(pod) };
 }
 
 /** Callers reach these without the pod's proxy. */

@@ -82,7 +82,14 @@ function linkerd({ metadata, spec }: V1Pod, namespace: V1Namespace, mesh: Instal
       name: "linkerd-proxy",
       image: mesh.images.distroless,
       command: commandOf("sidecar"),
-      env: [{ name: "PROBE_PATHS", value: probePaths.join(" ") }],
+      env: [
+        { name: "PROBE_PATHS", value: probePaths.join(" ") },
+        { name: "IDENTITY", value: `${namespace.metadata!.name}/${spec!.serviceAccountName}` },
+        {
+          name: "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY",
+          value: annotations["config.linkerd.io/default-inbound-policy"] ?? "all-unauthenticated",
+        },
+      ],
       ports: [
         { name: "linkerd-proxy", containerPort: 4143 },
         { name: "linkerd-admin", containerPort: 4191 },

@@ -40,6 +40,7 @@ export interface Destination extends Address {
   readonly namespace: string;
   readonly name: string;
   readonly waypoint: boolean;
+  readonly annotations: Readonly<Record<string, string>>;
   readonly endpoints: readonly Address[];
 }
 
@@ -48,12 +49,23 @@ export interface Resource<Spec = unknown> {
   readonly spec: Spec;
 }
 
+export interface MeshedPod {
+  readonly node: string;
+  readonly namespace: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** By name. */
+  readonly ports: Readonly<Record<string, number>>;
+  readonly skippedPorts: readonly number[];
+}
+
 /** What discovery streams to the proxies, whole, after each change. */
 export interface Snapshot {
   readonly settings: Settings;
   readonly destinations: readonly Destination[];
   /** The meshed pods, by address. */
-  readonly meshed: Readonly<Record<string, { readonly node: string; readonly skippedPorts: readonly number[] }>>;
+  readonly meshed: Readonly<Record<string, MeshedPod>>;
+  readonly servers: readonly Resource[];
+  readonly authorizationPolicies: readonly Resource[];
   readonly httpRoutes: readonly Resource[];
   readonly serviceProfiles: readonly Resource[];
   readonly virtualServices: readonly Resource[];

@@ -9,7 +9,8 @@ import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
 import { control, currentSnapshot } from "./control-client.ts";
 import { installation, type Address, type Destination, type Snapshot } from "./model.ts";
-import { route } from "./routes.ts";
+import { admits } from "./policy.ts";
+import { retriesOf, route } from "./routes.ts";
 import { dial, originalDestination, peek, splice } from "./sockets.ts";
 
 const { kind } = installation();
@@ -59,18 +60,20 @@ export function startProxy(network?: string): Server[] {
 async function inbound(socket: Socket, network?: string): Promise<unknown> {
   const target = originalDestination(socket);
   const bytes = await peek(socket);
-  const greeting = /^MESH (\d+)\n/.exec(bytes);
+  const greeting = /^MESH (\d+) (\S*)\n/.exec(bytes);
   if (greeting) socket.read(greeting[0].length);
   const port = Number(greeting?.[1] ?? target.port);
-  const path = httpPathOf(bytes);
+  // Without discovery, Linkerd applies its default policy, even to the kubelet's probes. Istio lets nothing in.
+  const snapshot = linkerd ? control.snapshot : await currentSnapshot();
+  const isAdmitted =
+    (greeting || !snapshot?.settings.strict) && (!linkerd || admits({ ...target, port }, greeting?.[2], snapshot));
+  const path = httpPathOf(greeting && !isAdmitted ? await peek(socket) : bytes);
   const refuse = (status: string) =>
     path === undefined
       ? socket.destroy()
       : socket.resume().end(`HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
-  // Without a policy nothing gets in, not even the kubelet's probes.
-  const { settings } = await currentSnapshot();
   if (ports.inbound.includes(port)) return socket.destroy();
-  if (settings.strict && !greeting && !(path && probePaths.includes(path)))
+  if (!isAdmitted && !(snapshot && path && probePaths.includes(path)))
     return linkerd ? refuse("403 Forbidden") : socket.resetAndDestroy();
   return dial({ host: target.host, port }, network).then(
     (application) => splice(socket, application),
@@ -100,7 +103,7 @@ async function connect(endpoints: readonly Address[], attempts: number, network?
     const skipped = meshed[chosen.host]?.skippedPorts.includes(chosen.port) ?? true;
     if (skipped) return await dial(chosen, network);
     const socket = await dial({ host: chosen.host, port: ports.tunnel ?? chosen.port }, network);
-    socket.write(`MESH ${chosen.port}\n`);
+    socket.write(`MESH ${chosen.port} ${process.env["IDENTITY"] ?? ""}\n`);
     return socket;
   } catch (error) {
     if (attempts === 1 || endpoints.length === 1) throw error;
@@ -112,7 +115,12 @@ async function connect(endpoints: readonly Address[], attempts: number, network?
   }
 }
 
-async function forward(request: IncomingMessage, response: ServerResponse, network?: string): Promise<void> {
+async function forward(
+  request: IncomingMessage,
+  response: ServerResponse,
+  network?: string,
+  retried = 0,
+): Promise<void> {
   const target = originalDestination(request.socket);
   const snapshot = await currentSnapshot();
   const service = serviceAt(target, snapshot);
@@ -130,14 +138,32 @@ async function forward(request: IncomingMessage, response: ServerResponse, netwo
     ejectedUntilMs.set(host, Date.now() + 30_000);
     upstream.destroy(new Error("the endpoint timed out"));
   }, 1000);
-  upstream.on("error", (error) => fail(response, linkerd ? 502 : 503, error.message));
+  // The last attempt has no timeout. Unlike Linkerd, it keeps no body to send again.
+  const { limit, timeoutMs, covers } = retriesOf(linkerd && request.method === "GET" ? service?.annotations : {});
+  const retry = () => {
+    clearTimeout(deadline);
+    upstream
+      .removeAllListeners("error")
+      .on("error", () => socket.destroy())
+      .destroy();
+    forward(request, response, network, retried + 1).catch((error: unknown) => fail(response, 504, String(error)));
+  };
+  const deadline = retried < limit && timeoutMs ? setTimeout(retry, timeoutMs) : undefined;
+  upstream.on("error", (error) => {
+    clearTimeout(deadline);
+    if (retried < limit && covers(502) && !response.destroyed) retry();
+    else fail(response, linkerd ? 502 : 503, error.message);
+  });
   upstream.on("response", (answer) => {
     clearTimeout(timer);
+    clearTimeout(deadline);
+    if (retried < limit && covers(answer.statusCode!)) return retry();
     const { connection: _connection, ...kept } = answer.headers;
     answer.on("error", () => response.destroy()).pipe(response.writeHead(answer.statusCode!, kept));
   });
   response.on("close", () => socket.destroy());
-  request.pipe(upstream);
+  if (retried === 0) request.pipe(upstream);
+  else upstream.end();
 }
 
 function fail(response: ServerResponse, status: number, why: string): void {

@@ -30,6 +30,17 @@ export function route(request: Request, service: Destination, snapshot: Snapshot
   return byHttpRoute(request, service, snapshot) ?? byVirtualService(request, service, snapshot) ?? { to: service };
 }
 
+/** A Service's retry annotations. Linkerd applies them to its routes too, and picks a backend for each attempt. */
+export function retriesOf(annotations: Destination["annotations"] = {}) {
+  const [http, limit, timeout] = ["http", "limit", "timeout"].map((key) => annotations[`retry.linkerd.io/${key}`]);
+  const conditions = http?.replace("gateway-error", "502,503,504").split(",") ?? [];
+  return {
+    limit: Number(limit ?? ((http ?? timeout) ? 1 : 0)),
+    timeoutMs: timeout === undefined ? undefined : parseFloat(timeout) * (timeout.endsWith("ms") ? 1 : 1000),
+    covers: (status: number) => conditions.includes(String(status)) || (status >= 500 && conditions.includes("5xx")),
+  };
+}
+
 function byHttpRoute(request: Request, service: Destination, snapshot: Snapshot): Decision | undefined {
   const refersTo = (reference: Reference, { namespace, name, port }: Destination) =>
     reference.name === name &&
