@@ -14,6 +14,7 @@ import {
   settings,
   workSection,
 } from "./page/facts.ts";
+import { callersSection } from "./page/callers.ts";
 import { capacitySection } from "./page/capacity.ts";
 import { chartTables, keysDialog, readingsElement, readout, scriptElement, scriptHash, tools } from "./page/explore.ts";
 import { document, patterns, section } from "./page/document.ts";
@@ -46,7 +47,7 @@ ${alarm(run)}
 <p class="when"><code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}</p></header>
 <main>
 ${hero(run)}
-${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objectives", objectives(run))}${outputs(run)}
+${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objectives", objectives(run))}${callersSection(run)}${outputs(run)}
 ${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${writesSection(run)}${
       run.waterfall.length > 0 &&

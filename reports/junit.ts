@@ -178,6 +178,11 @@ function commandCase({ measured, run }: JudgedRun): TestCase[] {
 /** What no SLO covers: that the run ended early, or left something broken. */
 function endCase(run: JudgedRun): TestCase[] {
   const { verdict, run: about } = run;
+  if (verdict.basis?.code === "callers") {
+    const kind = verdict.value === "broken" ? "failure" : "error";
+    const outcome = { kind, type: verdict.value, message: verdict.summary, text: "" } as const;
+    return [{ name: "real callers fail no more than the drill allows", className: about.drill, tookMs: 0, outcome }];
+  }
   const told =
     about.outcome === "finished" &&
     openFaults(run).length === 0 &&

@@ -36,6 +36,7 @@ import {
   tally,
 } from "./words/verdicts.ts";
 import { alsoHitInWords } from "./words/faults.ts";
+import { callersHeads, callersTable, callersTitle } from "./words/callers.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts";
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { targetsByZone } from "./words/sentences.ts";
@@ -52,6 +53,7 @@ const mostBytes = {
   requests: 3_000,
   loads: 2_000,
   capacity: 2_000,
+  callers: 2_000,
   writes: 2_000,
   changes: 4_000,
   notes: 3_000,
@@ -96,6 +98,7 @@ function sections(run: JudgedRun): string[] {
     about(run),
     "## Objectives",
     objectives(run),
+    ...callers(run),
     ...(run.measured ? ["## What was measured", work(run, run.measured)] : ["## What was broken", faults(run)]),
     ...(run.responses ? ["## What was done about it", responses(run, run.responses)] : []),
     ...(run.waterfall.length > 0 ? ["## Recovery of each target", overview(run), ...waterfalls(run)] : []),
@@ -118,6 +121,13 @@ function writes(run: JudgedRun): string[] {
   const { shown, more } = fitting(lines, mostBytes.writes);
   const rest = more === 0 ? [] : [`- … and ${count(more, "more line")}`];
   return lines.length > 0 ? [`## ${writesTitle}`, [...shown, ...rest].join("\n")] : [];
+}
+
+function callers(run: JudgedRun): string[] {
+  const found = callersTable(run);
+  if (!found) return [];
+  const rows = found.rows.map(({ cells }) => cells.map((text) => escaped(text)));
+  return [`## ${callersTitle}`, found.caption, rows.length > 0 ? table(callersHeads, rows, mostBytes.callers) : ""];
 }
 
 function capacity(run: JudgedRun): string[] {

@@ -1,6 +1,7 @@
 /** What a verdict rests on, and what it says nothing about. */
 import { listed, listedInProse } from "../../runner/core/counts.ts";
 import type { RunFacts, TargetFacts, Unchecked } from "../../runner/judging/index.ts";
+import { uncheckedCallers } from "./callers.ts";
 import { clauses } from "./sentences.ts";
 
 /** What was seen of the probes and the targets at the end, as one clause. */
@@ -30,7 +31,7 @@ function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): strin
   return has("undo") ? ["the undo was verified"] : [];
 }
 
-const subjects: Readonly<Record<Unchecked["code"], (names: string) => string>> = {
+const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers">, (names: string) => string>> = {
   health: (names) => `the health of ${names}`,
   pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
   targets: (names) => `the targets of ${names}, beyond what AWS reports`,
@@ -39,7 +40,7 @@ const subjects: Readonly<Record<Unchecked["code"], (names: string) => string>> =
   command: (names) => `what command ${names} hit`,
 };
 
-const places: Readonly<Record<Unchecked["key"], string>> = {
+const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
   healthChecks: "the environment",
   roleLookups: "the environment",
   probes: "the drill",
@@ -47,10 +48,10 @@ const places: Readonly<Record<Unchecked["key"], string>> = {
 };
 
 /** The line below the headline. Undefined if everything was asked, or the run never got as far as a recovery. */
-export function uncheckedInWords({ verdict, run }: RunFacts): string | undefined {
+export function uncheckedInWords({ verdict, run, callers }: RunFacts): string | undefined {
   if (verdict.unchecked.length === 0 || run.outcome !== "finished") return undefined;
-  const each = verdict.unchecked.map(
-    ({ code, names, key }) => `${subjects[code](listed(names, 3))} (add ${key} to ${places[key]})`,
+  const each = verdict.unchecked.flatMap(({ code, names, key }) =>
+    code === "callers" ? [] : `${subjects[code](listed(names, 3))} (add ${key} to ${places[key!]})`,
   );
-  return `Not checked: ${clauses(...each)}.`;
+  return `Not checked: ${clauses(...each, ...(callers ? uncheckedCallers(callers) : []))}.`;
 }

@@ -3,6 +3,7 @@ import { unevenGroups } from "./capacity.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { whatBroke } from "./broken-slo.ts";
+import { callersInHeadline } from "./callers.ts";
 import { whatWasChecked } from "./checks.ts";
 import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
@@ -34,6 +35,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
     ...breachOf(run),
     ...story,
     ...earlyUndoInWords(run).map(sentence),
+    ...callersInHeadline(run).filter((one) => !story.includes(one)),
     // Lost data is named however the run ended.
     ...writesInHeadline(run).filter((one) => !story.includes(one)),
     ...[...failoversInWords(run), ...killedPods(run)].map(sentence).filter((one) => !story.includes(one)),
@@ -112,6 +114,12 @@ function storyOf(run: RunFacts): string[] {
       ];
     case "doubts":
       return [sentence(doubt), ...brokenBesides(run, "all the same")];
+    case "callers":
+      return [
+        ...callersInHeadline(run),
+        ...(run.slos.every(({ verdict }) => verdict === "held") ? ["For firedrill's own probes, every SLO held."] : []),
+        ...(doubt ? [sentence(`note that ${doubt}`)] : []),
+      ];
     case "no-proxy":
       return [...lostProxies(run), ...brokenBesides(run, "as well")];
     case "unfinished":

@@ -135,7 +135,7 @@ export function scoreInWords(score: ScoreFacts): string {
 export function behindScore({ value, slo, basis }: Omit<JudgedRun["score"], "says">): string {
   if (value !== null) return `${basis === "margin-at-most" ? "at most, as others are not known, " : ""}by “${slo!}”`;
   if (basis === "slo-unknown") return `“${slo!}” is inconclusive`;
-  return basis === "no-slo" ? "there is no SLO" : "the run is inconclusive";
+  return basis === "no-slo" ? "there is no SLO" : "the SLOs held, but the run did not";
 }
 
 interface Fact {

@@ -206,3 +206,4 @@ export { isDaemon, isOwnedBy, nameInRef, ownerRefsOf, topOwnerOf } from "./owner
 export { isBalanced, maxWeightOf, totalCapacity, zoneSkew, zoneSpread, type ZoneSpread } from "./zone-spread.ts";
 export * from "./services.ts";
 export { remedySchema, type Remedy } from "./remedy.ts";
+export { callFailures } from "./call-outcomes.ts";

@@ -66,6 +66,11 @@ const faultTraitsSchema = z.object({
   isChore: flag,
   /** Its targets keep answering, but can't reach the `peers` that the drill gives, by default all other machines. */
   cutsOffPeers: flag,
+  /**
+   * How requests are meant to fail under it, as callers' proxies count them. Its undo record says which: `percent` of
+   * those to `service` in `namespace`.
+   */
+  failsRequests: list(text).optional(),
   /** The etcd alarm that it raises on purpose. */
   raisesAlarm: text.optional(),
 });

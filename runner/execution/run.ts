@@ -10,6 +10,7 @@ import {
 import type { ObserverPool } from "../platform/index.ts";
 import { TargetRecords, withOperatorPods } from "../targets/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
+import { CallerWatch } from "./callers/watch.ts";
 import { checkAfterRecovery } from "./check-once.ts";
 import { watchSlos } from "./early-undo.ts";
 import { Injector, type InjectorInput } from "./inject.ts";
@@ -93,9 +94,10 @@ export async function run(input: RunInput): Promise<Outcome> {
     ? await withOperatorPods(input.inventory, reader, stopping)
     : input.inventory;
   const records = new TargetRecords({ ...input, ...reader, inventory });
+  const callers = new CallerWatch({ ...input, inventory });
   let watching: Watching | undefined;
   const whole = (signal: AbortSignal): Promise<void> =>
-    waitUntilHealthy(input, watching?.streams ?? [], { injector, records }, signal);
+    waitUntilHealthy(input, watching?.streams ?? [], { injector, records, callers }, signal);
   // What can't be undone passes to the watchdog when this run ends: no more faults are injected, and no recovery is
   // awaited.
   const notUndone = (): void => control.end("not-undone", { code: "not-undone", faults: injector.leftBroken() });
@@ -112,6 +114,7 @@ export async function run(input: RunInput): Promise<Outcome> {
   const endNotes = noteSleep(input);
   let end: PhasesEnd;
   try {
+    await callers.start(stopping);
     watching = await startWatching({
       ...input,
       others,
@@ -123,7 +126,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       failRun,
       stopping,
     });
-    end = await goThroughPhases(input, watching, { injector, records, proxies }, control);
+    end = await goThroughPhases(input, watching, { injector, records, callers, proxies }, control);
   } catch (error) {
     end = control.reason() ?? endOf(error);
   }
@@ -133,6 +136,7 @@ export async function run(input: RunInput): Promise<Outcome> {
   }
   await injector.stopLooking();
   enter(journal, "done");
+  await callers.end(interrupt);
   if (beyond && watching && injector.leftBroken().length === 0 && end.outcome !== "interrupted") {
     // Probes that lag would show what an earlier load did.
     const streams = watching.streams.filter(({ delayMs }) => delayMs === 0);
@@ -141,7 +145,8 @@ export async function run(input: RunInput): Promise<Outcome> {
       await beyond.afterwards(end.recovery ?? end.because, {
         setLoad: (share) => control.setLoad(share),
         sleep: (forMs) => input.clock.sleep(forMs, interrupt),
-        recovers: (withinMs) => becomesHealthy(input, streams, { injector, records }, interrupt, () => withinMs),
+        recovers: (withinMs) =>
+          becomesHealthy(input, streams, { injector, records, callers }, interrupt, () => withinMs),
         note: (fact) => noteFact(input, fact),
       });
     } catch (error) {
@@ -175,9 +180,11 @@ async function goThroughPhases(
   const { stopping } = control;
   enter(journal, "baseline");
   const preflight = hit.records.preflight(input.plan.faults, stopping);
+  await hit.callers.awaitBaseline(stopping);
   const streams = await waitForBaseline(input, watching, stopping);
   await hit.proxies.begin(await preflight, stopping);
   watching.begin();
+  hit.callers.begin();
   enter(journal, "inject");
   const endConditions = watchStopConditions(input, streams, control.ending, (because) => {
     // Whoever measures a deploy may be waiting for the exit code to roll it back.

@@ -6,6 +6,7 @@ import { routeOf } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import type { TargetRecords } from "../targets/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
+import type { CallerWatch } from "./callers/watch.ts";
 import type { Injector } from "./inject.ts";
 import { noteFact, Stop, type Recording } from "./record.ts";
 import { ReturnWatch } from "./return-watch.ts";
@@ -26,6 +27,7 @@ interface WaitInput extends Recording {
 export interface Hit {
   readonly injector: Injector;
   readonly records: TargetRecords;
+  readonly callers: CallerWatch;
 }
 
 /**
@@ -80,7 +82,7 @@ export async function waitForBaseline(
 export async function becomesHealthy(
   input: WaitInput,
   streams: readonly StreamState[],
-  { injector, records }: Hit,
+  { injector, records, callers }: Hit,
   signal: AbortSignal,
   timeoutMs = (): number => input.scenario.recovery.timeout,
 ): Promise<boolean> {
@@ -102,7 +104,9 @@ export async function becomesHealthy(
     if (!own.every((stream) => stream.isLost || stream.isSteady(recovery.stableFor + stream.delayMs, clock.now())))
       return false;
     const wholeMs = Math.max(sinceMs, ...own.map(({ goodSince = sinceMs }) => goodSince));
-    return !injector.awaitsAlert(own) && walls.every((wall) => wall.isKnownSince(wholeMs));
+    return (
+      !injector.awaitsAlert(own) && walls.every((wall) => wall.isKnownSince(wholeMs)) && callers.areGoodSince(wholeMs)
+    );
   };
   while (clock.now() < fromMs + timeoutMs()) {
     if (injector.isLooking()) restart();

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { duration } from "../../scenarios/schema.ts";
+import { callFailures } from "../core/index.ts";
 import { defineFault, inNamespaces } from "../kinds/index.ts";
 import { routeFault, routeShape } from "./shared/routes/route-fault.ts";
 
@@ -19,5 +20,9 @@ export default defineFault({
     ...routeShape,
   }),
   permissions: { ...permissions, rbac: [...permissions.rbac!, inNamespaces("", ["services"], ["create"])] },
-  traits: { hasSetup: true, wording: { clause: "the mesh delayed requests to {targets}" } },
+  traits: {
+    hasSetup: true,
+    failsRequests: [callFailures.noResponse, callFailures.timeout],
+    wording: { clause: "the mesh delayed requests to {targets}" },
+  },
 });

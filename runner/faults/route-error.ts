@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { defineFault } from "../kinds/index.ts";
 import { routeFault, routeShape } from "./shared/routes/route-fault.ts";
+import { errorStatus } from "./shared/routes/rules.ts";
 
 export default defineFault({
   ...routeFault,
@@ -8,5 +9,9 @@ export default defineFault({
   description: "They get status 500 without reaching a pod, by the mesh's own HTTPRoute or VirtualService.",
   example: { share: "20%", for: "1m", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject(routeShape),
-  traits: { hasSetup: true, wording: { clause: "the mesh injected errors into requests to {targets}" } },
+  traits: {
+    hasSetup: true,
+    failsRequests: [String(errorStatus)],
+    wording: { clause: "the mesh injected errors into requests to {targets}" },
+  },
 });

@@ -21,6 +21,7 @@ import {
 } from "../core/index.ts";
 import type { Environment, Occasion } from "../environment/index.ts";
 import type { ChangedService } from "../platform/index.ts";
+import { callerEntries } from "./caller-entries.ts";
 import {
   unproxiedPods,
   approvalSchema,
@@ -382,6 +383,7 @@ const entrySchemas = {
       .optional(),
   }),
   ...writeEntries,
+  ...callerEntries,
   /** firedrill's own process stalled, and couldn't observe. */
   blind: z.object({ from: number, to: number, observer: text.optional() }),
   milestone: milestoneSchema,

@@ -100,3 +100,4 @@ export {
   type Resize,
 } from "./target-facts.ts";
 export { notRead, writeOutcomes, type WriteOutcome } from "./write-entries.ts";
+export { unreadCallersSchema, type UnreadCallers } from "./caller-entries.ts";

@@ -91,6 +91,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   const observers = new Map<string, ObserverHistory>();
   const observer = (name: string): ObserverHistory =>
     observers.get(name) ?? observers.set(name, { places: [], blind: [] }).get(name)!;
+  const callers: History["callers"] = { hit: [], rounds: [], zeroMs };
   const unknownTypes = new Set<string>();
   let plan: Plan | null = null;
   let expects: readonly Expectation[] = [];
@@ -260,6 +261,15 @@ export function readHistory(entries: Iterable<Entry>): History {
       case "writes.read":
         writes.add(entry);
         break;
+      case "callers.started":
+        callers.hit = entry.hit;
+        break;
+      case "callers":
+        callers.rounds.push(entry);
+        break;
+      case "callers.ended":
+        callers.ended = entry;
+        break;
       case "blind":
         (entry.observer === undefined ? blind : observer(entry.observer).blind).push({
           from: entry.from - zeroMs,
@@ -384,6 +394,7 @@ export function readHistory(entries: Iterable<Entry>): History {
     outputs,
     capacity,
     asked,
+    callers,
     silent,
   };
 }

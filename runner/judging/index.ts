@@ -46,3 +46,6 @@ export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";
 export { alreadyBroken } from "./already-broken.ts";
+export { callersIn, isDown, stillFailing, type CallerRound } from "./callers/counts.ts";
+export { askedService } from "./callers/limits.ts";
+export type { CallerFacts, CallersFacts } from "./facts/callers.ts";

@@ -6,6 +6,7 @@ import { ExpectedError, faultTraits } from "../core/index.ts";
 import { reportUrl, wallsOf } from "../environment/index.ts";
 import { readJournal, type Entry } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
+import { judgeCallers } from "./callers/judge-callers.ts";
 import { judgeCapacity } from "./capacity.ts";
 import { causeOf } from "./causes.ts";
 import { clusterLives, instanceLives, withDowntime } from "./lives.ts";
@@ -62,7 +63,8 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   const slos = judgeSlos(history, recoveries, consistency);
   const loads = history.loads.map((load) => judgedLoad(load, history));
   const url = reportUrl(started.environment, started.run);
-  const verdict = verdictOf(history, slos, records);
+  const callers = judgeCallers(history, slos);
+  const verdict = verdictOf(history, slos, records, callers);
   const measured = measuredIn(history);
   const undoneEarly = undoneEarlyIn(history);
   const capacity = judgeCapacity(history.capacity);
@@ -115,6 +117,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
     targets: records,
     probes: history.probes.map((probe) => judgedProbe(probe, history)),
     ...(observers && { observers }),
+    ...(callers && { callers }),
     ...holderTimelines(milestones, endMs),
     ...(failovers.length > 0 && { failovers }),
     lives: withDowntime([...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)], targets),

@@ -52,6 +52,7 @@ import {
   verdictBasisSchema,
 } from "./facts/run.ts";
 import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
+import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
 import { writesSchema } from "./facts/writes.ts";
 import { added, part } from "./facts/part.ts";
@@ -320,6 +321,7 @@ const whole = z.object({
   observers: observersSchema
     .optional()
     .describe("What each observer saw, and the outages since the first fault, each once however many saw it"),
+  callers: callersSchema.optional().describe("What the proxies of a mesh counted for pods other than firedrill's"),
   leader: list(z.object({ ...stretch, leader: text.nullable(), term: number })).describe(
     "etcd's leader over time; null while there was none",
   ),

@@ -3,9 +3,14 @@ import type { SloFacts } from "./judged-run.ts";
 import type { History } from "./run-history.ts";
 
 /** The remedies of the injected faults that fit what broke. */
-export function remediesOf({ plan, faults, notes }: History, slos: readonly SloFacts[]): Remedy[] {
+export function remediesOf(
+  { plan, faults, notes }: History,
+  slos: readonly SloFacts[],
+  callersFailed: boolean,
+): Remedy[] {
   const symptoms = new Set(slos.filter(({ verdict }) => verdict === "broken").map(symptomOf));
   if (notes.some(({ fact }) => fact.code === "no-proxy")) symptoms.add("no-proxy");
+  if (callersFailed) symptoms.add("failed-requests");
   const fitting = (plan?.faults ?? [])
     .filter(({ id }) => faults.some((fault) => fault.id === id && fault.injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)

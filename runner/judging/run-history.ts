@@ -125,6 +125,14 @@ export interface EventHistory {
 }
 
 /** A journal's contents, grouped by subject. Times are milliseconds from the first fault. */
+export interface CallerHistory {
+  hit: readonly string[];
+  /** On the run's clock, on which the first fault is at `zeroMs`. */
+  readonly rounds: (EntryBodies["callers"] & { readonly t: number })[];
+  readonly zeroMs: number;
+  ended?: EntryBodies["callers.ended"];
+}
+
 export interface History {
   readonly started: EntryBodies["run.started"];
   /** The judging rules in force when it was recorded. */
@@ -136,6 +144,7 @@ export interface History {
   readonly endMs: number;
   readonly ended: EntryBodies["run.ended"] | null;
   readonly plan: Plan | null;
+  readonly callers: CallerHistory;
   readonly expects: readonly Expectation[];
   readonly phases: readonly { readonly phase: PhaseName; readonly fromMs: number; readonly toMs: number }[];
   readonly faults: readonly FaultHistory[];

@@ -1,5 +1,6 @@
 /** What a run hit and nothing asked, so that its verdict says nothing about it. */
 import { hasOwnHealthCheck, type Requirement } from "../journal/index.ts";
+import type { CallersFacts } from "./facts/callers.ts";
 import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
 import { isMeasured, type History } from "./run-history.ts";
@@ -8,6 +9,7 @@ export function uncheckedOf(
   history: History,
   slos: readonly SloFacts[],
   records: readonly TargetFacts[],
+  callers: CallersFacts | undefined,
 ): Pick<VerdictFacts, "notAsked" | "unchecked"> {
   const notAsked = notAskedOf(history, slos, records);
   // Older runs didn't record what was asked of a target.
@@ -42,7 +44,22 @@ export function uncheckedOf(
     },
   ];
   const unchecked = all.map((one) => ({ ...one, names: [...new Set(one.names)] }));
-  return { notAsked, unchecked: unchecked.filter(({ names }) => names.length > 0) };
+  return {
+    notAsked,
+    unchecked: [...unchecked.filter(({ names }) => names.length > 0), ...(callers ? uncheckedCallers(callers) : [])],
+  };
+}
+
+function uncheckedCallers({ unread, calls }: CallersFacts): Unchecked[] {
+  const failing = calls.flatMap(({ pod, verdict, finding }) => (verdict === "held" && finding ? pod : []));
+  return [
+    ...unread.map(({ reason, names, detail }) =>
+      reason === "other-namespaces"
+        ? { names: ["*"], right: detail }
+        : { names, ...(reason === "forbidden" && { right: detail }) },
+    ),
+    ...(failing.length > 0 ? [{ names: [...new Set(failing)] }] : []),
+  ].map((one) => ({ code: "callers", ...one }));
 }
 
 function has({ before }: TargetFacts, ...codes: Requirement["code"][]): boolean {

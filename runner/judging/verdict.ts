@@ -1,5 +1,6 @@
 import { exitCodes, type Bar, type ExitCode } from "../core/index.ts";
 import { effectOf, healedAtMs, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
+import type { CallersFacts } from "./facts/callers.ts";
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { missedFailovers } from "./failovers.ts";
@@ -28,7 +29,12 @@ import { sloMet } from "./waterfall.ts";
  * Failures while nothing was hit say nothing about the drill. The exit code follows the verdict, unless the way the run
  * ended matters more.
  */
-export function verdictOf(history: History, slos: readonly SloFacts[], records: readonly TargetFacts[]): VerdictFacts {
+export function verdictOf(
+  history: History,
+  slos: readonly SloFacts[],
+  records: readonly TargetFacts[],
+  callers?: CallersFacts,
+): VerdictFacts {
   const outcome = history.ended?.outcome ?? null;
   const worst: VerdictValue =
     (["broken", "inconclusive"] as const).find((value) => slos.some((slo) => slo.verdict === value)) ?? "held";
@@ -59,26 +65,31 @@ export function verdictOf(history: History, slos: readonly SloFacts[], records: 
     ].find(({ length }) => length > 0) ?? [];
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
   // Rejected requests may also show in other probes, such as an error rate.
-  const found = worst === "broken" && logins.length === 0 && (noEffect.length === 0 || history.faults.some(tookHold));
-  const judged = complete || found ? worst : "inconclusive";
+  const canBreak = logins.length === 0 && (noEffect.length === 0 || history.faults.some(tookHold));
+  const bySlos = complete || (worst === "broken" && canBreak) ? worst : "inconclusive";
+  const byCallers = callers?.calls[0]?.verdict ?? "held";
+  const callersDecide =
+    bySlos === "held" ? byCallers !== "held" : bySlos !== "broken" && byCallers === "broken" && canBreak;
+  const judged = callersDecide ? byCallers : bySlos;
   // A breach after the first fault breaks the drill; one before it makes the result inconclusive.
   const breach = breachesIn(history);
   const lostProxy = history.notes.some(({ fact }) => fact.code === "no-proxy");
   const value = breach?.afterFault || lostProxy ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
   const keySlo = keySloOf(slos, value);
-  const remedies = value === "broken" ? remediesOf(history, slos) : [];
+  const remedies = value === "broken" ? remediesOf(history, slos, byCallers === "broken") : [];
   return {
     value,
     exitCode: exitCodeOf(history, value),
     basis:
       endOf(history, records) ??
       (lostProxy ? { code: "no-proxy" } : undefined) ??
+      (callersDecide ? { code: "callers" } : undefined) ??
       (judged === "held" ? heldWithin(history, records) : whyNotHeld(history, judged, slos, doubts)),
     doubts,
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
     ...(remedies.length > 0 && { remedies }),
-    ...uncheckedOf(history, slos, records),
+    ...uncheckedOf(history, slos, records, callers),
   };
 }
 

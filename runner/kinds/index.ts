@@ -67,6 +67,7 @@ export {
   type ResolveContext,
 } from "./probe.ts";
 export {
+  callerRules,
   clusterRules,
   followingRules,
   heartbeatRule,

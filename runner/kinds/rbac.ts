@@ -67,6 +67,13 @@ export function inCluster(apiGroup: string, resources: readonly string[], verbs:
   return { apiGroups: [apiGroup], resources, verbs, namespaced: false };
 }
 
+/** To read the proxies of real callers. From Kubernetes 1.35 on, forwarding a port needs both verbs. */
+export const callerRules: readonly RbacRule[] = [
+  inNamespaces("", ["pods", "services"], ["list"]),
+  inNamespaces("", ["pods/proxy"], ["get"]),
+  inNamespaces("", ["pods/portforward"], ["create", "get"]),
+];
+
 /** To see whether a Job that lost a pod has given up. */
 export const jobRule: RbacRule = inNamespaces("batch", ["jobs"], ["get"]);
 

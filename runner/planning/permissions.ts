@@ -12,6 +12,7 @@ import {
   type EnvironmentPart,
 } from "../environment/index.ts";
 import {
+  callerRules,
   clusterRules,
   conditionalFor,
   followingRules,
@@ -113,6 +114,10 @@ export function rightsOf(
   for (const scenario of scenarios) {
     const { probes, limits } = scenario;
     const allowed = allowedNamespaces(environment, limits);
+    // These reach any port of a pod, so they are only offered for drills that are about a mesh.
+    if (harness && Object.values(probes).some((spec) => spec["mesh"] === true))
+      for (const { select } of scenario.faults)
+        add({ iam: [], optionalRbac: callerRules }, allowed ? undefined : select?.namespace, allowed);
     for (const spec of actsOf(scenario)) {
       const { kind } = spec;
       const select = withCandidates(spec.select, environment);

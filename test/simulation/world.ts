@@ -53,6 +53,8 @@ function withDryRuns(client: Ec2Client): Ec2Client {
 
 type Answering = Pick<KubernetesClient, "find" | "create" | "merge" | "remove">;
 
+async function* noMetrics(): AsyncIterable<Uint8Array> {}
+
 /** The connection for lists, watches and single reads. */
 function connectionFor(
   { clusterApi: api, aws }: SimulatedPlatform,
@@ -90,7 +92,8 @@ function connectionFor(
   return {
     request: <T>(request: KubernetesRequest, options: CallOptions = {}) =>
       process.hears(request.verb === "list" ? api.request<T>(request, options) : (single(request) as Promise<T>)),
-    stream: (request, options) => process.hears(api.stream(request, options)),
+    stream: (request, options) =>
+      process.hears(request.resource === "pods/proxy" ? Promise.resolve(noMetrics()) : api.stream(request, options)),
     certificates: async () => [],
     clockAheadMs: () => 0,
   };

@@ -158,6 +158,7 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
   }),
   fact("slo", "This SLO decided; `others` more have the same verdict", { slo: text, others: number }),
   fact("doubts", "The run proves nothing, for the reasons in `doubts`"),
+  fact("callers", "Real callers failed; the first of `callers.calls` decided"),
   fact("no-proxy", "Pods came back without their mesh's proxy; the notes with this code name them"),
   fact("unfinished", "The journal stops before the run ended"),
   fact("not-undone", "Something may still be broken"),

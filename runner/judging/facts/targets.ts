@@ -44,12 +44,13 @@ export const failoverSchema = z.object({
 
 export const uncheckedSchema = z.object({
   code: z
-    .enum(["health", "pods", "targets", "role", "service", "command"])
+    .enum(["health", "pods", "targets", "role", "service", "command", "callers"])
     .describe(
-      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits",
+      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; callers: those in a mesh, for the reasons in `callers`",
     ),
   names: list(text),
-  key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).describe("The key that would ask them"),
+  key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).optional().describe("The key that would ask them"),
+  right: text.optional().describe("The right in Kubernetes that is missing"),
 });
 
 export type FailoverFacts = z.output<typeof failoverSchema>;

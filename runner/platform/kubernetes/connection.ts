@@ -5,7 +5,7 @@ import { done, presentAct, type Change } from "../changes.ts";
 import type { Variables } from "../proxy.ts";
 import type { SeenCertificate } from "../tls.ts";
 import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
-import { runInContainer, type ExecResult, type ExecTarget } from "./exec.ts";
+import { runInContainer, socketFailure, type ExecResult, type ExecTarget } from "./exec.ts";
 import {
   clockAhead,
   inFewWords,
@@ -18,6 +18,7 @@ import {
   type KubernetesCall,
 } from "./failure.ts";
 import { readItems, type ItemsOptions } from "./items.ts";
+import { getForwarded, type PodUrl } from "./port-forward.ts";
 import { pacedFetch } from "./transport.ts";
 
 export interface KubernetesRequest extends KubernetesCall {
@@ -73,6 +74,12 @@ export interface KubernetesConnection {
    * @throws KubernetesFailure when it could not be run at all
    */
   exec(target: ExecTarget, options?: CallOptions): Promise<ExecResult>;
+  /**
+   * The body of a GET through a forwarded port, as with `kubectl port-forward`.
+   *
+   * @throws KubernetesFailure
+   */
+  getForwarded(url: PodUrl, options?: CallOptions): Promise<string>;
   /**
    * The certificates of the API server and of the kubeconfig's user; none without TLS.
    *
@@ -259,6 +266,17 @@ export async function openKubernetes(
           return runInContainer(client, { ...target, call, context: environment.context, mask }, signal);
         }),
       );
+    },
+    async getForwarded(url, options = {}) {
+      const { forwardClient } = await import("./library.ts");
+      const call = { verb: "get", resource: "pods/portforward", namespace: url.namespace, name: url.name };
+      return calling(call, options, async (signal) => {
+        const { headers, tls } = await config.authenticate();
+        const client = forwardClient(cluster, { ...tls, headers: { ...headers, "User-Agent": userAgent } });
+        return getForwarded(client, url, signal).catch((error: unknown) => {
+          throw socketFailure(error, call, environment.context);
+        });
+      });
     },
     certificates: (options = {}) =>
       calling({ verb: "get", resource: "version" }, options, async (signal) => {

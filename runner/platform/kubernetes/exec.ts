@@ -80,14 +80,18 @@ export async function runInContainer(
     }
   } catch (error) {
     signal.throwIfAborted();
-    // The library passes on its socket's error: the status of a refusal is only in that text.
-    const text = messageOf(
-      error instanceof Error ? error : new Error(String((error as { message?: unknown })?.message ?? error)),
-    );
-    const refused = /Unexpected server response: (\d{3})/.exec(text)?.[1];
-    if (refused !== undefined) throw refusal(Number(refused), "", call, context);
-    throw error instanceof Error ? error : new Error(text, { cause: (error as { error?: unknown })?.error });
+    throw socketFailure(error, call, context);
   }
+}
+
+/** The library passes on its socket's error: the status of a refusal is only in that text. */
+export function socketFailure(error: unknown, call: KubernetesCall, context: string): Error {
+  const text = messageOf(
+    error instanceof Error ? error : new Error(String((error as { message?: unknown })?.message ?? error)),
+  );
+  const refused = /Unexpected server response: (\d{3})/.exec(text)?.[1];
+  if (refused !== undefined) return refusal(Number(refused), "", call, context);
+  return error instanceof Error ? error : new Error(text, { cause: (error as { error?: unknown })?.error });
 }
 
 function resultOf(status: V1Status, output: string): ExecResult {

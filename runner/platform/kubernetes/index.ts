@@ -41,6 +41,8 @@ export {
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
 export { podMetrics } from "./pod-metrics.ts";
+export { callsBetween, outboundSeries } from "./proxy-calls.ts";
+export { hasTrafficMetrics, MetricsForbidden, ProxyMetrics, seriesIn, type Series } from "./proxy-metrics.ts";
 export { matchesSelector } from "./selector.ts";
 export { containerOn, isAuxiliaryName, probePortOf, servicePortsOf, type ServicePort } from "./service-ports.ts";
 export * from "./webhooks.ts";

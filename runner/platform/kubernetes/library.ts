@@ -3,17 +3,21 @@
  * only ever imported on demand, and by a run before its probes start.
  */
 import type { RequestOptions } from "node:https";
-import { Exec, KubeConfig, type Cluster, type User } from "@kubernetes/client-node";
+import { Exec, KubeConfig, PortForward, type Cluster, type User } from "@kubernetes/client-node";
 
-/** For one command: a KubeConfig keeps its first agent, and with it certificates that may have been renewed since. */
-export function execClient(cluster: Cluster, request: RequestOptions): Exec {
+export const execClient = (cluster: Cluster, request: RequestOptions) => new Exec(configFor(cluster, request));
+export const forwardClient = (cluster: Cluster, request: RequestOptions) =>
+  new PortForward(configFor(cluster, request));
+
+/** For one call: a KubeConfig keeps its first agent, and with it certificates that may have been renewed since. */
+function configFor(cluster: Cluster, request: RequestOptions): KubeConfig {
   const config = new KubeConfig();
   config.addAuthenticator({
     isAuthProvider: () => true,
     applyAuthentication: async (_user, options) => void Object.assign(options, request),
   });
   config.loadFromClusterAndUser(cluster, { name: "firedrill" });
-  return new Exec(config);
+  return config;
 }
 
 /** Returns a function that gets the token of a `gcp` or `azure` auth provider, and refreshes it once it has expired. */

@@ -1,10 +1,11 @@
 /** Whom a pod has called, according to its mesh's proxy. */
 import type { Labels } from "../../../core/index.ts";
 import {
-  meshFacts,
+  hasTrafficMetrics,
   podMeshOf,
-  podMetrics,
+  ProxyMetrics,
   resources,
+  seriesIn,
   type KubernetesClient,
   type V1Pod,
 } from "../../../platform/index.ts";
@@ -23,23 +24,16 @@ export async function readMeshMetrics(client: KubernetesClient, pod: V1Pod, call
   const [proxy] = mesh.proxy ? [pod] : await client.all(resources.pods, onNode, (one: V1Pod) => one);
   if (!proxy) return { found: [], unread: [{ code: "no-pod" }] };
   const { namespace = "", name = "" } = proxy.metadata ?? {};
-  const metrics = await podMetrics(client.connection, { namespace, name }, meshFacts[mesh.kind].proxyMetrics);
-  // A proxy that is being called has counted something, unless its metrics are switched off.
-  if (!/^(# \w+ )?(tcp_open|request|istio_\w+)_total\b/m.test(metrics))
-    return { found: [], unread: [{ code: "no-metrics" }] };
+  const metrics = await new ProxyMetrics(client.connection).read({ namespace, name }, mesh.kind);
+  if (!hasTrafficMetrics(metrics)) return { found: [], unread: [{ code: "no-metrics" }] };
   const called = calledIn(metrics, mesh.proxy ? undefined : caller);
   return { found: called.map((one) => ({ ...one, where: name })), unread: [] };
 }
 
 /** @param caller for a node's proxy, which counts for all of its pods */
 export function calledIn(metrics: string, caller?: Caller): Address[] {
-  const series = /^(?:request|tcp_open|istio_requests|istio_tcp_connections_opened)_total\{(.*)\} /gm;
-  return [...metrics.matchAll(series)].flatMap(([, text = ""]) => {
-    const labels: Labels = Object.fromEntries(
-      [...text.matchAll(/(\w+)="((?:\\.|[^"\\])*)"/g)].map(([, key = "", value = ""]) => [key, value]),
-    );
-    return parseAddress(ofLinkerd(labels) ?? ofIstio(labels, caller) ?? "") ?? [];
-  });
+  const series = seriesIn(metrics, ["(?:request|tcp_open|istio_requests|istio_tcp_connections_opened)_total"]);
+  return series.flatMap(({ labels }) => parseAddress(ofLinkerd(labels) ?? ofIstio(labels, caller) ?? "") ?? []);
 }
 
 function ofLinkerd({ direction, authority, dst_service, dst_namespace, target_addr }: Labels): string | undefined {

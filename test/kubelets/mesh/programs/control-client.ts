@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
 import { open, statusOf } from "./http.ts";
+import { metricsText } from "./metrics.ts";
 import { installation, type Snapshot } from "./model.ts";
 
 const mesh = installation();
@@ -16,12 +17,21 @@ export const control: { certified: boolean; connected: boolean; snapshot?: Snaps
 /** Serves the proxy's health, gets a certificate, and then follows discovery. */
 export async function joinMesh(changed?: (snapshot: Snapshot) => void): Promise<void> {
   const linkerd = mesh.kind === "linkerd";
-  createServer(({ url }, response) => {
+  createServer(({ url, socket }, response) => {
     // Linkerd is ready with its first certificate, even if it can't route anything.
     const ready = linkerd ? control.certified : control.snapshot !== undefined;
     if (url === (linkerd ? "/ready" : "/healthz/ready")) response.writeHead(ready ? 200 : 503).end();
+    // Only localhost is exempt from a policy.
+    else if (
+      url === "/metrics" &&
+      control.snapshot?.settings.strict &&
+      !/^::1$|127\.0\.0\.1$/.test(socket.remoteAddress!)
+    )
+      response.writeHead(403).end();
+    else if (url === "/metrics") response.end(metricsText());
     else response.writeHead(url === "/live" ? 200 : 404).end();
   }).listen(linkerd ? 4191 : 15021);
+  if (mesh.kind === "istio") createServer((_request, response) => response.end(metricsText())).listen(15090);
 
   while ((await statusOf(mesh.identityUrl)) !== 200) await wait(1000);
   control.certified = true;

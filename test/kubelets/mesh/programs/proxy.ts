@@ -8,6 +8,7 @@ import {
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as wait } from "node:timers/promises";
 import { control, currentSnapshot } from "./control-client.ts";
+import { countRequest } from "./metrics.ts";
 import { installation, type Address, type Destination, type Snapshot } from "./model.ts";
 import { admits } from "./policy.ts";
 import { retriesOf, route } from "./routes.ts";
@@ -124,6 +125,7 @@ async function forward(
   const target = originalDestination(request.socket);
   const snapshot = await currentSnapshot();
   const service = serviceAt(target, snapshot);
+  if (service) countRequest(service, response);
   const { to, delayMs = 0 } = service ? route(request, service, snapshot) : { to: { endpoints: [target] } };
   if (delayMs > 0) await wait(delayMs);
   if (typeof to === "number") return fail(response, to, linkerd ? "no valid route or backend" : "fault filter abort");
@@ -168,6 +170,6 @@ async function forward(
 
 function fail(response: ServerResponse, status: number, why: string): void {
   if (response.headersSent) response.destroy();
-  else if (linkerd) response.writeHead(status, { "l5d-proxy-error": why }).end();
+  else if (linkerd) response.setHeader("l5d-proxy-error", why).writeHead(status).end();
   else response.writeHead(status, { server: "envoy" }).end(why);
 }

@@ -70,7 +70,10 @@ describe("the search for a workload's dependencies", () => {
     const client = {
       find: async ({ name }: { name: string }) => ({ data: maps[name] ?? assert.fail("forbidden") }),
       exec: async () => ({ output: sockets }),
-      connection: { stream: async () => Readable.from([metrics]) },
+      connection: {
+        request: async () => ({ status: { allowed: true } }),
+        stream: async () => Readable.from([metrics]),
+      },
     } as unknown as KubernetesClient;
     const service = {
       id: "web",

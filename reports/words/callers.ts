@@ -1,0 +1,112 @@
+/** What the proxies of real callers counted. */
+import { count, listed, listedInProse } from "../../runner/core/counts.ts";
+import type { CallerFacts, CallersFacts, RunFacts } from "../../runner/judging/index.ts";
+import { sentence } from "./sentences.ts";
+
+type Tally = CallerFacts["before"];
+
+export const callersTitle = "Real callers";
+export const callersHeads = ["caller", "Service", "failed before", "failed since", "with", "result"] as const;
+
+const failuresIn = ({ failed }: Tally): number => Object.values(failed).reduce((all, n) => all + n, 0);
+const shareOf = (tally: Tally): string => `${failuresIn(tally)} of ${tally.sent}`;
+
+/** `403`, or `503 (40) and no response (2)`. */
+function kindsOf({ failed }: Tally): string {
+  const kinds = Object.entries(failed).sort(([, a], [, b]) => b - a);
+  return kinds.length > 1 ? listedInProse(kinds.map(([kind, n]) => `${kind} (${n})`)) : (kinds[0]?.[0] ?? "");
+}
+
+function findingInWords({ pod, service, verdict }: CallerFacts, finding: NonNullable<CallerFacts["finding"]>): string {
+  const calls = `${failuresIn(finding)} of ${count(finding.sent, "call")} from pod ${pod} to Service ${service} failed with ${kindsOf(finding)}`;
+  const doubt = verdict === "broken" ? "" : "; the counts are too close to be sure";
+  switch (finding.code) {
+    case "unexpected":
+      return `${calls}, which the drill didn't ask for${doubt}`;
+    case "over-limit":
+      return `${calls}, more than “${finding.slo}” allows${doubt}`;
+    case "still-failing":
+      return `a caller had not recovered: in the last seconds of the run, ${calls}`;
+    case "failing-before":
+      return `a caller was already failing: during the baseline, ${calls}`;
+  }
+}
+
+/** The worst caller that rules out held. For a held run, the sum of all. */
+export function callersInHeadline({ callers, verdict }: RunFacts): string[] {
+  const calls = callers?.calls ?? [];
+  const [worst, ...others] = calls.filter((one) => one.verdict !== "held");
+  if (worst?.finding) {
+    const more = new Set(others.map(({ pod }) => pod).filter((pod) => pod !== worst.pod)).size;
+    return [
+      findingInWords(worst, worst.finding),
+      ...(more > 0 ? [`calls from ${count(more, "more pod")} failed too`] : []),
+    ].map(sentence);
+  }
+  const judged = calls.filter(({ finding }) => !finding);
+  if (verdict.value !== "held" || judged.length === 0) return [];
+  const failed = judged.reduce((all, one) => all + failuresIn(one), 0);
+  const sent = judged.reduce((all, one) => all + one.sent, 0);
+  const of = `Of ${count(sent, "call")} from ${count(new Set(judged.map(({ pod }) => pod)).size, "real caller")}`;
+  return [failed === 0 ? `${of}, none failed.` : `${of}, ${failed} failed, which the drill tolerates.`];
+}
+
+function resultOf(caller: CallerFacts): string {
+  switch (caller.finding?.code) {
+    case "unexpected":
+      return "not asked for";
+    case "over-limit":
+      return `misses “${caller.finding.slo}”`;
+    case "still-failing":
+      return "not recovered";
+    case "failing-before":
+      return "already failing";
+    case undefined:
+      return failuresIn(caller) > 0 ? "tolerated" : "no failure";
+  }
+}
+
+/** Undefined if no proxy was read. */
+export function callersTable({ callers }: Pick<RunFacts, "callers">) {
+  if (!callers?.proxies) return undefined;
+  const proxies = `the ${callers.proxies === 1 ? "proxy" : "proxies"} of ${count(callers.proxies, "pod")}`;
+  return {
+    caption:
+      callers.calls.length === 0
+        ? `According to ${proxies}, none of them called what was hit or probed.`
+        : `As counted by ${proxies}, before and since the first fault, without firedrill's own requests.`,
+    rows: callers.calls.map((one) => ({
+      verdict: one.verdict,
+      cells: [one.pod, one.service, shareOf(one.before), shareOf(one), kindsOf(one), resultOf(one)],
+    })),
+  };
+}
+
+/** Clauses for the line on what was not checked. */
+export function uncheckedCallers({ unread, calls }: CallersFacts): string[] {
+  const failing = calls.flatMap(({ pod, service, verdict, finding }) =>
+    verdict === "held" && finding ? `from ${pod} to ${service}` : [],
+  );
+  return [
+    ...unread.map(unreadInWords),
+    ...(failing.length > 0 ? [`calls ${listed(failing, 2)} (they were already failing)`] : []),
+  ];
+}
+
+function unreadInWords({ reason, names, detail }: CallersFacts["unread"][number]): string {
+  const namespaces = `namespace${names.length === 1 ? "" : "s"} ${listed(names, 3)}`;
+  switch (reason) {
+    case "forbidden":
+      return `real callers in ${namespaces} (grant ${detail} there)`;
+    case "other-namespaces":
+      return `real callers outside ${namespaces} (grant ${detail} and get pods/proxy in the cluster)`;
+    case "no-answer":
+      return `the calls of ${listed(names, 2)} (${detail})`;
+    case "too-many":
+      return `the calls of ${count(names.length, "more pod")} in the mesh (too many to read)`;
+    case "ambient":
+      return `real callers in ${namespaces} (ztunnel counts no requests)`;
+    case "failed":
+      return `real callers in a mesh (${detail})`;
+  }
+}

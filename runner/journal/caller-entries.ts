@@ -1,0 +1,37 @@
+/** What the proxies of a mesh counted for pods other than firedrill's. Pods and Services are `namespace/name`. */
+import { z } from "zod";
+import { counts, list, number, text } from "../core/index.ts";
+
+export const unreadCallersSchema = z.object({
+  reason: z
+    .enum(["forbidden", "other-namespaces", "no-answer", "too-many", "ambient", "failed"])
+    .describe(
+      "forbidden, ambient, failed: `names` are namespaces; other-namespaces: the only ones that were read; otherwise pods",
+    ),
+  names: list(text),
+  detail: text.optional().describe("The right that is missing, or the error"),
+});
+
+export const callerEntries = {
+  /** `hit`: the Services that lead to what the faults aim at; `namespace/*` if they couldn't be listed. */
+  "callers.started": z.object({ hit: list(text) }),
+  /** One round of readings. */
+  callers: z.object({
+    calls: list(
+      z.object({
+        pod: text,
+        node: text.optional(),
+        service: text,
+        /** When the pod was last read; left out for what its proxy had counted before the run. */
+        from: number.optional(),
+        ok: number,
+        failed: counts,
+        /** The change in the number of requests that were sent and not answered. */
+        pending: number,
+      }),
+    ),
+  }),
+  "callers.ended": z.object({ proxies: number, unread: list(unreadCallersSchema) }),
+};
+
+export type UnreadCallers = z.output<typeof unreadCallersSchema>;

@@ -1,0 +1,147 @@
+/** The calls of each pod to each Service over time, and how many of their failures are new. */
+import { callFailures } from "../../core/index.ts";
+import type { EntryBodies } from "../../journal/index.ts";
+
+export type CallerRound = EntryBodies["callers"] & { readonly t: number };
+
+export interface Tally {
+  readonly sent: number;
+  readonly failed: Readonly<Record<string, number>>;
+}
+
+/** Between two readings; times count from the first fault. */
+export interface Interval extends Tally {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export interface Caller {
+  readonly pod: string;
+  readonly node: string | undefined;
+  readonly service: string;
+  /** From the start of its proxy until the run. */
+  readonly earlier: Tally;
+  readonly baseline: Tally;
+  readonly intervals: readonly Interval[];
+}
+
+/** A caller has recovered once it has had next to no new failures for this long. */
+export const callersStableMs = 5_000;
+const strayShare = 0.02;
+/** The most that earlier server errors excuse, if the baseline had none. */
+const rareShare = 0.01;
+
+export const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
+export const failuresIn = ({ failed }: Pick<Tally, "failed">): number => sum(Object.values(failed));
+
+export function totalOf(all: readonly Tally[]): Tally {
+  const failed: Record<string, number> = {};
+  for (const [kind, n] of all.flatMap((one) => Object.entries(one.failed))) failed[kind] = (failed[kind] ?? 0) + n;
+  return { sent: sum(all.map(({ sent }) => sent)), failed };
+}
+
+/** @param zeroMs when the first fault began, on the clock of the rounds */
+export function callersIn(rounds: readonly CallerRound[], zeroMs: number): Caller[] {
+  const rows = rounds.flatMap(({ t, calls }) => calls.map((one) => ({ ...one, toMs: t - zeroMs })));
+  return [...Map.groupBy(rows, ({ pod, service }) => `${pod} ${service}`).values()].map((own) => {
+    const timed = own.flatMap(({ from, ...one }) => (from === undefined ? [] : { ...one, fromMs: from - zeroMs }));
+    const unanswered = unansweredIn(timed);
+    const all = timed.map((one, at) => ({ fromMs: one.fromMs, toMs: one.toMs, ...tallyOf(one, unanswered[at]!) }));
+    const { pod, node, service } = own[0]!;
+    return {
+      pod,
+      node,
+      service,
+      earlier: totalOf(own.filter(({ from }) => from === undefined).map((one) => tallyOf(one, one.pending))),
+      baseline: baselineOf(all.filter(({ toMs }) => toMs <= 0)),
+      intervals: all.filter(({ toMs }) => toMs > 0),
+    };
+  });
+}
+
+function tallyOf({ ok, failed }: Pick<Tally, "failed"> & { readonly ok: number }, unanswered: number): Tally {
+  const all = unanswered > 0 ? { ...failed, [callFailures.noResponse]: unanswered } : failed;
+  return { sent: ok + failuresIn({ failed: all }), failed: all };
+}
+
+/** Tells requests that were never answered from those in flight: only the first raise the pending ones for good. */
+function unansweredIn(rows: readonly { ok: number; pending: number; fromMs: number; toMs: number }[]): number[] {
+  const rises = rows.map(() => 0);
+  for (let at = rows.length - 1, answeredLater = 0; at >= 0; at--) {
+    rises[at] = Math.max(0, rows[at]!.pending - answeredLater);
+    answeredLater = Math.max(0, answeredLater - rows[at]!.pending);
+  }
+  const ignoreUpTo = (max: number, from: number, to?: number): void => {
+    if (sum(rises.slice(from, to)) <= max) rises.fill(0, from, to);
+  };
+  // What is in flight at the end of the baseline, or of the run, has no later reading to clear it.
+  const inFlight = (row: (typeof rows)[number] | undefined): number =>
+    row ? Math.ceil(1 + Math.sqrt((1_000 * row.ok) / Math.max(1_000, row.toMs - row.fromMs))) : 0;
+  const before = rows.filter(({ toMs }) => toMs <= 0);
+  ignoreUpTo(inFlight(before.at(-1)), 0, before.length);
+  ignoreUpTo(inFlight(rows.at(-1)), -3);
+  // A busy caller's number never rests, and any caller may open a stream or two.
+  const drops = rows.flatMap(({ pending }) => (pending < 0 ? -pending : [])).sort((a, b) => a - b);
+  ignoreUpTo(drops.length > Math.max(1, rows.length / 4) ? 4 * drops[drops.length >> 1]! : 2, 0);
+  return rises;
+}
+
+/** An outage that ended during the baseline must not excuse the next. */
+function baselineOf(all: readonly Interval[]): Tally {
+  const last = all.findLastIndex(isDown);
+  if (last === -1) return totalOf(all);
+  // It ended in the interval after that.
+  return last + 2 < all.length ? totalOf(all.slice(last + 2)) : totalOf(all.slice(last, last + 1));
+}
+
+/** A sound application gives these answers too. */
+function isClientError(kind: string): boolean {
+  return /^(4(?!03|08|29)|gRPC (NOT_FOUND|ALREADY|INVALID|FAILED_PRE|OUT_OF|ABORTED|UNAUTH))/.test(kind);
+}
+
+/** Whether most calls failed, other than by the caller's own mistake. */
+export function isDown({ sent, failed }: Tally): boolean {
+  return sum(Object.entries(failed).flatMap(([kind, n]) => (isClientError(kind) ? [] : n))) > sent / 2;
+}
+
+/**
+ * The share of a caller's calls that fail in this way without a fault. A baseline is short, so the proxy's totals refine
+ * it. But those include earlier outages and drills, and count only as far as the baseline makes them plausible.
+ */
+function usualShare({ baseline, earlier }: Caller, kind: string): number {
+  const [seen, sent] = [baseline.failed[kind] ?? 0, Math.max(1, baseline.sent)];
+  const unseen = isClientError(kind) ? 3 / sent : /^(500|gRPC (INTERNAL|UNKNOWN))$/.test(kind) ? rareShare : 0;
+  const plausible = seen > 0 ? (seen + 2 * Math.sqrt(seen) + 1) / sent : unseen;
+  return Math.max(seen / sent, Math.min(plausible, (earlier.failed[kind] ?? 0) / Math.max(1, earlier.sent)));
+}
+
+/** How much higher than {@link usualShare} the true share may well be. */
+export function shareInDoubt({ baseline, earlier, intervals }: Caller, kind: string): number {
+  const seen = baseline.failed[kind] ?? 0;
+  if (seen > 0) return (2 * Math.sqrt(seen)) / baseline.sent;
+  // The rule of three: so many calls in a row without it, before and after, rule out a higher share.
+  const quiet = totalOf([baseline, ...intervals.slice(intervals.findLastIndex(({ failed }) => failed[kind]) + 1)]);
+  return Math.min(3 / quiet.sent, (earlier.failed[kind] ?? 0) / Math.max(1, earlier.sent));
+}
+
+/** The most of so many calls that chance gives a share: four standard deviations, as a run may have hundreds of callers. */
+export function mostByChance(sent: number, share: number): number {
+  return Math.ceil(sent * share + 4 * Math.sqrt(sent * share * Math.max(0, 1 - share)));
+}
+
+/** By kind, the failures beyond those that the caller has anyway. */
+export function newFailures(caller: Caller, { sent, failed }: Tally): Record<string, number> {
+  return Object.fromEntries(
+    Object.entries(failed).flatMap(([kind, n]) => {
+      const more = n - mostByChance(sent, usualShare(caller, kind));
+      return more > 0 ? [[kind, more]] : [];
+    }),
+  );
+}
+
+/** Its last calls, if they were still failing at that time. */
+export function stillFailing(caller: Caller, atMs: number): Tally | undefined {
+  if (isDown(caller.baseline)) return undefined;
+  const last = totalOf(caller.intervals.filter(({ toMs }) => toMs > atMs - callersStableMs));
+  return failuresIn({ failed: newFailures(caller, last) }) > strayShare * last.sent ? last : undefined;
+}

@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import routeDelay from "../../../runner/faults/route-delay.ts";
+import routeError from "../../../runner/faults/route-error.ts";
+import type { UnreadCallers } from "../../../runner/journal/index.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
+
+/** Of the ten calls in the two seconds up to a time, those that failed; `pending` ones have no answer yet. */
+type Failing = (seconds: number) => Record<string, number>;
+const between =
+  (from: number, to: number, failed: Record<string, number>): Failing =>
+  (at) =>
+    at > from && at <= to ? failed : {};
+
+interface Setting {
+  readonly kind?: string;
+  readonly slo?: object;
+  readonly pod?: string;
+  readonly service?: string;
+  /** The failures among its 1000 calls before the run. */
+  readonly earlier?: Record<string, number>;
+  readonly unread?: UnreadCallers[];
+}
+
+/** A run of 60 s with a fault for 30 s, whose probe saw nothing, and with a busy caller that has no trouble. */
+function runWith(failing: Failing, setting: Setting = {}) {
+  const { kind = "k", slo = { availability: "95%" }, pod = "shop/front-1", service = "shop/web" } = setting;
+  const probes = { web: { kind: "tcp", every: "100ms", timeout: "1s", serviceRoute: { service: "shop/web" } } };
+  const journal = new JournalBuilder(drill({ probes, slos: [{ name: "it serves", probe: "web", ...slo }] }));
+  const faults = { "route-error": routeError.traits, "route-delay": routeDelay.traits };
+  Object.assign(journal.entries[0]!, { kinds: { probes: {}, faults } });
+  const target = { kind: "pod", namespace: "shop", name: "web-1", id: "1", zone: "", roles: [] } as const;
+  journal
+    .add(-5_990, "callers.started", { hit: ["shop/web", "shop/web-admin"] })
+    .add(-5_990, "callers", { calls: [{ pod, service, ok: 1_000, failed: setting.earlier ?? {}, pending: 0 }] })
+    .fault(0, "zone", [target], { namespace: "shop", service: "web", percent: 20 }, kind)
+    .undone(30_000, "zone", "undone")
+    .observe("web", answers(-5_800, 60_000, "g", { everyMs: 100 }));
+  for (let at = -4; at <= 60; at += 2) {
+    const { pending = 0, ...failed } = failing(at);
+    const ok = Object.values(failed).reduce((left, n) => left - n, 10 - pending);
+    const from = faultAtMs + (at - 2) * 1_000;
+    const busy = { pod: "shop/busy", service, from, ok: 10_000, failed: {}, pending: 0 };
+    journal.add(at * 1_000, "callers", { calls: [busy, { pod, service, from, ok, failed, pending }] });
+  }
+  journal.add(60_000, "callers.ended", { proxies: 2, unread: setting.unread ?? [] });
+  return judge(journal.end(30_000, 60_000).entries);
+}
+
+const delay = { kind: "route-delay", slo: { availability: "70%" } };
+const errors = { ...delay, kind: "route-error" };
+const strict = { slo: { always: true } };
+const within20s = { slo: { recoversWithin: "20s" } };
+
+describe("a run whose probes saw nothing, with a real caller", () => {
+  const cases: [string, string, Failing, Setting?][] = [
+    ["held", "gets the injected errors at their share", between(0, 30, { 500: 2 }), errors],
+    ["broken", "gets far more errors than were injected", between(0, 30, { 500: 6 }), errors],
+    ["broken", "gets errors after their undo", between(30, 44, { 500: 2 }), errors],
+    ["broken", "gets another status than the injected one", between(0, 30, { 503: 1 }), errors],
+    ["held", "gives up on the delayed requests", between(0, 30, { pending: 2 }), delay],
+    ["broken", "gives up on requests that nothing delays", between(0, 30, { pending: 2 })],
+    ["held", "waits, and gets its answers", (at) => ({ pending: { 10: 10, 20: -10 }[at] ?? 0 }), strict],
+    ["held", "has requests in flight at the end", between(58, 60, { pending: 3 }), strict],
+    ["held", "fails within the SLO", between(0, 2, { 502: 10 })],
+    ["inconclusive", "fails just beyond the SLO", between(0, 4, { 502: 9 })],
+    ["broken", "fails alone, beside a busy one", between(0, 20, { 503: 10 })],
+    ["held", "fails as it did before", () => ({ 500: 2 }), strict],
+    ["held", "gets its usual, rare 404", between(8, 10, { 404: 3 }), { ...strict, earlier: { 404: 10 } }],
+    ["broken", "fails as in an earlier drill", between(0, 30, { 403: 2 }), { ...delay, earlier: { 403: 300 } }],
+    ["broken", "fails as when the baseline began", (at) => ({ 503: at === -4 || (at > 0 && at < 10) ? 10 : 0 })],
+    ["held", "fails until the SLO's deadline", between(0, 18, { 504: 5 }), within20s],
+    ["broken", "fails past the SLO's deadline", between(0, 30, { 504: 5 }), within20s],
+    ["held", "has a short outage", between(0, 4, { 504: 10 }), { slo: { longestOutage: "5s" } }],
+    ["broken", "has a long outage", between(0, 12, { 504: 10 }), { slo: { longestOutage: "5s" } }],
+    ["inconclusive", "still fails at the end", between(54, 60, { 503: 3 })],
+    ["inconclusive", "was already failing", () => ({ 503: 10 })],
+    ["held", "is the pod that was hit", between(0, 30, { 504: 10 }), { pod: "shop/web-1" }],
+    ["held", "calls what was hit and has no SLO", between(0, 30, { 504: 10 }), { service: "shop/web-admin" }],
+    ["broken", "can't reach a bystander in the mesh", between(0, 30, { 504: 10 }), { service: "bank/ledger" }],
+  ];
+  for (const [expected, what, failing, setting] of cases)
+    it(`is ${expected} if that ${what}`, () => {
+      const { value, basis, headline } = runWith(failing, setting).verdict;
+      assert.deepEqual([value, basis?.code], [expected, expected === "held" ? "held" : "callers"], headline);
+    });
+
+  it("names caller, Service, status and counts if a delay turns into 403s", () => {
+    const { exitCode, headline } = runWith(between(0, 30, { 403: 2 }), delay).verdict;
+    assert.equal(exitCode, 1);
+    assert.match(
+      headline,
+      /^Broken: 30 of 300 calls from pod shop\/front-1 to Service shop\/web failed with 403, which/,
+    );
+  });
+
+  it("says which right is missing, and which bystander was already failing", () => {
+    const unread: UnreadCallers[] = [{ reason: "forbidden", names: ["ads"], detail: "get pods/proxy" }];
+    const { value, unchecked, notChecked } = runWith(() => ({ 503: 10 }), { unread, service: "bank/ledger" }).verdict;
+    assert.deepEqual([value, unchecked?.[0]], ["held", { code: "callers", names: ["ads"], right: "get pods/proxy" }]);
+    assert.match(notChecked!, /namespace ads \(grant get pods\/proxy there\).*shop\/front-1 to bank\/ledger/);
+  });
+});
