@@ -4,10 +4,17 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { all } from "../e2e/sample.ts";
 import { until, useCluster } from "./cluster/index.ts";
-import { hasProxy, type Kind } from "./mesh/index.ts";
-import { isReady, replicas, runTrial, type Platform, type Trial, type Witnessed } from "./mesh/trial.ts";
+import { isRealLinkerd, type Kind } from "./mesh/index.ts";
+import { runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
+import { degradedMs, failingMs, isReady, longestOutageMs, unmeshed, type Witnessed } from "./mesh/witness.ts";
 
-interface Row extends Trial {
+interface Row extends Drill, PlatformOptions {
+  /** Runs beside the drill. */
+  readonly meanwhile?: (platform: Platform) => Promise<void>;
+  readonly exitCode: number;
+  readonly check: (witnessed: Witnessed, report: JudgedRun) => void;
+  /** The setting that the verdict has to name. It is then set, by default with the printed command, and the drill has to hold. */
+  readonly remedy?: { readonly names: RegExp; readonly apply?: (platform: Platform) => Promise<unknown> };
   readonly when: string;
   /** Default: all. */
   readonly kinds?: readonly Kind[];
@@ -16,14 +23,11 @@ interface Row extends Trial {
 }
 
 const kinds = ["linkerd", "istio", "istio-ambient"] as const;
+const istio = ["istio", "istio-ambient"] as const;
+const replicas = 2;
 const sidecars = ["linkerd", "istio"] as const;
 
 const availability = ({ requests }: Witnessed) => 1 - requests.failed / requests.sent;
-const spanMs = (times: readonly { atMs: number }[]) => (times.at(-1)?.atMs ?? 0) - (times[0]?.atMs ?? 0);
-const failingMs = ({ requests }: Witnessed) => spanMs(requests.answers.filter(({ outcome }) => outcome !== "200"));
-const degradedMs = ({ history }: Witnessed) =>
-  spanMs(history.filter(({ pods }) => pods.filter(isReady).length < replicas));
-const unmeshed = ({ history }: Witnessed) => history.flatMap(({ pods }) => pods).find((pod) => !hasProxy(pod));
 
 function replaced({ history }: Witnessed): number {
   const original = history[0]!.pods.map(({ metadata }) => metadata!.uid);
@@ -73,6 +77,29 @@ const expiredIssuer = (limitSeconds: number) => ({
   },
 });
 
+function foreseen(seen: Witnessed, report: JudgedRun): void {
+  lostRequests(seen, report);
+  assert.ok(report.notes.some(({ text }) => text.includes("expect an outage")));
+}
+
+const dropsRequests = {
+  when: "a pod stops listening while requests are on their way",
+  kinds: ["linkerd"],
+  workload: { args: ["--drain-ms=0", "--answer-ms=500"] },
+  exitCode: 1,
+  check: (_: Witnessed, report: JudgedRun) => assertBroken(report, "requests"),
+  remedy: { names: /retries/ },
+} as const satisfies Partial<Row>;
+
+const onlyPod = {
+  when: "there is only one pod",
+  kinds: ["linkerd"],
+  workload: { replicas: 1 },
+  exitCode: 1,
+  check: foreseen,
+  remedy: { names: /replicas: 2/, apply: ({ shop }) => shop.kubectl("scale", "deployment/web", "--replicas=2") },
+} as const satisfies Partial<Row>;
+
 const kill = { drill: "mesh-proxy-kill", set: { "recovers-within": "30s" } };
 const frozen = { drill: "mesh-proxy-frozen", set: { "frozen-for": "18s", "served-again-within": "10s" } };
 const discovery = { drill: "mesh-discovery-down", set: { "down-for": "30s" } };
@@ -83,7 +110,7 @@ const restart = { drill: "mesh-control-plane-restart" };
 const rows: Row[] = [
   {
     ...kill,
-    when: "callers retry and the proxy restarts",
+    when: "callers turn to the other pod, and the proxy restarts",
     exitCode: 0,
     check(seen) {
       keptServing(0.95, 0)(seen);
@@ -91,7 +118,8 @@ const rows: Row[] = [
       assert.match(restarted(seen).join(), ambient ? /^$/ : /^\w+-proxy$/);
     },
   },
-  { ...kill, ...expiredIssuer(30), kinds: sidecars },
+  { ...kill, ...expiredIssuer(30), kinds: ["istio"] },
+  { ...kill, ...onlyPod },
   {
     ...kill,
     when: "callers don't retry",
@@ -107,6 +135,7 @@ const rows: Row[] = [
   {
     ...frozen,
     when: "callers avoid an endpoint that hangs",
+    kinds: istio,
     mesh: { placement: "first", outlierDetection: true },
     exitCode: 0,
     check: (seen) => assert.ok(seen.requests.failed > 0 && failingMs(seen) < 10_000),
@@ -114,6 +143,7 @@ const rows: Row[] = [
   {
     ...frozen,
     when: "only the proxy's own probe would notice",
+    kinds: istio,
     always: "istio-ambient",
     workload: { readinessProbe: false },
     exitCode: 1,
@@ -122,12 +152,52 @@ const rows: Row[] = [
       assertBroken(report, "requests");
     },
   },
-  { ...discovery, when: "the rollout waits for the mesh", exitCode: 0, check: keptServing(0.99, replicas) },
+  {
+    ...frozen,
+    when: "Linkerd doesn't retry",
+    kinds: ["linkerd"],
+    set: { "frozen-for": "18s", "served-again-within": "2s" },
+    workload: { readinessProbe: false },
+    exitCode: 1,
+    check: lostRequests,
+    remedy: { names: /retries and circuit breaking/ },
+  },
+  {
+    drill: frozen.drill,
+    when: "the kubelet restarts the proxy",
+    kinds: ["linkerd"],
+    exitCode: 0,
+    check(seen, { verdict }) {
+      assert.deepEqual(restarted(seen), ["linkerd-proxy"]);
+      assert.match(verdict.headline, /the platform restarted it by itself within/);
+      assert.ok(verdict.basis.code === "held" && verdict.basis.withinMs! < 90_000);
+    },
+  },
+  {
+    ...discovery,
+    when: "callers keep the addresses of old pods",
+    kinds: ["linkerd"],
+    always: "linkerd",
+    set: { "down-for": "1m" },
+    exitCode: 1,
+    check(seen, report) {
+      foreseen(seen, report);
+      assert.ok(longestOutageMs(seen) > 5000);
+      assert.match(report.verdict.headline, /early/);
+    },
+    remedy: { names: /default inbound policy/ },
+  },
+  {
+    ...discovery,
+    when: "the rollout waits for the mesh",
+    kinds: istio,
+    exitCode: 0,
+    check: keptServing(0.99, replicas),
+  },
   {
     ...discovery,
     when: "new pods get ready without the mesh",
-    kinds: ["linkerd", "istio-ambient"],
-    always: "linkerd",
+    kinds: ["istio-ambient"],
     workload: { readinessProbe: false, pod: { initContainers: [] } },
     exitCode: 1,
     check: lostRequests,
@@ -136,11 +206,13 @@ const rows: Row[] = [
   {
     ...identity,
     when: "the new pod gets its certificate afterwards",
+    kinds: istio,
     always: "istio",
     exitCode: 0,
     check: keptServing(0.95, 1),
   },
-  { ...identity, ...expiredIssuer(50), kinds: sidecars },
+  { ...identity, ...expiredIssuer(50), kinds: ["istio"] },
+  { ...identity, ...dropsRequests, set: { ...identity.set, path: "/", "at-least": "99.9%" } },
   {
     ...identity,
     when: "the new pod gets ready without the mesh, and callers don't retry",
@@ -153,6 +225,7 @@ const rows: Row[] = [
   {
     ...injector,
     when: "the webhook can't be skipped",
+    kinds: ["istio"],
     mesh: { failurePolicy: "Fail", strict: true },
     exitCode: 0,
     check(seen) {
@@ -168,10 +241,21 @@ const rows: Row[] = [
     exitCode: 1,
     check: (seen, { verdict }) =>
       assert.match(verdict.headline, new RegExp(`${unmeshed(seen)!.metadata!.name}.* without its proxy`)),
+    remedy: { names: /failurePolicy: Fail/i, apply: ({ mesh }) => mesh.configure({ failurePolicy: "Fail" }) },
+  },
+  {
+    ...restart,
+    when: "the old pods go first",
+    kinds: ["linkerd"],
+    recreate: true,
+    exitCode: 1,
+    check: foreseen,
+    remedy: { names: /maxUnavailable: 0/ },
   },
   {
     ...restart,
     when: "proxies reconnect",
+    kinds: istio,
     mesh: { failurePolicy: "Fail" },
     exitCode: 0,
     check: keptServing(0.99, replicas),
@@ -179,6 +263,8 @@ const rows: Row[] = [
   {
     ...restart,
     when: "proxies keep stale endpoints",
+    kinds: istio,
+    flags: ["--no-undo-early", "--recovery-timeout=2m"],
     mesh: { failurePolicy: "Fail", reconnects: false },
     // In ambient, a new pod that waited for its stale ztunnel would never replace an old one.
     workload: { pod: { initContainers: [] } },
@@ -187,12 +273,27 @@ const rows: Row[] = [
   },
 ];
 
-for (const kind of kinds) {
+async function test(kind: Kind, row: Row): Promise<void> {
+  const platform = await setUp(kind, row);
+  const [[seen, report]] = await Promise.all([runDrill(platform, row, row.exitCode), row.meanwhile?.(platform)]);
+  row.check(seen, report);
+  if (!row.remedy) return;
+  const [remedy] = report.verdict.remedies ?? [];
+  assert.match(remedy?.change ?? "", row.remedy.names);
+  await (row.remedy.apply?.(platform) ?? platform.user.shell(remedy!.command!));
+  await platform.shop.rolledOut("web");
+  await platform.client.served();
+  await runDrill(platform, row, 0);
+}
+
+// The stand-ins' definitions would replace those of a real Linkerd.
+for (const kind of isRealLinkerd ? (["linkerd"] as const) : kinds) {
   describe(`on ${kind},`, function () {
     this.timeout("10m");
     useCluster();
     for (const row of rows.filter((one) => (all ? (one.kinds ?? kinds).includes(kind) : one.always === kind))) {
-      it(`${row.drill} ${row.exitCode === 0 ? "holds" : "breaks"} when ${row.when}`, () => runTrial(kind, row));
+      it(`${row.drill} ${row.exitCode === 0 ? "holds" : "breaks"} when ${row.when}${row.remedy ? ", and holds with the setting that it names" : ""}`, () =>
+        test(kind, row));
     }
   });
 }

@@ -1,6 +1,7 @@
 // The program of the image `test/app`: an HTTP server that answers with its pod's name. Flags give it ordinary flaws.
 import { createServer, get } from "node:http";
 import { hostname } from "node:os";
+import { setTimeout as wait } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
 const { values: flags } = parseArgs({
@@ -12,6 +13,8 @@ const { values: flags } = parseArgs({
     "start-ms": { type: "string", default: "0" },
     /** How long after its start it answers 503 to everything but /healthz. */
     "warm-up-ms": { type: "string", default: "0" },
+    /** How long it works on each request but /healthz. */
+    "answer-ms": { type: "string" },
     /** Like `upstream`, but it answers 200 even if that fails. */
     "optional-upstream": { type: "string" },
     /** A URL that it calls for each request but /healthz. It answers 502 if that fails. */
@@ -34,6 +37,7 @@ const warmAtMs = performance.now() + Number(flags["warm-up-ms"]);
 
 async function statusOf(path: string | undefined): Promise<number> {
   if (path === "/healthz") return 200;
+  if (flags["answer-ms"] !== undefined) await wait(Number(flags["answer-ms"]));
   if (performance.now() < warmAtMs) return 503;
   if (flags["optional-upstream"] !== undefined) await succeeds(flags["optional-upstream"]);
   if (flags.upstream === undefined) return 200;

@@ -1,7 +1,12 @@
-// One catalogue drill on a mesh of its own, run as a new user would, beside the independent client.
+// The catalogue's drills on a workload in a mesh, run as a new user would, beside the witness.
 import assert from "node:assert/strict";
-import type { V1DeploymentList, V1Pod, V1ReplicaSetList } from "@kubernetes/client-node";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import type { V1DeploymentList, V1ReplicaSetList } from "@kubernetes/client-node";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
+import { RunsFolder } from "../../e2e/firedrill.ts";
+import { afterTest } from "../../scratch.ts";
+import { compareWithWitness } from "../../witness/witnessed.ts";
 import {
   api,
   createNamespace,
@@ -9,7 +14,7 @@ import {
   until,
   workload,
   type Namespace,
-  type Seen,
+  type User,
   type WorkloadOptions,
 } from "../cluster/index.ts";
 import {
@@ -19,113 +24,121 @@ import {
   waitForZtunnel,
   type Kind,
   type Mesh,
-  type MeshSettings,
+  type MeshedClient,
+  type MeshOptions,
 } from "./index.ts";
+import { meshWitness, type Witnessed } from "./witness.ts";
 
 export interface Platform {
   readonly shop: Namespace;
   readonly mesh: Mesh;
+  readonly user: User;
+  readonly client: MeshedClient;
 }
 
-/** What the client and the API showed, without firedrill. */
-export interface Witnessed {
-  readonly requests: Seen;
-  /** The workload's pods, four times a second. */
-  readonly history: readonly { readonly atMs: number; readonly pods: V1Pod[] }[];
-}
-
-export interface Trial {
-  readonly drill: string;
-  readonly set?: Readonly<Record<string, string>>;
-  readonly mesh?: MeshSettings;
+export interface PlatformOptions {
+  readonly mesh?: Omit<MeshOptions, "namespaces">;
   readonly workload?: WorkloadOptions;
   /** The Deployment stops its old pods before it starts new ones. */
   readonly recreate?: boolean;
-  /** Runs beside the drill. */
-  readonly meanwhile?: (platform: Platform) => Promise<void>;
-  readonly exitCode: number;
-  readonly check: (witnessed: Witnessed, report: JudgedRun) => void;
+  readonly serviceAnnotations?: Readonly<Record<string, string>>;
+  readonly grpc?: boolean;
+  /** Applied first. The witness has the service account `caller`. */
+  readonly policies?: readonly object[];
 }
 
-export const replicas = 2;
-export const isReady = ({ status }: V1Pod): boolean =>
-  status?.conditions?.some((one) => one.type === "Ready" && one.status === "True") === true;
+export interface Drill {
+  readonly drill: string;
+  readonly set?: Readonly<Record<string, string>>;
+  readonly flags?: readonly string[];
+}
 
-/** Checks the exit code, the trial's own claims, and that everything is restored. */
-export async function runTrial(kind: Kind, trial: Trial): Promise<void> {
-  const platform = await setUp(kind, trial);
+export const argsOf = ({ drill, set }: Drill): string[] => [
+  drill,
+  ...Object.entries({ workload: "web", ...set }).flatMap((pair) => ["--set", pair.join("=")]),
+];
+
+/** Checks the exit code, that the witness has the same verdict, and that everything is restored. */
+export function runDrill(platform: Platform, drill: Drill, exitCode: number): Promise<[Witnessed, JudgedRun]> {
+  const { shop, user, client } = platform;
+  return restoring(platform, async () => {
+    const runs = new RunsFolder(join(user.folder, "runs"));
+    const { ended, seen, contradictions } = await compareWithWitness(meshWitness(shop, client), runs, () =>
+      user.firedrill("run", ...argsOf(drill), ...(drill.flags ?? []), "--yes"),
+    );
+    const account = `The witness: ${JSON.stringify(seen.requests.outcomes)}`;
+    assert.deepEqual([ended.code, contradictions], [exitCode, []], [ended.stdout, ended.stderr, account].join("\n"));
+    const report = user.report();
+    console.log(`      ${report.verdict.headline}\n      ${account}`);
+    return [seen, report];
+  });
+}
+
+/** Checks that `act` leaves the Deployments as they were, every pod with its proxy, and none of firedrill's. */
+export async function restoring<T>(platform: Platform, act: () => Promise<T>): Promise<T> {
   const { shop, mesh } = platform;
-  const user = newUser();
-  const [client] = await Promise.all([
-    meshedClient(shop, "web", { perSecond: 10, timeoutMs: 5000, pod: { nodeName: "node-c" } }),
-    user.expectExit(0, "init", "--namespace", shop.name),
-  ]);
   const before = await deploymentsOf(platform);
-
-  const settings = Object.entries({ workload: "web", ...trial.set }).flatMap((pair) => ["--set", pair.join("=")]);
-  const history: Witnessed["history"][number][] = [];
-  let ended = false;
-  async function record(): Promise<boolean> {
-    const last = ended;
-    history.push({ pods: await shop.pods("app=web"), atMs: Date.now() });
-    if (history.length % 12 === 0) await skipBackOff(shop);
-    return last;
+  async function actAndCheck(): Promise<T> {
+    const result = await act();
+    assert.deepEqual(await deploymentsOf(platform), before);
+    assert.ok((await shop.pods("app=web")).every(hasProxy), "a pod was left without its proxy");
+    await mesh.ready();
+    await shop.rolledOut("web");
+    await until("firedrill's pods to go", async () => (await shop.pods("app notin (web,client)")).length === 0);
+    return result;
   }
-  const [{ stdout }] = await Promise.all([
-    user.expectExit(trial.exitCode, "run", trial.drill, ...settings, "--yes").finally(() => (ended = true)),
-    until("the end of the drill", record, Infinity),
-    trial.meanwhile?.(platform),
+  let [ticks, hasEnded] = [0, false];
+  async function hurry(): Promise<boolean> {
+    if (++ticks % 12 === 0) await skipBackOff(shop);
+    return hasEnded;
+  }
+  const [result] = await Promise.all([
+    actAndCheck().finally(() => (hasEnded = true)),
+    until("the end", hurry, Infinity),
   ]);
-  const report = user.report();
-  const requests = await client.seen(Date.parse(report.run.firstFaultAt!));
-  console.log(`      ${report.verdict.headline}\n      The independent client: ${JSON.stringify(requests.outcomes)}`);
-  try {
-    assert.equal(report.verdict.value, trial.exitCode === 0 ? "held" : "broken");
-    assertSameShare(requests, report);
-    trial.check({ requests, history }, report);
-  } catch (error) {
-    console.log(stdout);
-    throw error;
-  }
-
-  assert.deepEqual(await deploymentsOf(platform), before);
-  const left = history.at(-1)!.pods;
-  assert.ok(left.every(hasProxy), "a pod was left without its proxy");
-  if (trial.exitCode === 0) assert.equal(left.filter(isReady).length, replicas);
-  await mesh.ready();
-  await shop.rolledOut("web");
-  await until("firedrill's pods to go", async () => (await shop.pods("app notin (web,client)")).length === 0);
-  if (trial.mesh?.reconnects !== false) await client.served();
+  return result;
 }
 
-async function setUp(kind: Kind, trial: Trial): Promise<Platform> {
+/** The workload web in a mesh, its witness, and a user who has run `init`. */
+export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platform> {
   const labels = { drills: "allowed" };
   const ambient = kind === "istio-ambient";
   // Without a waypoint, ambient neither retries nor avoids an endpoint.
-  const shop = await createNamespace("standin", {
+  const shop = await createNamespace("mesh", {
     labels: { ...labels, ...(ambient && { "istio.io/use-waypoint": "waypoint" }) },
   });
-  const mesh = await installMesh(kind, { namespaces: [shop.name], ...trial.mesh });
+  const mesh = await installMesh(kind, { namespaces: [shop.name], ...options.mesh });
   await api(`/api/v1/namespaces/${mesh.controlPlane.name}`, "PATCH", { metadata: { labels } });
   // One pod each on two nodes; the third is the client's, so its own ztunnel is never hit.
   const topologyKey = "kubernetes.io/hostname";
   const nodeSelectorTerms = [{ matchExpressions: [{ key: topologyKey, operator: "NotIn", values: ["node-c"] }] }];
   const [deployment, service] = workload("web", {
-    replicas,
-    ...trial.workload,
+    ...options.workload,
     pod: {
       affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
       topologySpreadConstraints: [
         { topologyKey, maxSkew: 1, whenUnsatisfiable: "DoNotSchedule", labelSelector: { matchLabels: { app: "web" } } },
       ],
       ...(ambient && { initContainers: [waitForZtunnel] }),
-      ...trial.workload?.pod,
+      ...options.workload?.pod,
     },
   });
-  if (trial.recreate) deployment.spec!.strategy = { type: "Recreate" };
-  await shop.apply(deployment, service);
+  if (options.recreate) deployment.spec!.strategy = { type: "Recreate" };
+  service.metadata = { ...service.metadata, annotations: { ...options.serviceAnnotations } };
+  const { grpc = false, policies = [] } = options;
+  if (grpc) service.spec!.ports![0]!.name = "grpc";
+  const caller = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "caller" } };
+  await shop.apply(caller, ...policies, deployment, service);
   await shop.rolledOut("web");
-  return { shop, mesh };
+  const user = newUser();
+  const keep = process.env["FIREDRILL_TEST_KEEP"];
+  if (keep) afterTest(() => cpSync(user.folder, join(keep, shop.name), { recursive: true }));
+  const pod = { nodeName: "node-c", serviceAccountName: "caller" };
+  const [client] = await Promise.all([
+    meshedClient(shop, "web", { perSecond: 10, timeoutMs: 5000, grpc, pod }),
+    user.expectExit(0, "init", "--namespace", shop.name),
+  ]);
+  return { shop, mesh, user, client };
 }
 
 /** A ReplicaSet whose pods a webhook has refused waits minutes to try again, but any change makes it try at once. */
@@ -134,15 +147,6 @@ async function skipBackOff({ name }: Namespace): Promise<void> {
   for (const { metadata, status } of (await api<V1ReplicaSetList>(path)).items) {
     if (!status?.conditions?.some(({ type }) => type === "ReplicaFailure")) continue;
     await api(`${path}/${metadata!.name}`, "PATCH", { metadata: { annotations: { retried: String(Date.now()) } } });
-  }
-}
-
-/** The two ask through different proxies, which pick endpoints at random, so their shares are only close. */
-function assertSameShare({ failed, sent }: Seen, { slos }: JudgedRun): void {
-  for (const { measure } of slos) {
-    if (measure?.code !== "share") continue;
-    const share = 1 - failed / sent;
-    assert.ok(share > measure.share.min - 0.15 && share < measure.share.max + 0.15, `the client's share is ${share}`);
   }
 }
 

@@ -1,0 +1,123 @@
+// Linkerd as production runs it: highly available, failing closed, denying by default, retrying and breaking circuits.
+import assert from "node:assert/strict";
+import { findProgram } from "../../lab/programs.ts";
+import type { SurveyResult } from "../../runner/campaigns/index.ts";
+import { addImages, useCluster } from "./cluster/index.ts";
+import { isRealLinkerd } from "./mesh/index.ts";
+import { argsOf, restoring, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
+
+const policies = [
+  {
+    apiVersion: "policy.linkerd.io/v1beta3",
+    kind: "Server",
+    metadata: { name: "web" },
+    spec: { podSelector: { matchLabels: { app: "web" } }, port: 8080 },
+  },
+  {
+    apiVersion: "policy.linkerd.io/v1alpha1",
+    kind: "AuthorizationPolicy",
+    metadata: { name: "callers" },
+    spec: {
+      targetRef: { group: "policy.linkerd.io", kind: "Server", name: "web" },
+      requiredAuthenticationRefs: [{ kind: "ServiceAccount", name: "caller" }],
+    },
+  },
+];
+const resilience = {
+  "retry.linkerd.io/limit": "3",
+  "retry.linkerd.io/timeout": "1s",
+  "balancer.linkerd.io/failure-accrual": "consecutive",
+};
+const http = { policies, serviceAnnotations: { ...resilience, "retry.linkerd.io/http": "5xx" } };
+
+/** Each pod is an etcd of its own, which serves gRPC's health check. */
+const etcd = {
+  image: "docker.io/test/etcd:1",
+  args: [
+    "--data-dir=/tmp/etcd",
+    "--listen-client-urls=http://0.0.0.0:8080",
+    "--advertise-client-urls=http://127.0.0.1:8080",
+    "--listen-metrics-urls=http://0.0.0.0:8081",
+  ],
+  ports: [
+    { name: "grpc", containerPort: 8080 },
+    { name: "metrics", containerPort: 8081 },
+  ],
+  readinessProbe: { httpGet: { path: "/health", port: 8081 }, periodSeconds: 1, timeoutSeconds: 2 },
+  lifecycle: { preStop: { sleep: { seconds: 4 } } },
+};
+
+const services: Record<string, PlatformOptions> = {
+  "native sidecars": { ...http, mesh: { production: true, placement: "native" } },
+  "classic sidecars": { ...http, mesh: { production: true, placement: "first" } },
+  // The stand-in only routes HTTP/1.
+  ...(isRealLinkerd && {
+    "a gRPC service": {
+      policies,
+      grpc: true,
+      mesh: { production: true },
+      workload: { container: etcd },
+      serviceAnnotations: { ...resilience, "retry.linkerd.io/grpc": "unavailable" },
+    },
+  }),
+};
+
+const drills: Drill[] = [
+  { drill: "mesh-proxy-kill" },
+  { drill: "mesh-proxy-frozen", set: { "frozen-for": "18s", "served-again-within": "10s" } },
+  { drill: "mesh-discovery-down", set: { "down-for": "40s" } },
+  { drill: "mesh-identity-down", set: { "down-for": "15s" } },
+  { drill: "mesh-injector-down", set: { "down-for": "15s" } },
+  { drill: "mesh-control-plane-restart" },
+];
+const routeDrills = ["mesh-request-errors", "mesh-slow-requests"].map((drill) => ({ drill, set: { for: "15s" } }));
+
+/** If `plan` refuses, pastes what it prints. */
+async function authorize({ user }: Platform, drill: Drill): Promise<void> {
+  const { code, stdout, stderr } = await user.firedrill("plan", ...argsOf(drill));
+  if (code === 0) return;
+  const [command] = /^kubectl [^]*?^EOF$/m.exec(stderr) ?? [];
+  assert.ok(code === 3 && command, stdout + stderr);
+  await user.shell(command);
+}
+
+for (const [name, options] of Object.entries(services)) {
+  describe(`on linkerd in production, with ${name},`, function () {
+    this.timeout("12m");
+    useCluster();
+    let platform: Platform;
+    before(async () => {
+      if (options.grpc) await addImages({ name: etcd.image, programs: [findProgram("etcd")!], entrypoint: ["etcd"] });
+      platform = await setUp("linkerd", options);
+    });
+
+    for (const { drill, set } of options.grpc ? drills : [...drills, ...routeDrills])
+      it(`${drill} gives the witness's verdict, once it is allowed`, async () => {
+        // Everybody may ask for the readiness path.
+        const asCallers = { drill, set: { ...set, ...(!options.grpc && { path: "/" }) } };
+        await authorize(platform, asCallers);
+        await runDrill(platform, asCallers, 0);
+      });
+
+    for (const drill of options.grpc ? routeDrills : [])
+      it(`${drill.drill} is refused, with what to do instead`, async () => {
+        assert.match((await platform.user.expectExit(3, "plan", ...argsOf(drill))).stderr, /gRPC/);
+      });
+
+    it("the survey has no green cell in which the witness lost a request", async () => {
+      const { user, client } = platform;
+      await authorize(platform, drills[0]!);
+      const sinceMs = Date.now();
+      const { stdout, stderr } = await restoring(platform, () => user.firedrill("survey", "--yes", "--json"));
+      const { cells } = JSON.parse(stdout) as SurveyResult;
+      const { outcomes, failed } = await client.seen(sinceMs);
+      const states = cells.map(({ id, state }) => `${id} ${state}`);
+      console.log(`      ${states.join(", ")}\n      The witness: ${JSON.stringify(outcomes)}`);
+      assert.ok(
+        cells.length > 0 && cells.every(({ state, requests }) => state === "held" && requests!.sent > 0),
+        stderr,
+      );
+      assert.equal(failed, 0);
+    });
+  });
+}
