@@ -54,7 +54,9 @@ export function createProducer(cluster: Cluster): (event: PublishedEvent, done: 
     let codes: Map<number, number>;
     try {
       const to = { ...cluster.brokers.get(leader)!, channel, timeoutMs };
-      const { responses } = await connections.send(to, [produceV7.api], ProduceAcks.ALL, timeoutMs, records, {});
+      const response = await connections.send(to, [produceV7.api], ProduceAcks.ALL, timeoutMs, records, {});
+      // It is a boolean only with acks=0.
+      const { responses } = response as produceV7.ProduceResponse;
       codes = new Map(responses[0]!.partitionResponses.map(({ index, errorCode }) => [index, errorCode]));
     } catch (error) {
       cluster.noteFailure();
