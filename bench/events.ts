@@ -1,22 +1,49 @@
 /**
- * What a run costs while it publishes and follows 2,000 events a second over NATS, and how late they arrive; beside the
- * NATS client alone.
+ * What a run costs while it publishes and follows events, and how late they arrive; beside the client library alone.
+ * Takes `nats` or `kafka`, and measures both by default.
  */
+import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ascending, quantile } from "../runner/core/answer.ts";
 import { readJournal } from "../runner/journal/read-journal.ts";
 import { makeStream, startLocalNats } from "../test/e2e/local-nats.ts";
+import { startLocalBrokers } from "../test/kafka/local-brokers.ts";
 import { printFigures } from "./figures.ts";
-import { costOf, memoryFigure, probing, start } from "./measure.ts";
+import { costOf, memoryFigure, probing, root, start } from "./measure.ts";
 
-const [perSecond, settleSeconds, seconds] = [2_000, 4, 10];
-const rate = `${perSecond}/s`;
-const nats = await startLocalNats(1);
-try {
-  await makeStream(nats, "bench", 1);
+const [settleSeconds, seconds] = [4, 10];
+const systems = {
+  nats: { name: "NATS", key: "servers", perSecond: 2_000, maxMemory: 4.15 },
+  kafka: { name: "Kafka", key: "brokers", perSecond: 1_000, maxMemory: 5.5 },
+};
+const isWanted = (system: string): boolean => process.argv.length === 2 || process.argv.includes(system);
+
+if (isWanted("nats")) {
+  const nats = await startLocalNats(1);
+  try {
+    for (const name of ["bench", "bare"]) await makeStream(nats, name, 1);
+    await measure("nats", nats.servers[0]!);
+  } finally {
+    await nats.close();
+  }
+}
+if (isWanted("kafka")) {
+  await start("sh", ["scripts/setup.sh", "kafka"], { cwd: root }).ended;
+  const kafka = await startLocalBrokers(3);
+  try {
+    for (const name of ["bench", "bare"]) await kafka.createTopic(`${name}.events`, 6, { "min.insync.replicas": "2" });
+    await measure("kafka", kafka.brokers[0]!);
+  } finally {
+    await kafka.close();
+  }
+}
+
+async function measure(system: keyof typeof systems, address: string): Promise<void> {
+  const { name, key, perSecond, maxMemory } = systems[system];
+  const rate = `${perSecond}/s`;
   const { cpuPercent, megabytes, run } = await probing(
-    { events: { nats: { servers: nats.servers[0] }, topics: ["bench.*"], maxRate: rate } },
+    { events: { [system]: { [key]: address }, topics: ["bench.*"], maxRate: rate } },
     { kind: "events", topic: "bench.events", rate, keys: 100 },
     seconds,
   );
@@ -30,23 +57,26 @@ try {
       latencies.push(arrived[index + 1]! - sent[arrived[index]!]!);
   latencies.sort(ascending);
 
-  await makeStream(nats, "bare", 1);
-  const args = [nats.servers[0]!, `${perSecond}`, `${settleSeconds + seconds + 1}`];
-  const { child, ended } = start(process.execPath, [join(import.meta.dirname, "events/bare.ts"), ...args]);
+  const args = [address, `${perSecond}`, `${settleSeconds + seconds + 1}`];
+  const { child, ended } = start(process.execPath, [join(import.meta.dirname, `events/bare-${system}.ts`), ...args]);
+  await once(child.stderr, "data");
   const [bare, { stdout }] = await Promise.all([
     sleep(settleSeconds * 1e3).then(() => costOf(child.pid!, seconds)),
     ended,
   ]);
-  const alone = (measured: number) => ({ what: "the NATS client alone", measured });
+  const alone = (measured: number) => ({ what: `the ${name} client alone`, measured });
   printFigures([
     {
-      what: "2,000 a second, published and followed, CPU",
+      what: `${name}: ${perSecond.toLocaleString("en")} a second, published and followed, CPU`,
       measured: cpuPercent,
       unit: "% of a core",
       beside: alone(bare.cpuPercent),
       maxRatio: 1.6,
     },
-    await memoryFigure("… memory", megabytes, 4.15),
+    ...(system === "kafka"
+      ? [{ what: "… within a quarter of a core", measured: cpuPercent, unit: "%", limit: 25 }]
+      : []),
+    await memoryFigure("… memory", megabytes, maxMemory),
     {
       what: "… delivery latency, p50",
       measured: quantile(latencies, 0.5)!,
@@ -62,6 +92,4 @@ try {
       atLeast: true,
     },
   ]);
-} finally {
-  await nats.close();
 }

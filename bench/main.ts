@@ -33,7 +33,7 @@ const names = [
   "lab",
   "aws",
 ];
-const takesWords = ["gate", "busy-gate", "forecast", "error-bar", "observers", "aws"];
+const takesWords = ["events", "gate", "busy-gate", "forecast", "error-bar", "observers", "aws"];
 
 const words = process.argv.slice(2);
 const asked: [name: string, ...words: string[]][] = [];

@@ -59,6 +59,8 @@ const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
 
 const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka}/*"));
 
+const kafkaEvents = inFolder("kafka", "events settings settings-nats");
+
 const machines = inFolder(
   "e2e",
   `clock-skew disk-fill faults-by-every-way given-up-services network-slow own-kernel-ways pressure process-kill
@@ -232,7 +234,8 @@ export const shards: Readonly<Record<string, Shard>> = {
     "etcd and services, on those hosts",
     restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples),
   ),
-  "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka")),
+  "kafka-events": oneStep("lost events, outages and logins, on real Kafka and NATS", kafkaEvents),
+  "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka", kafkaEvents)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
     restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, users, ...surveys),

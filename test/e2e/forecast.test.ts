@@ -13,7 +13,6 @@ import { tempFolder } from "../scratch.ts";
 import { launchBrowser } from "./browser.ts";
 import { firedrill } from "./firedrill.ts";
 import { sharedApiServer } from "./local-api-server.ts";
-import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats } from "./local-nats.ts";
 
 const single = platformWith(({ pods, workloads }) => void (pods.splice(1), (workloads[0]!.wants = 1)));
@@ -120,7 +119,7 @@ describe("firedrill forecast", function () {
   });
 
   it("says how many brokers an event log can lose, live and from a saved file", async () => {
-    const [nats, kafka] = await Promise.all([startLocalNats(3), startMockKafka("orders")]);
+    const nats = await startLocalNats(3);
     try {
       await Promise.all([makeStream(nats, "drills", 3), makeStream(nats, "other", 1)]);
       const at = async (events: object): Promise<Forecast> => {
@@ -135,12 +134,8 @@ describe("firedrill forecast", function () {
         made.services.map(({ id, works, wants, worst, smallest }) => [id, works, wants, worst!.state, smallest.length]),
         [["stream/drills", 3, 3, "weaker", 3]],
       );
-      // These brokers report a topic's replicas, but not how many it needs.
-      const [orders] = (await at({ kafka: { brokers: kafka.brokers } })).services;
-      assert.deepEqual([orders!.id, orders!.smallest], ["topic/orders", []]);
-      assert.match(orders!.unknown!, /min\.insync\.replicas/);
     } finally {
-      await Promise.all([nats.close(), kafka.close()]);
+      await nats.close();
     }
   });
 

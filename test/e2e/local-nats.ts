@@ -15,6 +15,7 @@ export interface LocalNats {
   readonly manager: JetStreamManager;
   /** SIGKILL. */
   kill(server: number): Promise<void>;
+  signal(server: number, signal: "SIGSTOP" | "SIGCONT"): void;
   /** Starts a killed server again, with its data. */
   start(server: number): void;
   close(): Promise<void>;
@@ -75,6 +76,7 @@ export async function startLocalNats(
     servers,
     manager,
     kill,
+    signal: (server, signal) => void processes[server]!.kill(signal),
     start,
     async close() {
       await connection.close();

@@ -146,12 +146,14 @@ async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<N
  * by IP address; its certificate must then be valid for one of the addresses in the environment file.
  */
 function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, "checkServerIdentity"> {
-  const addresses = servers.map((server) => hostOf(new URL(`nats://${server}`))).filter((host) => isIP(host) !== 0);
+  const addresses = servers
+    .map((server) => hostOf(new URL(`nats://${server}`)))
+    .filter((host) => isIP(host) !== 0 || host === "localhost");
   if (addresses.length === 0) return {};
+  if (addresses.includes("127.0.0.1") || addresses.includes("::1")) addresses.push("localhost");
   return {
     checkServerIdentity(host, certificate) {
-      const wrong = checkServerIdentity(host, certificate);
-      if (wrong === undefined || host !== "localhost") return wrong;
+      if (host !== "localhost") return checkServerIdentity(host, certificate);
       const answers = addresses.map((address) => checkServerIdentity(address, certificate));
       return answers.includes(undefined) ? undefined : answers[0];
     },

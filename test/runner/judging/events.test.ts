@@ -33,6 +33,7 @@ function judged(
     blind = false,
     fromMs = 0,
     inHand,
+    readBack,
     targets,
     lossless = slos.lossless,
   }: {
@@ -40,6 +41,7 @@ function judged(
     blind?: boolean;
     fromMs?: number;
     inHand?: number;
+    readBack?: { found: number[]; error?: string };
     targets?: readonly Target[];
     lossless?: object;
   } = {},
@@ -67,7 +69,14 @@ function judged(
     published,
     arrived: inOrder,
     ...(ended
-      ? { ended: { readUntil: faultAtMs + endMs, lostMs: 5_000, ...(inHand === undefined ? {} : { inHand }) } }
+      ? {
+          ended: {
+            readUntil: faultAtMs + endMs,
+            lostMs: 5_000,
+            ...(readBack && { readBack }),
+            ...(inHand === undefined ? {} : { inHand }),
+          },
+        }
       : {}),
   });
   const run = judge(journal.end(1_000, endMs).entries);
@@ -83,6 +92,26 @@ function verdicts(...given: Parameters<typeof judged>): string {
 const allHeld = "lossless held, duplicates held, ordered held, latency held";
 
 describe("SLOs about events", () => {
+  const neverCame = { 50: { cameAfterMs: [] } };
+  for (const [what, odd, options, verdict, code] of [
+    ["all are there", {}, { found: [0, 100] }, "held", "arrived"],
+    ["some from the baseline are gone", {}, { found: [5, 100] }, "broken", "write"],
+    ["only the live reader missed one", neverCame, { found: [0, 100] }, "held", "arrived"],
+    ["one never came", neverCame, { found: [0, 50, 51, 100] }, "broken", "event"],
+    ["a consumer may still hold one", neverCame, { found: [0, 50, 51, 100], inHand: 1 }, "inconclusive", "still-due"],
+    ["one is gone that consumers had passed on", {}, { found: [0, 50, 51, 100], inHand: 1 }, "broken", "write"],
+    ["only the newest are absent", {}, { found: [0, 90] }, "inconclusive", "still-due"],
+    ["some couldn't be read", {}, { found: [5, 100], error: "offline" }, "inconclusive", "not-read-back"],
+    ["none could be read", {}, { found: [], error: "offline" }, "inconclusive", "not-read-back"],
+    ["none could be read, and one never came", neverCame, { found: [], error: "offline" }, "broken", "event"],
+  ] as [string, Record<number, Fate>, { found: number[]; error?: string; inHand?: number }, string, string][]) {
+    it(`call lossless ${verdict} if at the end ${what}`, () => {
+      const { inHand = 0, ...readBack } = options;
+      const { lossless } = judged(odd, { fromMs: -2_000, inHand, readBack });
+      assert.deepEqual([lossless.verdict, lossless.basis.code], [verdict, code]);
+    });
+  }
+
   it("limit the time whose events are lost", () => {
     const gone = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [10 + n, { cameAfterMs: [] }]));
     const found = ["1s", "2s", "3s"].map((rpo) => judged(gone, { lossless: { rpo } }).lossless);

@@ -14,10 +14,10 @@ const environment = environmentSchema.parse({
 });
 
 /** Publishes for two seconds to a scripted log, and closes. */
-async function run(fate: SampleEvents["fate"], changes: object = {}) {
+async function run(fate: SampleEvents["fate"], changes: object = {}, own: Partial<SampleEvents> = {}) {
   const clock = simulatedClock();
   const log = sampleEvents(clock);
-  log.fate = fate;
+  Object.assign(log, { fate }, own);
   const context = {
     ...sampleContext(clock, {}),
     clock,
@@ -43,6 +43,7 @@ async function run(fate: SampleEvents["fate"], changes: object = {}) {
   const delivery = await check(probe.streams[0]!);
   await clock.until(loop.stop());
   const stoppedMs = clock.now();
+  await clock.until(probe.readBack!(new AbortController().signal));
   await clock.until(probe.close());
   const published = context.fates.flatMap((one) => one.published);
   const arrived = context.fates.flatMap((one) => one.arrived);
@@ -75,6 +76,29 @@ describe("probe events", () => {
     assert.deepEqual([delivery.value, ...new Set(windows.map((window) => answerOf(window).value))], ["good", "good"]);
     assert.deepEqual(fates.filter(({ ended }) => ended).length, 1);
     assert.ok(tookMs <= 50, `${tookMs} ms`);
+  });
+
+  it("records which events are there at the end, and proves no loss where retention has removed some", async () => {
+    for (const isTrimmed of [false, true]) {
+      const { fates, log } = await run((n) => (n === 3 ? { cameAfterMs: [] } : {}), {}, { isTrimmed });
+      const { found, error = "" } = fates.at(-1)!.ended!.readBack!;
+      assert.deepEqual([found, error.includes("retention")], [[0, 3, 4, log.published.length], isTrimmed]);
+    }
+  });
+
+  it("reaches every partition, and has not recovered while one of them refuses", async () => {
+    const describe = async () => ({ partitions: 40, denied: [] });
+    const { log, delivery } = await run((n, { partition }) => ({ acked: n < 40 || partition !== 7 }), {}, { describe });
+    assert.equal(new Set(log.published.map(({ partition }) => partition)).size, 40);
+    assert.equal(delivery.inProgress, true);
+  });
+
+  it("refuses to read from a work queue", async () => {
+    const describe = async () => ({ partitions: 1, denied: [], retention: "workqueue" as const });
+    await assert.rejects(
+      run(() => ({}), {}, { describe }),
+      /would take events away from the work queue/,
+    );
   });
 
   it("gives each event an id, and rotates the keys", async () => {
@@ -121,7 +145,8 @@ describe("probe events", () => {
     const last = log.published.slice(-5);
     assert.deepEqual(last.map(({ key }) => key).toSorted(), ["0", "1", "2", "3", "4"]);
     assert.ok(numbers(arrived, 2).includes(log.published.length - 1));
-    assert.ok(tookMs > 9_900 && tookMs < 10_100, `${tookMs} ms`);
+    // Including the pause before it reads a second time.
+    assert.ok(tookMs > 10_900 && tookMs < 11_100, `${tookMs} ms`);
   });
 
   it("reads back from a consumer's output topic, and ignores other people's events", async () => {

@@ -13,6 +13,7 @@ const consumer = await client.consumers.get("bare");
 await consumer.consume({ callback: (event) => void latencies.push(performance.now() - Number(event.string())) });
 
 const startMs = performance.now();
+console.error("started");
 let sent = 0;
 setInterval(() => {
   const due = ((performance.now() - startMs) * Number(perSecond)) / 1e3;
