@@ -1,11 +1,10 @@
-import { notRead, type EntryBodies } from "../journal/index.ts";
+import type { EntryBodies } from "../journal/index.ts";
 import { tally, type Fates } from "./fates.ts";
 import type { Outage } from "./judged-run.ts";
 import type { Silence } from "./outages.ts";
 import { byPartition } from "./partitions.ts";
 import type { EventHistory, ProbeHistory, StreamHistory } from "./run-history.ts";
-import type { SloInput, Window } from "./slo/finding.ts";
-import { fatesOfWrites } from "./writes.ts";
+import type { Window } from "./slo/finding.ts";
 
 /** When each event first arrived, by its number; undefined where it did not. */
 export function firstArrivals({ arrivals }: EventHistory): (number | undefined)[] {
@@ -50,32 +49,6 @@ export function fatesOfEvents(events: EventHistory, { fromMs, toMs }: Window): F
     ...(mayReturn && { lost: [], missing: [...missing, ...lost] }),
     again,
     doubt: ended ? undefined : { code: "reading-cut" },
-  };
-}
-
-/** What the log still had at the end, judged like a database's writes. Earlier versions only recorded arrivals. */
-export function fatesAtEnd(events: EventHistory, input: SloInput): Fates {
-  const { sentMs, ackedMs, ended } = events;
-  if (!ended?.readBack) return fatesOfEvents(events, input.window);
-  const { found, error } = ended.readBack;
-  const undelivered = fatesOfEvents(events, { fromMs: -Infinity, toMs: Infinity });
-  // Even without a read-back, the live reader may have seen that events were lost.
-  if (error !== undefined && found.length === 0) {
-    const live = fatesOfEvents(events, input.window);
-    if (live.lost.length > 0) return live;
-  }
-  const copies = new Int32Array(sentMs.length).fill(error === undefined ? 0 : notRead);
-  for (const n of undelivered.lost) copies[n] = 0;
-  for (let at = 0; at < found.length; at += 2) copies.fill(1, found[at], found[at + 1]);
-  const read = { countsCopies: false, ...(error !== undefined && { error }) };
-  const hasGaps = (found.at(-1) ?? 0) > sentMs.length;
-  const fates = fatesOfWrites({ sentMs, ackedMs, copies, ended: read, hasGaps }, input);
-  // Consumers may still pass these on.
-  const due = new Set(undelivered.missing);
-  return {
-    ...fates,
-    lost: fates.lost.filter((n) => !due.has(n)),
-    missing: [...fates.missing, ...fates.lost.filter((n) => due.has(n))],
   };
 }
 

@@ -1,11 +1,12 @@
 import { rounded, type Bar } from "../core/index.ts";
 import { notRead } from "../journal/index.ts";
+import { fatesOfEvents } from "./events.ts";
 import type { SloBasis } from "./facts/slo.ts";
 import type { WriteFacts, WriteList } from "./facts/writes.ts";
 import { lostStretches, tally, type Fates } from "./fates.ts";
 import { faultBar } from "./history.ts";
 import type { SloFacts } from "./judged-run.ts";
-import { isMeasured, type FaultHistory, type History } from "./run-history.ts";
+import { isMeasured, type EventHistory, type FaultHistory, type History } from "./run-history.ts";
 import { gapIn, toleratedMs, type SloInput, type Window } from "./slo/finding.ts";
 import type { WriteHistory } from "./write-history.ts";
 
@@ -22,6 +23,32 @@ export function fatesOfWrites(writes: Stored, input: SloInput): Fates {
         ? fatesIn(writes, { fromMs: window.fromMs, toMs: Infinity })
         : fatesOfAll(writes);
   return { ...fates, doubt: fates.doubt ?? untested(writes, input) ?? stalled(input) };
+}
+
+/** What the log still had at the end, judged like a database's writes. Earlier versions only recorded arrivals. */
+export function fatesOfStoredEvents(events: EventHistory, input: SloInput): Fates {
+  const { sentMs, ackedMs, ended } = events;
+  if (!ended?.readBack) return fatesOfEvents(events, input.window);
+  const { found, error } = ended.readBack;
+  const undelivered = fatesOfEvents(events, { fromMs: -Infinity, toMs: Infinity });
+  // Even without a read-back, the live reader may have seen that events were lost.
+  if (error !== undefined && found.length === 0) {
+    const live = fatesOfEvents(events, input.window);
+    if (live.lost.length > 0) return live;
+  }
+  const copies = new Int32Array(sentMs.length).fill(error === undefined ? 0 : notRead);
+  for (const n of undelivered.lost) copies[n] = 0;
+  for (let at = 0; at < found.length; at += 2) copies.fill(1, found[at], found[at + 1]);
+  const read = { countsCopies: false, ...(error !== undefined && { error }) };
+  const hasGaps = (found.at(-1) ?? 0) > sentMs.length;
+  const fates = fatesOfWrites({ sentMs, ackedMs, copies, ended: read, hasGaps }, input);
+  // Consumers may still pass these on.
+  const due = new Set(undelivered.missing);
+  return {
+    ...fates,
+    lost: fates.lost.filter((n) => !due.has(n)),
+    missing: [...fates.missing, ...fates.lost.filter((n) => due.has(n))],
+  };
 }
 
 /** Several SLOs and the report need the same pass over all writes. */

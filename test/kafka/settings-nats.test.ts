@@ -145,6 +145,21 @@ describe("the NATS client, on real servers", () => {
     assert.notEqual(await alone, "ok");
   });
 
+  it("goes on through the others when its server, the stream's leader, hangs", async () => {
+    const nats = await start(3);
+    await makeStream(nats, "drills", 3);
+    const hung = Number((await nats.manager.streams.info("drills")).cluster!.leader!.slice(1));
+    const log = await nats.connect({ servers: nats.servers[hung] });
+    const { arrived, readAgain } = await follow(log, topic);
+    assert.equal(await publish(log, topic, "before"), "ok");
+    nats.signal(hung, "SIGSTOP");
+    const others = ["n0", "n1", "n2"].toSpliced(hung, 1);
+    await settlesAt(others, () => log.state().then(({ topics }) => topics[0]!.partitions[0]!.inSync, String), 60_000);
+    assert.equal(await publish(log, topic, "after"), "ok");
+    assert.deepEqual((await readAgain(60_000)).found, ["before", "after"]);
+    await settlesAt(["before", "after"], async () => arrived, 60_000);
+  });
+
   it("names a missing permission", async () => {
     const permissions = `{ publish: { deny: ["${topic}", "$JS.API.CONSUMER.>"] } }`;
     const users = `[{ user: drill, password: drill, permissions: ${permissions} }]`;

@@ -1,9 +1,9 @@
 import { shortName } from "../../core/index.ts";
-import { fatesAtEnd, fatesOfEvents, firstArrivals, orderOf } from "../events.ts";
+import { fatesOfEvents, firstArrivals, orderOf } from "../events.ts";
 import { timeLost, type Fates } from "../fates.ts";
 import type { Measure, SloBasis } from "../facts/slo.ts";
 import { hitBar } from "../history.ts";
-import { fatesOfWrites } from "../writes.ts";
+import { fatesOfStoredEvents, fatesOfWrites } from "../writes.ts";
 import { atMost, notMeasured, timeOf, undecided, unheardOf, usedOf, type Finding, type SloInput } from "./finding.ts";
 
 interface Reading extends Pick<Finding, "times"> {
@@ -85,7 +85,10 @@ function judgeFates(input: SloInput, read: (fates: Fates) => Reading): Finding {
 function fatesOf(input: SloInput): Fates | undefined {
   const { slo, events, writes, window } = input;
   if (writes) return fatesOfWrites(writes, input);
-  return events && (slo.lossless || slo.rpo !== undefined ? fatesAtEnd(events, input) : fatesOfEvents(events, window));
+  return (
+    events &&
+    (slo.lossless || slo.rpo !== undefined ? fatesOfStoredEvents(events, input) : fatesOfEvents(events, window))
+  );
 }
 
 function noneOf(numbers: readonly number[], input: SloInput): Pick<Reading, "used" | "broken"> {

@@ -57,9 +57,13 @@ export async function readStream(input: ReadInput): Promise<TopicReader> {
     const first = hasRestarted(now, start) ? 1 : start.next;
     const cursor = { ...start, next: first };
     const stop = await retryUntil(signal, clock, () => follow({ ...input, arrived }, cursor));
-    await retryUntil(signal, clock, async () => {
-      if (!cursor.isAtEnd && cursor.next <= now.last_seq) throw new Error("it needs a longer readTimeout");
-    }).finally(stop);
+    try {
+      await retryUntil(signal, clock, async () => {
+        if (!cursor.isAtEnd && cursor.next <= now.last_seq) throw new Error("it needs a longer readTimeout");
+      });
+    } finally {
+      await stop();
+    }
     return { isTrimmed: isTrimmed(await retryUntil(signal, clock, infoFromLeader), first, clock.now() - startMs) };
   }
   return {
