@@ -175,7 +175,7 @@ async function planForLab(
 }
 
 function planJson(
-  { name: drill }: Scenario,
+  { name: drill, undoEarly }: Scenario,
   environment: Environment,
   prepared: Prepared & {
     readonly powers: readonly string[];
@@ -188,7 +188,7 @@ function planJson(
   const { planHash: hash, plan, expects, untried, refusals, powers, bounds, lagMs, addresses, routes } = prepared;
   const warnings = warningsOf(prepared);
   const probes = withRemedies(prepared.probes ?? []);
-  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, expects, untried, refusals, warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, probes }, null, 2)}\n`;
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals, warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, probes }, null, 2)}\n`;
 }
 
 export function powersFor(

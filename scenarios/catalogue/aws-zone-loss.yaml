@@ -47,6 +47,7 @@ slos:
   - { name: Deployments refill in the other zones, probe: deployments, longestOutage: $refill-within }
   - { name: no ECS service stays down with the zone, probe: services, longestOutage: $refill-within }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 5m }
   - { probe: targets, badFor: 5m }

@@ -33,6 +33,7 @@ slos:
   - { name: no event is lost, probe: events, lossless: true }
   - { name: customers don't notice, probe: requests, availability: 95% }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 60s }
 

@@ -27,6 +27,7 @@ slos:
   - { name: events soon flow again, formerly: events are soon published and delivered again, probe: events, longestOutage: $flows-again-within }
   - { name: no event is lost, probe: events, lossless: true }
 
+undoEarly: true
 abort:
   - { probe: events, badFor: 2m }
 

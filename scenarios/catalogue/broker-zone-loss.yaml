@@ -30,6 +30,7 @@ slos:
   - { name: no event is lost, probe: events, lossless: true }
   - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: events, badFor: 2m }
 

@@ -27,6 +27,7 @@ slos:
   - { name: requests keep succeeding, probe: requests, availability: $availability, during: fault }
   - { name: requests stay fast, probe: requests, latency: { p99: $p99 }, during: fault }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 2m }
 

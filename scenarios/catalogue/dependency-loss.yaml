@@ -44,6 +44,7 @@ slos:
   - { name: requests succeed once it is back, probe: requests, recoversWithin: $served-again-within, outageUntilUndo: expected }
   - { name: no container restarts, probe: restarts, always: true }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 10m }
 

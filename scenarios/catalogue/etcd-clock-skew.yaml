@@ -29,6 +29,7 @@ slos:
   - { name: every member is healthy, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 30s }
 

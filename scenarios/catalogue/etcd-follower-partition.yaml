@@ -26,6 +26,7 @@ slos:
   - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

@@ -29,6 +29,7 @@ slos:
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

@@ -29,6 +29,7 @@ slos:
   - { name: the member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

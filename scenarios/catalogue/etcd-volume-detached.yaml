@@ -32,6 +32,7 @@ slos:
   # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
   - { name: etcd stays consistent, formerly: etcd tells no lie, probe: consistency, consistent: true }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

@@ -39,6 +39,7 @@ slos:
   - { name: enough requests succeed without it, probe: requests, availability: $availability, during: fault, exercises: dependency }
   - { name: requests succeed once it is back, probe: requests, recoversWithin: $served-again-within, outageUntilUndo: expected }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 10m }
 

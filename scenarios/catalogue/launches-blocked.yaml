@@ -28,6 +28,7 @@ slos:
   # Broken under no-volume.
   - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

@@ -37,6 +37,7 @@ slos:
   # Broken if pods exit while they still get requests.
   - { name: requests keep succeeding, probe: requests, availability: $availability }
 
+undoEarly: true
 abort:
   - { probe: served, badFor: 60s }
 

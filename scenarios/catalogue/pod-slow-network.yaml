@@ -33,6 +33,7 @@ slos:
   - { name: requests stay fast, probe: requests, latency: { p99: $p99 }, during: fault }
   - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
+undoEarly: true
 abort:
   - { probe: requests, badFor: 2m }
 

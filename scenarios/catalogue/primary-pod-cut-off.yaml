@@ -43,6 +43,7 @@ slos:
   - { name: no write is stored twice, probe: api, duplicates: 0 }
   - { name: there is at most one primary, probe: primaries, always: true }
 
+undoEarly: true
 abort:
   - { probe: database, badFor: 5m }
   - { probe: api, badFor: 5m }

@@ -30,6 +30,7 @@ slos:
   - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
   - { name: all members hold the same data, probe: data, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

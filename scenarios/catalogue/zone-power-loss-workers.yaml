@@ -33,6 +33,7 @@ slos:
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
   - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: served, badFor: 60s }
 

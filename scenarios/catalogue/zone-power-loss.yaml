@@ -33,6 +33,7 @@ slos:
   - { name: every disk is attached again, probe: disks, recoversWithin: $recovers-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $recovers-within }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

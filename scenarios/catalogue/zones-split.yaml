@@ -25,6 +25,7 @@ slos:
   - { name: every zone can write again within 5 s, probe: writes, longestOutage: 5s }
   - { name: every zone reaches every member again, probe: members, recoversWithin: 1m }
 
+undoEarly: true
 abort:
   - { probe: writes, badFor: 60s }
 

@@ -45,7 +45,8 @@ describe("approvals and trust stored by version 0.2", () => {
       const file = put(tempFolder(), "staging.yaml", JSON.stringify({ ...sections, datadog: undefined, ...newer }));
       const environment = await readEnvironment(file, { variables: process.env, mask: createMask() });
       const agreed = [...(await programsOf(environment)), ...(await secretsSentBy({ environment, file }))];
-      const drill = { name: "d", slos: [] } as unknown as Scenario;
+      // Built-in drills have gained this key since.
+      const drill = { name: "d", slos: [], undoEarly: true } as unknown as Scenario;
       assert.deepEqual(
         [drillFingerprint(drill, environment), hashOf(agreed.map(({ is }) => hashOf(is)).sort())],
         hashes,

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { parse } from "yaml";
 import { readSabotage } from "../../lab/sabotage.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/kinds.ts";
 import { catalogue, findDrill, variants } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
-import { actsOf, faultSchema, probeSchema, type Scenario } from "../../scenarios/schema.ts";
+import { actsOf, faultSchema, probeSchema, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 
 describe("the catalogue", () => {
@@ -26,6 +27,28 @@ describe("the catalogue", () => {
       Object.keys(kinds.faults).filter((kind) => !used.has(kind)),
       [],
     );
+  });
+
+  it("undoes early in every drill for users' platforms whose faults could outlast a broken SLO", async () => {
+    for (const name of drills.keys())
+      for (const variant of [undefined, ...variants]) {
+        const { text, file } = await findDrill(name, variant);
+        if (variant && !file.endsWith(`${variant}/${name}.yaml`)) continue;
+        // As written, since loading leaves out the SLOs of optional probes.
+        const drill = parse(text) as Scenario;
+        const isForLab = drill.lab === "specimen" && !drill.tags.includes("events");
+        // A survey's cell says how long an outage lasts, and a chore is safer finished.
+        const mustFinish =
+          drill.tags.includes("survey") || drill.faults.some(({ kind }) => kinds.faults[kind]!.traits?.isChore);
+        const lasts = drill.faults.some(
+          ({ kind, rolling, signal }) => rolling ?? (kinds.faults[kind]!.undo && signal !== "KILL"),
+        );
+        assert.equal(
+          drill.undoEarly ?? false,
+          !isForLab && !mustFinish && lasts && uptimeSlos(drill).length > 0,
+          `undoEarly in ${file}`,
+        );
+      }
   });
 
   it("has no placeholder as a default", async () => {

@@ -109,6 +109,7 @@ export interface SuiteEntry {
   /** Its name in the catalogue. */
   readonly drill: string;
   readonly set: Readonly<Record<string, string | number | boolean>>;
+  readonly undoEarly?: false;
 }
 
 /** Has either `entry` and `estimatedMs`, or `skipped`. */

@@ -50,7 +50,8 @@ export function lossCell(
   }
   const { namespace, workload, endpoint } = service;
   const asked = { service: endpoint?.service, port: settings["port"], path: settings["path"] };
-  return { ...cell, drill: "dependency-loss", set: { namespace, workload, ...asked, ...common } };
+  // Even if a container restarts, the cell has to say how requests fare without the dependency, and afterwards.
+  return { ...cell, drill: "dependency-loss", set: { namespace, workload, ...asked, ...common }, undoEarly: false };
 }
 
 /** Fewer replicas won't do: readiness checks and retries would route around them, and make a hard dependency look soft. */

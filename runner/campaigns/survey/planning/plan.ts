@@ -128,12 +128,13 @@ function reserve(name: string, taken: Set<string>): string {
   return free;
 }
 
-function entryOf(cell: string, { drill, set }: DraftCell, taken: Set<string>): SuiteEntry {
+function entryOf(cell: string, { drill, set, undoEarly }: DraftCell, taken: Set<string>): SuiteEntry {
   const id = cell.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   return {
     id: reserve(/^[a-z]/.test(id) ? id : `service-${id}`, taken),
     drill,
     set: Object.fromEntries(Object.entries(set).filter(([, value]) => value !== undefined)) as SuiteEntry["set"],
+    ...(undoEarly === false && { undoEarly }),
   };
 }
 

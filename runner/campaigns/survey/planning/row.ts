@@ -26,6 +26,7 @@ export interface DraftCell {
   readonly failure: FailureId;
   readonly drill: string;
   readonly set: Readonly<Record<string, string | number | undefined>>;
+  readonly undoEarly?: false;
   readonly estimatedMs: number;
   /** A reason that says more than the forecast does. */
   readonly excluded?: SkipReason | undefined;
