@@ -213,7 +213,7 @@ function basisOf(slo: SloFacts): string {
     case "unwatched":
       return `nobody watched it to the end: ${basis.hasEnded ? "the run was cut short" : "the run did not end"}`;
     case "undone-early":
-      return "not tested in full: the faults were ended early";
+      return "not tested in full: the drill was cut short";
     case "until-undo":
       return whyNoFailover(slo);
     case "not-exercised":

@@ -7,8 +7,10 @@ import { undoMs, type Kinds } from "../kinds/index.ts";
 import { longestDrillMs, withLag } from "../planning/index.ts";
 import type { World } from "../platform/index.ts";
 
-/** Judging holds up the probes, so it gets a small share of the time, and becomes less frequent as the journal grows. */
-const judging = { everyMs: 250, maxEveryMs: 5_000, growth: 1.02, share: 0.04 };
+/** Judging holds up the probes, so it gets a small share of the time. */
+const judgingShare = 0.04;
+/** The pause between two checks, which may prolong an outage: in shares of the time since the faults began. */
+const pause = { minMs: 250, minShare: 0.01, maxShare: 0.1 };
 
 interface EarlyUndoInput {
   readonly scenario: Scenario;
@@ -35,7 +37,7 @@ export function watchSlos(input: EarlyUndoInput): void {
   const entries: Entry[] = [];
   const mayBreak = breachFilter(slos);
   const findBroken = () => alreadyBroken(entries, slos, (slo, soFarMs) => maxPartMs(slo, soFarMs, input));
-  let [isInjecting, isSuspect, dueMs, pauseMs] = [false, false, 0, judging.everyMs];
+  let [isInjecting, isSuspect, dueMs, beganMs] = [false, false, 0, 0];
   let cancel: (() => void) | undefined;
 
   const check = (): void => {
@@ -50,13 +52,15 @@ export function watchSlos(input: EarlyUndoInput): void {
     } catch (error) {
       input.onError(error);
     }
-    dueMs = clock.now() + Math.max(pauseMs, (clock.now() - fromMs) / judging.share);
-    pauseMs = Math.min(judging.maxEveryMs, pauseMs * judging.growth);
+    const elapsedMs = fromMs - beganMs;
+    const forCostMs = Math.min((clock.now() - fromMs) / judgingShare, pause.maxShare * elapsedMs);
+    dueMs = clock.now() + Math.max(pause.minMs, pause.minShare * elapsedMs, forCostMs);
   };
 
   const stopListening = journal.listen((entry) => {
     if (entry.type === "phase" && entry.phase !== "baseline") {
       isInjecting = entry.phase === "inject";
+      beganMs = clock.now();
       cancel?.();
       if (!isInjecting) return stopListening();
     }

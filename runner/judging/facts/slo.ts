@@ -85,7 +85,7 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     hasEnded: z.boolean(),
   }),
   fact("login-failed", "firedrill had no valid login for the probe's host", { origin: text }),
-  fact("undone-early", "The faults were ended too soon to test it: see `run.undoneEarly`"),
+  fact("undone-early", "A broken SLO or a stop condition cut the drill too short to test it"),
   fact("until-undo", "It was only met because firedrill undid the fault: see `untilUndo`"),
   fact("not-exercised", "The requests were not seen to use the dependency: see `exercise`"),
   fact("no-data", "There is no answer, good or bad, from a stream", { stream: text, why: recorded.optional() }),

@@ -93,7 +93,7 @@ describe("a drill with undoEarly", function () {
     assert.deepEqual(service.log, ["inject f", "undo f"]);
     assert.deepEqual(
       [judged.slos[1]!.verdict, judged.slos[1]!.reason],
-      ["inconclusive", "not tested in full: the faults were ended early"],
+      ["inconclusive", "not tested in full: the drill was cut short"],
     );
     assert.match(
       judged.verdict.headline,
@@ -127,7 +127,7 @@ describe("a drill with undoEarly", function () {
     ],
     "a success that splits the outage is recorded late": [
       {},
-      { faulted: (n) => (n % 30 < 22 ? "5xx" : [22, 29].includes(n % 30) ? "hang" : "ok") },
+      { faulted: (n) => (n % 31 < 24 ? "5xx" : [24, 30].includes(n % 31) ? "hang" : "ok") },
     ],
   };
   for (const [when, [drill, shop]] of Object.entries(goesOn))
