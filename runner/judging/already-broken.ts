@@ -53,7 +53,7 @@ function settledHistory(entries: readonly Entry[]): History {
       streams.map((one) => [one.name, zeroMs + firstPendingMs(one, timeoutMs)] as const),
     ),
   );
-  if (pendingFromMs.values().every((ms) => ms === Infinity)) return history;
+  if ([...pendingFromMs.values()].every((ms) => ms === Infinity)) return history;
   return readHistory(
     entries.map((entry) =>
       entry.type === "observations"

@@ -88,7 +88,7 @@ export interface SlotDrill {
  */
 export function drillsOf(
   slot: Pick<Slot, "key">,
-  spec: Pick<GamedaySlot, "drills" | "draw">,
+  spec: Pick<GamedaySlot, "drills" | "draw" | "undoEarly">,
   catalogue: readonly Candidate[],
   named: (drill: string) => string,
 ): SlotDrill[] {
@@ -98,7 +98,7 @@ export function drillsOf(
   return chosen.map(({ drill, set }, index) => ({
     drill: named(drill),
     set: settingTexts(set),
-    ...(slot.undoEarly === false && { undoEarly: false }),
+    ...(spec.undoEarly === false && { undoEarly: false }),
     seed: seedFor(index, `drill ${slot.key}`),
   }));
 }
