@@ -5,7 +5,7 @@ import { installation, type Destination } from "./model.ts";
 const linkerd = installation().kind === "linkerd";
 const counters = new Map<string, number>();
 
-function increment(name: string, labels: Record<string, string | number>): void {
+export function increment(name: string, labels: Record<string, string | number>): void {
   const pairs = Object.entries(labels).map(([key, value]) => `${key}="${value}"`);
   const series = `${name}{${pairs.join(",")}}`;
   counters.set(series, (counters.get(series) ?? 0) + 1);

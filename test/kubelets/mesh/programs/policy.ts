@@ -1,4 +1,5 @@
 /** Linkerd's inbound policy: defaults, Servers, and AuthorizationPolicies for service accounts. */
+import { increment } from "./metrics.ts";
 import type { Address, Resource, Snapshot } from "./model.ts";
 
 type Reference = { kind: string; namespace?: string; name: string };
@@ -30,5 +31,9 @@ export function admits({ host, port }: Address, identity: string | undefined, sn
       ),
   );
   const isAllowed = isAuthorized || (policy.endsWith("-authenticated") ? identity !== undefined : policy !== "deny");
+  increment(`inbound_http_authz_${isAllowed ? "allow" : "deny"}_total`, {
+    target_port: port,
+    srv_kind: server ? "server" : "default",
+  });
   return isAllowed;
 }

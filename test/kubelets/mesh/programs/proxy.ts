@@ -125,7 +125,7 @@ async function forward(
   const target = originalDestination(request.socket);
   const snapshot = await currentSnapshot();
   const service = serviceAt(target, snapshot);
-  if (service) countRequest(service, response);
+  if (service && retried === 0) countRequest(service, response);
   const { to, delayMs = 0 } = service ? route(request, service, snapshot) : { to: { endpoints: [target] } };
   if (delayMs > 0) await wait(delayMs);
   if (typeof to === "number") return fail(response, to, linkerd ? "no valid route or backend" : "fault filter abort");
