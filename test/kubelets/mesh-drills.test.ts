@@ -119,7 +119,7 @@ const rows: Row[] = [
     },
   },
   { ...kill, ...expiredIssuer(30), kinds: ["istio"] },
-  { ...kill, ...onlyPod },
+  { ...kill, ...dropsRequests, set: { ...kill.set, path: "/", "at-least": "99.9%" } },
   {
     ...kill,
     when: "callers don't retry",
@@ -212,6 +212,7 @@ const rows: Row[] = [
     check: keptServing(0.95, 1),
   },
   { ...identity, ...expiredIssuer(50), kinds: ["istio"] },
+  { ...identity, ...onlyPod },
   { ...identity, ...dropsRequests, set: { ...identity.set, path: "/", "at-least": "99.9%" } },
   {
     ...identity,
