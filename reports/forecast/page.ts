@@ -185,7 +185,7 @@ ${daemon !== undefined && html`<p class="marks"><label><input type="checkbox" id
 ${title === undefined ? html`<span class="faint">${isKnown ? "machines" : "unknown zone"}</span>` : html`<button type="button" aria-pressed="false">${title}</button>`}
 <div class="places">${own.map((place) => html`<button type="button" aria-pressed="false" title="${titleOf(place)}"${missing.has(place.name) && html` data-missing=""`}>${short(place.name)}</button>`)}</div></div>`,
   )}</div>
-<div class="taken"><ul>${worstFirst(services).map(({ name: service, at, besides = [], wants, needs, unknown, withoutMesh }) => html`<li><button type="button" aria-pressed="false" data-at="${[at, ...besides].map(numbers).join()}" data-wants="${wants}" data-needs="${needs}"${unknown !== undefined && html` data-unread=""`}${withoutMesh && html` data-mesh="${useOf(withoutMesh)}"`}>${name(service)}<span class="state"></span></button></li>`)}</ul></div></div>`;
+<div class="taken"><ul>${worstFirst(services).map(({ name: service, at, besides = [], wants, needs, unknown, withoutMesh, id, quorum }) => html`<li><button type="button" aria-pressed="false" data-at="${[at, ...besides].map(numbers).join()}" data-wants="${wants}" data-needs="${needs}" data-id="${id}"${quorum !== undefined && html` data-quorum="${quorum}"`}${unknown !== undefined && html` data-unread=""`}${withoutMesh && html` data-mesh="${useOf(withoutMesh)}"`}>${name(service)}<span class="state"></span></button></li>`)}</ul></div></div>`;
 }
 
 /** Whether a service sends through the mesh's daemon: `sends`, `apart`, `unknown`. */

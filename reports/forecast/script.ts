@@ -25,6 +25,8 @@ document.addEventListener('DOMContentLoaded', () => {
     const text = worst.left + ' of ' + service.dataset.wants;
     if ('unread' in service.dataset) return ['unknown', '?'];
     if (worst.left < Number(service.dataset.needs)) return ['down', 'down'];
+    const quorum = service.dataset.quorum && services.find((one) => one.dataset.id === service.dataset.quorum);
+    if (quorum && sets.some((one) => one.lost > 0) && stateOf(quorum)[0] === 'down') return ['down', 'down'];
     if (sets.some((one) => one.doubtful > 0)) return ['unknown', '?'];
     return [sets.some((one) => one.lost > 0) ? 'weaker' : 'fine', text];
   }

@@ -33,10 +33,14 @@ export interface Cell extends Effect {
 
 /** What a service loses immediately when these fail together, before anything is replaced. */
 export function lossOf(
-  { replicas, besides, needs, unknown }: Pick<Service, "replicas" | "besides" | "needs" | "unknown">,
+  { replicas, besides, needs, unknown, quorum }: Pick<Service, "replicas" | "besides" | "needs" | "unknown" | "quorum">,
   things: readonly Thing[],
 ): Effect {
   if (unknown !== undefined) return { state: "unknown", left: 0, why: unknown };
+  if (quorum && lossOf(quorum, things).state === "down") {
+    const loss = lossOf({ replicas, needs, ...(besides && { besides }) }, things);
+    return loss.state === "weaker" ? { state: "down", left: 0 } : loss;
+  }
   const own = lossAmong(replicas, needs, things);
   if (!besides) return own;
   const all = [own, ...besides.map((places) => lossAmong(places, needs, things))];
@@ -308,9 +312,22 @@ function smallestFailures(places: readonly Place[], needs: number): Thing[][] {
 }
 
 /** The same for several sets of places that each need that many: whatever takes down one takes down the service. */
-export function smallestOfAny(sets: readonly (readonly Place[])[], needs: number): Thing[][] {
+function smallestOfAny(sets: readonly (readonly Place[])[], needs: number): Thing[][] {
   if (sets.length === 1) return smallestFailures(sets[0]!, needs);
   return withoutLarger(sets.flatMap((places) => smallestFailures(places, needs)));
+}
+
+/** The same for a service, which may also go down with its quorum and any one replica. */
+export function smallestOf({ replicas, besides = [], needs, quorum }: Service): Thing[][] {
+  const own = smallestOfAny([replicas, ...besides], needs);
+  if (!quorum || quorum.unknown !== undefined) return own;
+  const places = [...new Set([replicas, ...besides].flat())];
+  const withQuorum = smallestOf(quorum).flatMap((things) =>
+    places.some((place) => isLost(place, things) === true)
+      ? [things]
+      : places.flatMap((place) => [...zoneOf(place), placeAsThing(place)]).map((one) => [...things, one]),
+  );
+  return withoutLarger([...own, ...withQuorum.filter(({ length }) => length <= mostAtOnce)]);
 }
 
 function withoutLarger(sets: readonly Thing[][]): Thing[][] {

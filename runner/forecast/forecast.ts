@@ -3,7 +3,7 @@ import {
   lossOf,
   lossWithoutApi,
   returnsOn,
-  smallestOfAny,
+  smallestOf,
   worstFirst,
   type Back,
   type Cell,
@@ -37,6 +37,8 @@ export interface ServiceForecast {
   readonly at: readonly string[];
   /** For a topic: where the replicas of its other partitions are; each partition needs the same number. */
   readonly besides?: readonly (readonly string[])[];
+  /** For a Kafka topic: the id of its controllers' quorum, without which it can't lose any replica. */
+  readonly quorum?: string;
   readonly unknown?: string;
   /** One cell per zone, in order. */
   readonly zones: readonly Cell[];
@@ -120,13 +122,13 @@ function forecastOf(
   effectOn: Outlook["effectOn"],
   byRole: RoleCells,
 ): ServiceForecast {
-  const { id, name, kind, wants, needs, replicas, besides, vague, unknown } = service;
+  const { id, name, kind, wants, needs, replicas, besides, vague, unknown, quorum } = service;
   const cellFor = (things: readonly Thing[]): Cell => ({ things, ...effectOn(service, things) });
   const worst = worstAmong(service);
   const worstCell = worst && cellFor([placeAsThing(worst)]);
   const incomplete = [replicas, ...(besides ?? [])].some((some) => some.some(({ zone }) => zone === undefined))
     ? "the zones of some of its machines are not known"
-    : vague;
+    : (vague ?? ((quorum?.unknown ?? quorum?.vague) && "its controllers are not known"));
   return {
     id,
     name,
@@ -136,6 +138,7 @@ function forecastOf(
     works: replicas.length,
     at: replicas.map((place) => place.name),
     ...(besides ? { besides: besides.map((copies) => copies.map((place) => place.name)) } : {}),
+    ...(quorum && { quorum: quorum.id }),
     ...(unknown === undefined ? {} : { unknown }),
     zones: places.zones.map((zone) => cellFor([{ kind: "zone", name: zone }])),
     ...(worstCell
@@ -149,7 +152,7 @@ function forecastOf(
     roles: byRole(service),
     smallest:
       unknown === undefined
-        ? smallestOfAny([replicas, ...(besides ?? [])], needs).map((things) => ({
+        ? smallestOf(service).map((things) => ({
             things,
             ...returns.of(service, things),
           }))
@@ -160,10 +163,10 @@ function forecastOf(
 
 /** The place, among these or all, whose loss takes down most of a service; undefined if it has nothing there. */
 function worstAmong(service: Service, among?: ReadonlySet<Place>): Place | undefined {
-  const { replicas, besides } = service;
+  const { replicas, besides = [], kind } = service;
   const own = (places: readonly Place[]): readonly Place[] =>
     among ? places.filter((place) => among.has(place)) : places;
-  return besides ? worstOfAll(own([replicas, ...besides].flat()), service) : worstPlace(own(replicas));
+  return kind === "topic" ? worstOfAll(own([replicas, ...besides].flat()), service) : worstPlace(own(replicas));
 }
 
 /** Among the places with a replica of any partition, the one whose loss leaves the fewest. */

@@ -16,6 +16,8 @@ export interface Service {
   readonly replicas: readonly Place[];
   /** Further sets that each need as many: the replicas of a topic's other partitions. */
   readonly besides?: readonly (readonly Place[])[];
+  /** Kafka's controllers. Without them a topic keeps working, but can't get over the loss of any replica. */
+  readonly quorum?: Service | undefined;
   /** One of its pods, as the model for replacements. */
   readonly pod?: SeenPod | undefined;
   /** All of its pods, if each has its own data and none can stand in for another. */
@@ -185,7 +187,11 @@ function topicsOf({ topics = [], brokers = [], pods, unread }: Snapshot, { byKey
   const placeOf = (name: string): Place => byKey.get(known.get(name)?.on ?? name) ?? unknownPlace(name);
   const isMachine = (on: string | undefined): boolean => on !== undefined && byKey.get(on)?.zone !== undefined;
   const serviceOf = ({ kind, name, copies, needs, inSync, silence }: SeenTopic): Service => {
-    const base = { id: `${kind}/${name}`, name: `${kind} ${name}`, kind: "topic" } as const;
+    const base = {
+      id: `${kind}/${name}`,
+      name: kind === "quorum" ? "controller quorum" : `${kind} ${name}`,
+      kind: "topic",
+    } as const;
     if (silence !== undefined)
       return { ...base, wants: copies, needs, replicas: [], unknown: `its brokers don't report it: ${silence}` };
     const own = [...new Set(inSync.flat())].map((broker) => known.get(broker));
@@ -207,7 +213,8 @@ function topicsOf({ topics = [], brokers = [], pods, unread }: Snapshot, { byKey
       unknown: unseen,
     };
   };
-  return topics.map(serviceOf);
+  const [quorum] = topics.filter(({ kind }) => kind === "quorum").map(serviceOf);
+  return topics.map((one) => (one.kind === "quorum" ? quorum! : { ...serviceOf(one), ...(quorum && { quorum }) }));
 }
 
 /** The first of these parts that could not be read, as the reason why something is unknown. */

@@ -212,7 +212,8 @@ const targetGroup = z.object({
 });
 
 const topic = z.object({
-  kind: z.enum(["topic", "stream"]),
+  /** Kafka's controllers replicate a log too, and need a majority. */
+  kind: z.enum(["topic", "stream", "quorum"]),
   name: z.string(),
   /** How many brokers should have a copy, and how many of them must be up to date. */
   copies: z.number(),

@@ -1,6 +1,7 @@
 import { fewAtOnce, type Instance } from "../../core/index.ts";
 import {
   isAmong,
+  type EventLog,
   type KeptTopics,
   type LoadBalancingClient,
   type RegisteredTarget,
@@ -102,17 +103,39 @@ export function placed(groups: readonly Balanced[], find: Finder): SeenTargetGro
   }));
 }
 
-/** Reads which brokers hold the topics that drills may use; all topics if the environment lists none. */
-export async function readTopics(world: World, attempt: Attempt): Promise<KeptTopics> {
-  const { events } = world.environment;
-  const none: KeptTopics = { topics: [], brokers: [] };
-  return events ? attempt("topics", async () => (await world.events()).kept(events.topics), none) : none;
+interface Topics extends Pick<KeptTopics, "brokers"> {
+  readonly topics: readonly (KeptTopics["topics"][number] | NonNullable<Snapshot["topics"]>[number])[];
 }
 
-export function withBrokers(
-  { topics, brokers }: KeptTopics,
-  find: Finder,
-): Required<Pick<Snapshot, "topics" | "brokers">> {
+/** Reads which brokers hold the topics that drills may use; all topics if the environment lists none. */
+export async function readTopics(world: World, attempt: Attempt): Promise<Topics> {
+  const { events } = world.environment;
+  const none: Topics = { topics: [], brokers: [] };
+  if (!events) return none;
+  const read = async (): Promise<Topics> => {
+    const log = await world.events();
+    const kept = await log.kept(events.topics);
+    // A NATS stream elects its own leader.
+    return events.kafka ? withQuorum(kept, await log.quorum()) : kept;
+  };
+  return attempt("topics", read, none);
+}
+
+function withQuorum({ topics, brokers }: KeptTopics, quorum: Awaited<ReturnType<EventLog["quorum"]>>): Topics {
+  const voters = "voters" in quorum ? quorum.voters : [];
+  const own = {
+    kind: "quorum" as const,
+    name: "controllers",
+    copies: voters.length,
+    needs: Math.floor(voters.length / 2) + 1,
+    inSync: [voters.filter(({ inSync }) => inSync).map(({ name }) => name)],
+    ...("unknown" in quorum && { silence: quorum.unknown }),
+  };
+  const dedicated = voters.filter(({ name }) => !brokers.some((one) => one.name === name));
+  return { topics: [...topics, own], brokers: [...brokers, ...dedicated] };
+}
+
+export function withBrokers({ topics, brokers }: Topics, find: Finder): Required<Pick<Snapshot, "topics" | "brokers">> {
   const sharing = Map.groupBy(brokers, ({ hosts: [host = ""] }) => host);
   return {
     topics: topics.map(({ inSync, ...topic }) => ({ ...topic, inSync: inSync.map((names) => [...names]) })),

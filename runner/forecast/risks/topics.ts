@@ -1,8 +1,11 @@
 import { quoted } from "../../../scenarios/shell.ts";
+import { lossOf } from "../effect.ts";
 import type { Finding, Proof, Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { SeenTopic } from "../snapshot.ts";
 import { afterwards, fallsOf, type Fall } from "./workloads.ts";
+
+const withoutQuorum = "Without it, no topic can get over the loss of a broker.";
 
 export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, forecasts }: Seen): Finding[] {
   const byId = new Map(topics.map((topic) => [`${topic.kind}/${topic.name}`, topic]));
@@ -18,23 +21,31 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
     const { kind, copies, needs, inSync } = topic;
     const base = { severity: "high", service: id, part: "topics" } as const;
     const least = inSync.toSorted((a, b) => a.length - b.length)[0] ?? [];
-    const wanted =
-      kind === "stream"
-        ? { field: "num_replicas", value: String(copies) }
-        : { field: "min.insync.replicas", value: `${needs}, of ${copies} copies` };
+    const wanted = {
+      stream: { field: "num_replicas", value: String(copies) },
+      topic: { field: "min.insync.replicas", value: `${needs}, of ${copies} copies` },
+      quorum: { field: "voters", value: String(copies) },
+    }[kind];
     const evidence = [
       { object: name, ...wanted },
       { object: name, field: "copies up to date", value: least.map(standingOn).join(", ") || "none" },
     ];
-    return fallsOf(forecast).map((fall): Finding => {
+    // The quorum's own risk stands for all the topics that go down with it.
+    const falls = fallsOf(forecast).filter(
+      (fall) => fall.kind === "down" || lossOf({ ...service, quorum: undefined }, fall.cell.things).state === "down",
+    );
+    return falls.map((fall): Finding => {
       if (fall.kind === "down") {
-        const says = `${name} is down: ${works} of its ${copies} copies are up to date, and it needs ${needs}`;
+        const says =
+          kind === "topic" && works === 0
+            ? `${name} is down: a partition has no leader`
+            : `${name} is down: ${works} of its ${copies} copies are up to date, and it needs ${needs}`;
         return {
           ...base,
           id: `down ${id}`,
           says,
           evidence,
-          leads: "Nothing can be published to it now.",
+          leads: kind === "quorum" ? withoutQuorum : "Nothing can be published to it now.",
           fix: "Bring its brokers back.",
         };
       }
@@ -43,7 +54,7 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
         id: `${fall.kind} ${id}`,
         says: `${name} goes down if ${fall.name} is lost`,
         evidence,
-        leads: `Nothing could be published to it. ${afterwards(fall.cell)}`,
+        leads: `${kind === "quorum" ? withoutQuorum : "Nothing could be published to it."} ${afterwards(fall.cell)}`,
         fix: fixOf(topic),
         ...shownBy(topic, service, fall),
       };
@@ -51,7 +62,10 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
   });
 }
 
-function fixOf({ kind, name, copies, needs }: SeenTopic): string {
+function fixOf({ kind, name, copies, needs, inSync }: SeenTopic): string {
+  if (needs < copies && inSync.some(({ length }) => length < copies))
+    return "Get its other replicas back in sync: look for a broker that is down, slow or throttled.";
+  if (kind === "quorum") return "Run three controllers, in different zones.";
   if (copies >= 3 && needs < copies) return "Put its brokers on nodes in different zones.";
   return kind === "stream"
     ? `nats stream edit ${quoted(name)} --replicas 3, with servers in different zones.`

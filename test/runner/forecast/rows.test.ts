@@ -223,12 +223,17 @@ describe("the rows of topics", () => {
     subject: `${name}.made`,
   });
 
-  async function forecastWith(kept: KeptTopics | ExpectedError, asked: unknown[] = []): Promise<Forecast> {
+  async function forecastWith(
+    kept: KeptTopics | ExpectedError,
+    asked: unknown[] = [],
+    voters?: typeof brokers,
+  ): Promise<Forecast> {
     const cluster = new RawCluster(clock, zones);
     // A StatefulSet's pods are named after it, like the NATS servers.
     cluster.run({ name: "nats", kind: "StatefulSet", on: ["node-3", "node-1", "node-2", "node-3"] });
     const world = cluster.world();
     const events = {
+      quorum: async () => ({ voters: voters!.map((one) => ({ ...one, inSync: true })) }),
       kept: async (patterns: unknown) => {
         asked.push(patterns);
         if (kept instanceof ExpectedError) throw kept;
@@ -237,7 +242,10 @@ describe("the rows of topics", () => {
     };
     const environment = environmentSchema.parse({
       ...world.environment,
-      events: { nats: { servers: "nats:4222" }, topics: ["payments.*"] },
+      events: {
+        ...(voters ? { kafka: { brokers: "kafka:9092" } } : { nats: { servers: "nats:4222" } }),
+        topics: ["payments.*"],
+      },
     });
     return forecastOf({ ...world, environment, events: async () => events } as unknown as World);
   }
@@ -275,6 +283,30 @@ describe("the rows of topics", () => {
       drill: "broker-loss",
       set: { namespace: "shop", workload: "statefulset/nats", topic: "audit.made", "output-topic": "audit.made" },
     });
+  });
+
+  it("go down with Kafka's only controller if they lose a replica too", async () => {
+    const topic = (name: string, ...on: string[]): KeptTopic => ({
+      kind: "topic",
+      name,
+      copies: 2,
+      needs: 1,
+      inSync: [on],
+    });
+    const topics = [topic("beside", "nats-1", "nats-2"), topic("apart", "nats-2", "nats-3")];
+    const made = await forecastWith({ topics, brokers }, [], brokers.slice(0, 1));
+    const failures = (id: string) =>
+      rowOf(made, id)
+        .smallest.map(({ things }) => things.map(({ name }) => name).join())
+        .filter((one) => !one.includes("eu-"))
+        .sort();
+    assert.deepEqual(failures("topic/beside"), ["node-1"]);
+    assert.deepEqual(failures("topic/apart"), ["node-1,node-2", "node-1,node-3", "node-2,node-3"]);
+    assert.deepEqual(states(rowOf(made, "topic/beside")), ["down 0", "down 0", "weaker 1", "fine 2"]);
+    assert.deepEqual(
+      made.risks.filter(({ id }) => /topic|quorum/.test(id)).map(({ fix }) => fix),
+      ["Run three controllers, in different zones."],
+    );
   });
 
   it("are down as soon as one partition is", async () => {
