@@ -13,8 +13,10 @@ export function whatWasChecked({ targets, probes }: RunFacts): string {
 
 /** The best evidence in a target's record. */
 function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): string[] {
+  const isBroker = before.some((one) => one.code === "in-sync" && !one.isIndirect);
   const asked = before.flatMap((one) => {
-    if (one.code === "role") return `there was one ${one.name}`;
+    if (one.code === "in-sync") return isBroker ? "the brokers were in sync" : [];
+    if (one.code === "role") return isBroker ? [] : `there was one ${one.name}`;
     return one.code === "health-check" ? `health check ${one.name} passed` : [];
   });
   if (asked.length > 0) return asked;
@@ -38,6 +40,8 @@ const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers">, (names: s
   role: (names) => `if the cluster has a primary, whether ${names} may still step down and drop writes`,
   service: (names) => `${names}, beyond what AWS reports`,
   command: (names) => `what command ${names} hit`,
+  replicas: (names) => `whether the replicas of ${names} are in sync`,
+  controllers: (names) => `whether ${names} rejoined the controllers' quorum`,
 };
 
 const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
@@ -51,7 +55,9 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
 export function uncheckedInWords({ verdict, run, callers }: RunFacts): string | undefined {
   if (verdict.unchecked.length === 0 || run.outcome !== "finished") return undefined;
   const each = verdict.unchecked.flatMap(({ code, names, key }) =>
-    code === "callers" ? [] : `${subjects[code](listed(names, 3))} (add ${key} to ${places[key!]})`,
+    code === "callers"
+      ? []
+      : `${subjects[code](listed(names, 3))} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`,
   );
   return `Not checked: ${clauses(...each, ...(callers ? uncheckedCallers(callers) : []))}.`;
 }

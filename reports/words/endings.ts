@@ -133,6 +133,16 @@ export function absenceInWords(absence: Absence): string {
       return `${absence.name} fails health check ${absence.check}${aside(absence.why)}`;
     case "no-members":
       return `health check ${absence.check} has no member left to ask`;
+    case "broker-down":
+      return `${absence.name} has not rejoined its cluster`;
+    case "out-of-sync":
+      return `${absence.name} is not in sync on ${absence.of > absence.topics.length ? `${count(absence.of, "topic")}, such as ` : ""}${listedInProse(absence.topics)}`;
+    case "controller-behind":
+      return `${absence.name} has not caught up with the other controllers`;
+    case "no-controller":
+      return `the brokers report no active controller${aside(absence.why)}`;
+    case "brokers-silent":
+      return `the brokers don't say which replicas are in sync${aside(absence.why)}`;
     case "peers":
       return `${absence.name} has not reconnected to its peers on port ${absence.ports.join(" or ")} (healthChecks in the environment would replace this check)`;
     case "unsteady":

@@ -54,12 +54,27 @@ const lookupSchema = z
       .optional()
       .describe("In place of `output`: a regular expression to find in it, with all white space as single spaces"),
     onMachine: z.boolean().optional().describe("With `command`: runs it on each machine, through `reach`"),
-    timeout: positiveDuration.optional().describe("How long a candidate may take to answer; by default 2s"),
+    broker: z
+      .enum(["leader", "controller"])
+      .optional()
+      .describe("For a role: asks the cluster under `events` for the leader of `topic`, or for its active controller"),
+    topic: z
+      .string()
+      .regex(/^[^*>]+$/, { error: "give one topic, without wildcards" })
+      .optional()
+      .describe("With `broker: leader`: a topic, or a subject in NATS"),
+    partition: z.int().min(0).optional().describe("With `broker: leader`: its partition; by default 0"),
+    timeout: positiveDuration
+      .optional()
+      .describe("How long a candidate may take to answer; by default 2s, or 10s with `broker`"),
   })
   .superRefine((lookup, context) => {
-    const { among, url, label, command } = lookup;
+    const { among, url, label, command, broker } = lookup;
     const reject = (message: string, ...path: string[]) => context.addIssue({ code: "custom", path, message });
-    if ([url, label, command].filter(Boolean).length !== 1) reject("give one of url, label or command");
+    if ([url, label, command, broker].filter(Boolean).length !== 1) reject("give one of url, label, command or broker");
+    if (broker === "leader" && lookup.topic === undefined) reject("give the topic whose leader is meant", "broker");
+    for (const key of ["topic", "partition"] as const)
+      if (lookup[key] !== undefined && broker !== "leader") reject("it only works with broker: leader", key);
     if (lookup.expect && !url) reject("it only works with url", "expect");
     for (const key of ["output", "matches", "onMachine"] as const)
       if (lookup[key] && !command) reject("it only works with command", key);
@@ -72,7 +87,7 @@ const lookupSchema = z
 const failbackWithin = duration
   .optional()
   .describe(
-    "How long after rejoining a former holder may take the role back: the run goes on until it has, or this is over. By default 15s, or a quarter of `recovery.timeout` if that is less",
+    "How long after rejoining a former holder may take the role back: the run goes on until it has, or this is over. By default 15s, or a quarter of `recovery.timeout` if that is less; 0s with `broker`",
   );
 
 export const roleLookupsSchema = z
@@ -116,6 +131,7 @@ interface Sections extends WithLookups {
   readonly aws?: unknown;
   readonly kubernetes?: unknown;
   readonly reach?: unknown;
+  readonly events?: unknown;
 }
 
 /** Checks role lookups and health checks against the rest of their file. */
@@ -125,7 +141,7 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
     Object.entries(environment[section] ?? {}).map(([key, lookup]) => ({ section, key, ...lookup })),
   );
   const isFixed = (role: string) => Object.hasOwn(roles, role) || machines.some((one) => one.roles.includes(role));
-  for (const { section, key, among, command: name, onMachine } of all) {
+  for (const { section, key, among, command: name, onMachine, broker } of all) {
     const reject = (message: string, ...path: string[]) =>
       context.addIssue({ code: "custom", path: [section, key, ...path], message });
     if (section === "roleLookups" && isFixed(key))
@@ -139,6 +155,9 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
       if (!member.includes("*") && !machines.some(({ name: own }) => own === member || own.startsWith(`${member}.`)))
         reject(`there is no machine ${member}`, "among", "names");
     if (among.namespace && !kubernetes) reject("pods need the kubernetes section", "among", "namespace");
+    if (broker && section === "healthChecks")
+      reject("brokers are always checked; this key is for roleLookups", "broker");
+    else if (broker && !environment.events) reject("it needs the events section", "broker");
     if (name === undefined) continue;
     const command = commands[name];
     if (command?.use !== "lookup") reject("give the name of a command that has use: lookup", "command");

@@ -253,9 +253,16 @@ export class Injector {
   async #injectOneByOne(spec: FaultSpec, signal: AbortSignal): Promise<void> {
     const { fault } = await this.#inTurn(() => this.#planLive(spec, signal));
     const { rolling: _rolling, ...once } = spec;
-    for (const [index, { id, name }] of rollingSteps(fault).entries()) {
+    for (const [index, { id, name, namespace }] of rollingSteps(fault).entries()) {
       if (index > 0) await this.#input.whole(signal);
-      await this.#inject({ ...once, id: `${spec.id}/${name}`, select: { names: [id] } }, signal);
+      // A command takes machines, unless it is given a namespace.
+      const select = { names: [id], ...(fault.maySurvive && namespace !== undefined && { namespace }) };
+      const step = { ...once, id: `${spec.id}/${name}`, select };
+      await this.#inject(step, signal);
+      if (!fault.undo) continue;
+      // Its undo only cleans up, but its target isn't checked before that.
+      await this.effectsSeen(signal);
+      await this.#undo(this.#injections.find((one) => one.spec === step));
     }
   }
 

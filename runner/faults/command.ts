@@ -219,6 +219,10 @@ function targetsOf(
     throw new ExpectedError(
       `fault ${spec.id}: command ${spec.run} takes no targets, so a drill can't select any; remove select, or pass the command $names or $ids in the environment file`,
     );
+  if (spec.rolling)
+    throw new ExpectedError(
+      `fault ${spec.id}: command ${spec.run} takes no targets, so it can't be rolling; pass it $names or $ids in the environment file`,
+    );
   return hits ? chooseAny({ id: spec.id, select: hits }, context) : [];
 }
 

@@ -61,6 +61,15 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
   fact("candidate", "A candidate doesn't say whether it holds a role", { role: text, name: text, why: text }),
   fact("unhealthy", "A member fails a health check of the environment", { check: text, name: text, why: text }),
   fact("no-members", "A health check has no member left to ask", { check: text }),
+  fact("broker-down", "A broker doesn't answer, or hasn't rejoined its cluster", { name: text }),
+  fact("out-of-sync", "A broker is behind on `of` topics, of which these are the first", {
+    name: text,
+    topics: list(text),
+    of: number,
+  }),
+  fact("controller-behind", "A voter of the brokers' controller quorum has not caught up", { name: text }),
+  fact("no-controller", "The brokers' controller quorum doesn't answer", { why: text }),
+  fact("brokers-silent", "No broker says which replicas are in sync", { why: text }),
   fact("peers", "A machine has no connection with the others of its role any more", {
     name: text,
     ports: list(number),

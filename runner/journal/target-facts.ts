@@ -29,6 +29,12 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
     name: text,
     isIndirect: flag.describe("It asks a port that the process which was hit doesn't listen on"),
   }),
+  fact("in-sync", "The replicas and controllers of Kafka or NATS were in sync", {
+    name: text,
+    brokers: list(text).optional().describe("Those on this target, if that is known"),
+    isIndirect: flag.describe("That doesn't show that the target itself is healthy"),
+    unchecked: z.enum(["replicas", "controllers"]).optional().describe("What couldn't be read, or was already behind"),
+  }),
   fact("peers", "It had lasting connections on these ports with other machines of its role", {
     id: text,
     machine: text,
@@ -114,7 +120,7 @@ export type TargetCheck = z.output<typeof targetCheckSchema>;
 export type Evidence = z.output<typeof evidenceSchema>;
 export type Resize = z.output<typeof resizeSchema>;
 
-/** Whether a health check of the environment speaks for the target itself, and not for a neighbour on its machine. */
+/** Whether a health check speaks for the target itself, and not for a neighbour on its machine. */
 export function hasOwnHealthCheck(requires: readonly Requirement[]): boolean {
-  return requires.some((one) => one.code === "health-check" && !one.isIndirect);
+  return requires.some((one) => (one.code === "health-check" || one.code === "in-sync") && !one.isIndirect);
 }

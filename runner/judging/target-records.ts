@@ -1,5 +1,5 @@
 import type { Bar, Target } from "../core/index.ts";
-import type { Absence } from "../journal/index.ts";
+import { hasOwnHealthCheck, type Absence } from "../journal/index.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { hitBar } from "./history.ts";
 import type { FaultHistory, History } from "./run-history.ts";
@@ -86,7 +86,8 @@ function recordOf(one: Followed, peers: Peers, history: History): TargetFacts {
   if (resized && !end && !target.survives)
     return { ...about, state: "gone-for-good", notReplaced: "scaled-down", resized };
   // No milestone shows when a lookup began to pass.
-  const isLookedUp = about.before.some(({ code }) => code === "role" || code === "health-check");
+  const isLookedUp =
+    about.before.some(({ code }) => code === "role" || code === "health-check") || hasOwnHealthCheck(about.before);
   const isSlower = end !== null && (isLookedUp ? seen > end.max : notYet > end.max && peers.last === one);
   const earliestMs = Math.max(notYet, hitBar(fault, target).min, (down && heldDownUntilMs(one, history)) ?? -Infinity);
   const back = end && !isSlower ? end : down && { min: Math.min(earliestMs, seen), max: seen };

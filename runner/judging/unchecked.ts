@@ -22,6 +22,10 @@ export function uncheckedOf(
     { code: "health", key: "healthChecks", names: named(lacksHealthCheck) },
     { code: "pods", key: "healthChecks", names: notAsked.pods },
     { code: "targets", key: "healthChecks", names: notAsked.targets },
+    ...(["replicas", "controllers"] as const).map((code) => ({
+      code,
+      names: named(({ before }) => before.some((one) => one.code === "in-sync" && one.unchecked === code)),
+    })),
     {
       code: "role",
       key: "roleLookups",
@@ -100,7 +104,7 @@ function notAskedOf(
     .filter(({ fault, evidence }) => evidence === "reported" && onPods.has(fault))
     .flatMap(({ before }) => before.flatMap((one) => (one.code === "workload" && one.serving > 0 ? [one.name] : [])));
   const checked = records
-    .filter((one) => has(one, "health-check"))
+    .filter((one) => has(one, "health-check") || hasOwnHealthCheck(one.before))
     .flatMap(({ before }) => before.flatMap((one) => (one.code === "workload" ? [one.name] : [])));
   const pods = [...new Set([...named(false), ...reported])].filter((name) => !checked.includes(name));
   return { pods, targets: named(true) };

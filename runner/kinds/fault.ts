@@ -3,6 +3,7 @@ import type { faultBase, FaultSpec } from "../../scenarios/schema.ts";
 import type { Clock, DependencyUse, FaultPlan, FaultTraits, Inventory, Rng, UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
+import type { EventRight } from "./event-rights.ts";
 
 /** One outside check of a fault's effect on one resource. */
 export interface EffectCheck {
@@ -223,6 +224,7 @@ interface Guarded<P> {
   readonly conditionalPermissions?: readonly ConditionalPermissions<P>[];
   /** What etcd must allow it. */
   readonly etcdRights?: readonly "alarms"[];
+  eventRights?(spec: FaultSpec & P, environment?: Environment): readonly EventRight[];
   /** The AWS resources that a drill names for it, to which the printed IAM policy is narrowed. */
   readonly namedResources?: {
     /** As IAM calls them. */

@@ -112,11 +112,13 @@ export {
   candidatesIn,
   findHolder,
   NoSingleHolder,
+  podCandidate,
   requireHealthy,
   requireLookup,
   wasHit,
 } from "./role-holders.ts";
 export { candidatePods, watchRole, type RoleWatchContext } from "./role-watch.ts";
+export type { EventRight } from "./event-rights.ts";
 export { lookupsHitBy, type NamedLookup } from "./lookups.ts";
 export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./mesh-selection.ts";
 export { destinationOf, routeOf, serviceNamedBy, withService, type ServiceRoute } from "./service-probes.ts";

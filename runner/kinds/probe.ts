@@ -16,6 +16,7 @@ import type {
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { EntryBodies, JournalSink, Milestone } from "../journal/index.ts";
 import type { AwsService, Change, PlatformWatch, RequestWindow, Sender, World } from "../platform/index.ts";
+import type { EventRight } from "./event-rights.ts";
 import type { FaultContext, Permissions } from "./fault.ts";
 import type { ServiceSupport } from "./service-requests.ts";
 import type { Backends } from "./services.ts";
@@ -277,6 +278,7 @@ interface PlatformAccess<P> {
    * runs, but can't prove consistency.
    */
   readonly etcdRights?: readonly ("keys" | "hash" | "optional-hash")[];
+  eventRights?(spec: ProbeSpec & P): readonly EventRight[];
   /** The sections that the environment must have, in addition to AWS if the probe needs IAM permissions. */
   readonly needs?: readonly Exclude<EnvironmentPart, "aws">[];
   /** Further needs that depend on the drill's settings. */

@@ -1,6 +1,7 @@
 /** Who holds a role that is looked up, and who passes a health check. */
 import { suggest } from "../../scenarios/nearest.ts";
 import {
+  listed,
   NothingSelected,
   Refused,
   shortName,
@@ -15,11 +16,15 @@ import { listedMachines, type AskCandidate, type Candidate, type RoleAnswer, typ
 import { matchPods } from "./pod-selection.ts";
 import { describeSelect, matchInstances } from "./select.ts";
 
-export const defaultLookupTimeoutMs = 2_000;
 /** One slow answer, or the moment between two holders, is no reason to refuse. */
 const retry = { attempts: 3, pauseMs: 300 };
 /** More would be a selection that is too wide, with a request or a process for each. */
 const maxCandidates = 50;
+
+/** Brokers answer as a cluster, which takes a few seconds while one of them hangs. */
+export function lookupTimeoutMs({ timeout, broker }: RoleLookup): number {
+  return timeout ?? (broker ? 10_000 : 2_000);
+}
 
 /** A role has no holder, or may have several. */
 export class NoSingleHolder extends Refused {}
@@ -114,7 +119,7 @@ export async function askAll(
   { world, signal }: HolderContext,
 ): Promise<RoleAnswer[]> {
   const ask = await (await world.roles()).open(lookup, purpose);
-  const timeoutMs = lookup.timeout ?? defaultLookupTimeoutMs;
+  const timeoutMs = lookupTimeoutMs(lookup);
   return purpose === "role"
     ? askCandidates(ask, candidates, timeoutMs, signal)
     : Promise.all(candidates.map((one) => ask(one, timeoutMs, signal)));
@@ -156,7 +161,7 @@ export async function findHolder(
   const lookup = requireLookup(who, role, world.environment);
   const among = `${who}: roleLookups.${role}.among ${describeSelect(lookup.among)} matches`;
   if (candidates.length === 0) throw new NothingSelected(`${among} no ${lookup.among.namespace ? "pod" : "machine"}`);
-  if (candidates.length > maxCandidates && !lookup.label)
+  if (candidates.length > maxCandidates && !lookup.label && !lookup.broker)
     throw new Refused([`${among} ${candidates.length} candidates, and at most ${maxCandidates} are asked; narrow it`]);
   for (let attempt = 1; ; attempt += 1) {
     const answers = await askAll("role", lookup, candidates, { world, signal });
@@ -166,6 +171,14 @@ export async function findHolder(
     const isComplete = saying(undefined).every((one) => wasHit(one, hit));
     if (holders.length === 1 && isComplete) return { holder: holders[0]!, others: saying(false) };
     if (holders.length > 1 || attempt === retry.attempts || lookup.label || !clock) {
+      // All brokers have the same answer, which says what is wrong.
+      if (lookup.broker && holders.length === 0)
+        throw new NoSingleHolder([
+          `${who}: the ${role} was not found among ${listed(
+            answers.map((one) => candidateName(one, answers)),
+            5,
+          )}: ${[...new Set(answers.map(({ says }) => says))].join("; ")} (roleLookups.${role} in the environment file)`,
+        ]);
       const problem =
         holders.length > 1
           ? `${holders.length} candidates hold the role ${role}`

@@ -4,13 +4,7 @@ import type { RoleLookup } from "../environment/index.ts";
 import { allMachines, reachedAmong, readFleet, type Candidate, type RoleAnswer } from "../platform/index.ts";
 import { isOwnPod } from "./pod-selection.ts";
 import type { ProbeContext } from "./probe.ts";
-import {
-  askCandidates,
-  candidateName,
-  defaultLookupTimeoutMs,
-  machineCandidates,
-  podCandidate,
-} from "./role-holders.ts";
+import { askCandidates, candidateName, lookupTimeoutMs, machineCandidates, podCandidate } from "./role-holders.ts";
 
 export type RoleWatchContext = Pick<ProbeContext, "world" | "clock" | "kubernetes" | "milestone">;
 
@@ -25,7 +19,7 @@ interface RoleWatch {
 export async function watchRole(
   role: string,
   lookup: RoleLookup,
-  { source, timeoutMs = lookup.timeout ?? defaultLookupTimeoutMs }: { source: string; timeoutMs?: number },
+  { source, timeoutMs = lookupTimeoutMs(lookup) }: { source: string; timeoutMs?: number },
   context: RoleWatchContext,
 ): Promise<RoleWatch> {
   const ask = await (await context.world.roles()).open(lookup);
@@ -40,7 +34,9 @@ export async function watchRole(
       const asking = askCandidates(ask, candidates, timeoutMs, signal);
       // A check that waits for a silent candidate may end after later ones.
       recorded = Promise.allSettled([asking, recorded]).then(([result]) => {
-        if (result.status === "fulfilled") record(startMs, result.value);
+        if (result.status === "rejected") return;
+        // Brokers answer as a cluster, so their silence hides no second holder. It only widens the next error bar.
+        if (!lookup.broker || result.value.some(({ holds }) => holds !== undefined)) record(startMs, result.value);
       });
       return asking;
     },

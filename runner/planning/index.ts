@@ -25,3 +25,4 @@ export { hostsToConnectTo, matchesHost, partsOf, trafficRefusals, type LoadPart 
 export { clusterLister } from "./preflight.ts";
 export { resolveService } from "./service-route.ts";
 export { compareRevisions, readRevisions, revisionsFor, workloadRevision, type RevisionChange } from "./revision.ts";
+export { eventRightsIn, eventRightsOf, examineEvents } from "./event-rights.ts";

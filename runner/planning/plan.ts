@@ -291,7 +291,9 @@ export async function planFault({
   };
   if (!spec.rolling) return own;
   const undone =
-    plan.undo === null ? [] : ["rolling only works with kinds that have no undo; use one fault per target"];
+    plan.undo === null || plan.maySurvive
+      ? []
+      : ["rolling only works with kinds that have no undo; use one fault per target"];
   const inMesh = spec.select?.mesh ? ["rolling doesn't work with select.mesh; use one fault per target"] : [];
   return { ...own, rolling: true, objections: [...plan.objections, ...undone, ...inMesh] };
 }

@@ -31,6 +31,7 @@ import {
 } from "../platform/index.ts";
 import { mayStandIn } from "./affected-resources.ts";
 import { fingerprint, isSameFault, type GivenApproval } from "./approval.ts";
+import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
@@ -212,9 +213,10 @@ export async function prepare(input: {
     ...observerRefusals(scenario, plan, world.environment, inventory, kinds),
   ];
   if (refusals.length === 0 && !input.described) refusals.push(...(await logIn(scenario, plan, kinds, world)));
-  const lookups = await preflightLookups(refusals.length > 0 || input.described ? [] : plan.faults, inventory, input);
+  const allowed = refusals.length > 0 || input.described ? [] : plan.faults;
+  const lookups = await preflightLookups(allowed, inventory, input);
   refusals.push(...lookups.refusals);
-  caveats.push(...lookups.caveats);
+  caveats.push(...lookups.caveats, ...(await brokerCaveats(allowed, inventory, { ...input, scenario })));
   const warnings = [
     ...plan.faults.flatMap((fault) => fault.warnings ?? []),
     ...namespacedWarnings(inventory),

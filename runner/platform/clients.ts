@@ -109,6 +109,14 @@ export function connect(
     });
   });
   const patterns = client(async () => (await import("./patterns.ts")).openPatterns({ clock, note: notes.tell }));
+  const events = client(async () =>
+    (await import("./events/client.ts")).connectEvents(part("events"), {
+      name: userAgent,
+      mask,
+      clock,
+      aws: async () => ({ region: part("aws").region, credentials: (await hooks.link()).credentials }),
+    }),
+  );
   const machines = client(
     async () =>
       (await import("./machines/client.ts")).connectMachines(part("reach"), {
@@ -198,16 +206,9 @@ export function connect(
     }),
     // The environment file itself names the URLs of lookups, so they need no `traffic`.
     roles: client(async () =>
-      (await import("./roles.ts")).connectRoles(environment, { clock, mask, http, commands, machines }),
+      (await import("./roles.ts")).connectRoles(environment, { clock, mask, http, commands, machines, events, dns }),
     ),
-    events: client(async () =>
-      (await import("./events/client.ts")).connectEvents(part("events"), {
-        name: userAgent,
-        mask,
-        clock,
-        aws: async () => ({ region: part("aws").region, credentials: (await hooks.link()).credentials }),
-      }),
-    ),
+    events,
     postgres: client(async () =>
       (await import("./postgres/client.ts")).connectPostgres(part("postgres"), { dns: await dns(), clock }),
     ),

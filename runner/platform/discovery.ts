@@ -52,13 +52,16 @@ export async function takeInventory(world: World, needs: Needs, signal?: AbortSi
       : own;
   const machines = allMachines(world, platform.instances);
   const reached = await reachedAmong(machines, world, cluster?.nodes);
+  // A command needs no way to the machines that it is given.
+  const hasMachines =
+    world.environment.reach ?? (world.environment.commands && !world.environment.aws && machines.length > 0);
   return {
     ...platform,
     ...(scope !== undefined && { scope }),
     ...(needs.focus && { isFocused: true }),
     etcd: etcd && { ...etcd, members: withInstances(etcd.members, [...new Set([...machines, ...reached])]) },
     ...(cluster ? { kubernetes: cluster } : {}),
-    ...(world.environment.reach ? { machines: reached } : {}),
+    ...(hasMachines ? { machines: reached } : {}),
   };
 }
 

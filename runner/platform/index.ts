@@ -26,6 +26,7 @@ export {
   withRoles,
   type Focus,
 } from "./aws-discovery.ts";
+export { brokerPods, runsOn, withAddresses, type ClusterMember } from "./brokers.ts";
 export { actFor, done, type Change, type ChangedService } from "./changes.ts";
 export { connect, connectInCluster, type OwnPlace } from "./clients.ts";
 export {

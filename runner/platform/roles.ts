@@ -21,8 +21,11 @@ import {
   type Environment,
   type RoleLookup,
 } from "../environment/index.ts";
+import { askBrokers } from "./brokers.ts";
+import type { EventLog } from "./events/index.ts";
 import type { HttpClient } from "./http/index.ts";
 import { printable, type CommandsClient, type MachinesClient } from "./machines/index.ts";
+import type { DnsClient } from "./network.ts";
 
 /** A machine or pod that may hold a role. */
 export interface Candidate {
@@ -62,6 +65,8 @@ interface Links {
   http(): Promise<HttpClient>;
   commands(): Promise<CommandsClient>;
   machines(): Promise<MachinesClient>;
+  events(): Promise<EventLog>;
+  dns(): Promise<DnsClient>;
 }
 
 type Ask = (candidate: Candidate, signal: AbortSignal) => Promise<Reply>;
@@ -75,11 +80,13 @@ export function connectRoles(environment: Environment, links: Links): RolesClien
   const { clock, mask } = links;
   return {
     async open(lookup, purpose = "role") {
-      const ask = lookup.label
+      const ask: Ask = lookup.label
         ? byLabel(lookup.label)
         : lookup.url
           ? byUrl(lookup, await links.http(), purpose === "role")
-          : await byCommand(lookup, environment, links);
+          : lookup.broker
+            ? askBrokers(lookup, await links.events(), await links.dns())
+            : await byCommand(lookup, environment, links);
       return async (candidate, timeoutMs, stop) => {
         const asking = withDeadline(clock, timeoutMs, candidate.name, (signal) => ask(candidate, signal), stop);
         const { holds, says } = await asking.catch((error: unknown): Reply => {

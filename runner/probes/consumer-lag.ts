@@ -44,6 +44,10 @@ export default defineProbe<{
       ),
   }),
   needs: ["events"],
+  eventRights: ({ topic, groups }) => [
+    { resource: "topic", name: topic, operation: "Describe" },
+    ...groups.map((name) => ({ resource: "group", name, operation: "Describe", topic }) as const),
+  ],
   defaults: { everyMs: 500, timeoutMs: 2000 },
   traits: { wording: { failed: "consumers were behind", still: "consumers were still behind" }, provesEffect: true },
 

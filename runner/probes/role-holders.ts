@@ -57,6 +57,10 @@ export default defineProbe<{ role: string }>({
     if (every < minEveryMs)
       throw new ExpectedError(`probe ${name} asks every candidate; give every: ${formatDuration(minEveryMs)} or more`);
     const lookup = requireLookup(`probe ${name}`, role, world.environment);
+    if (lookup.broker)
+      throw new ExpectedError(
+        `probe ${name} could never fail, as brokers only name one ${role}; use an events probe with lossless`,
+      );
     const { namespace } = lookup.among;
     const candidates =
       namespace === undefined

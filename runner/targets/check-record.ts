@@ -97,6 +97,8 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly M
     case "peers":
     case "role":
       return { absent: [] };
+    case "in-sync":
+      return { absent: [], evidence: requirement.isIndirect ? undefined : "answered" };
     case "health-check":
     case "host":
       return { absent: [], evidence: "answered" };

@@ -1,4 +1,5 @@
 /** One record for each target: what it was before its fault, and the evidence that it is back. */
+export { BrokerChecks } from "./broker-checks.ts";
 export { endsItsTasks } from "./machine-services.ts";
 export { followsPods, isRetired } from "./target-groups.ts";
 export { whyNotReplaced } from "./open-record.ts";

@@ -67,7 +67,9 @@ export class LookupChecks {
     const hasMoved = this.#lastHolders.has(role) && this.#lastHolders.get(role) !== identityOf(holder.candidate);
     this.#lastHolders.set(role, identityOf(holder.candidate));
     if (hasMoved) return [{ code: "role-moved", role, name: candidateName(holder, answers) }];
-    const { failbackWithin = this.#defaultFailbackMs } = this.#world.environment.roleLookups![role]!;
+    // Kafka gives a partition back to its preferred leader only every five minutes.
+    const { broker, failbackWithin = broker ? 0 : this.#defaultFailbackMs } =
+      this.#world.environment.roleLookups![role]!;
     const first = answers.find(({ candidate }) => identityOf(candidate) === this.#firstHolders.get(role));
     return first?.holds === false && this.#clock.now() < this.#passingSinceMs! + failbackWithin
       ? [{ code: "failback", role, name: candidateName(first, answers) }]

@@ -20,6 +20,7 @@ import {
 } from "../journal/index.ts";
 import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
+import { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { LookupChecks } from "./lookup-checks.ts";
@@ -37,7 +38,7 @@ export interface RecordsInput {
   readonly journal: Pick<Journal, "append" | "runTime">;
   /** As it was when the drill was planned. */
   readonly inventory: Inventory;
-  readonly scenario?: Pick<Scenario, "slos" | "recovery">;
+  readonly scenario?: Pick<Scenario, "slos" | "recovery" | "probes">;
   /** The roles that had no single holder then. */
   readonly ignoredRoles?: readonly string[] | undefined;
   note(fact: RunNote): void;
@@ -93,6 +94,7 @@ export class TargetRecords {
   readonly #input: RecordsInput;
   readonly #healthChecks: HealthChecks;
   readonly #lookupChecks: LookupChecks;
+  readonly #brokers: BrokerChecks;
   readonly #services: MachineServices;
   readonly #sinceMs: number;
   readonly #faults: { readonly source: RecordedFault; readonly byId: ReadonlyMap<string, Tracked> }[] = [];
@@ -107,6 +109,7 @@ export class TargetRecords {
     this.#input = input;
     this.#healthChecks = new HealthChecks(input.world, input.clock);
     this.#lookupChecks = new LookupChecks(input.world, input.clock, input.scenario?.recovery.timeout);
+    this.#brokers = new BrokerChecks(input);
     this.#services = new MachineServices(input);
     this.#sinceMs = input.clock.wall();
   }
@@ -123,6 +126,8 @@ export class TargetRecords {
         this.#input,
         signal,
       );
+    const why = await this.#brokers.preflight(signal);
+    if (why !== undefined && !signal.aborted) this.#noteOnce({ code: "unreadable", what: "brokers", why });
     const inventory = this.#withCluster(this.#input.inventory);
     const records = faults.map((plan) => this.#open(plan, {}, inventory));
     const all = records.flat().flatMap(({ requires }) => requires);
@@ -190,7 +195,7 @@ export class TargetRecords {
     const opened = this.#open(plan, {}, this.#input.inventory)[0]!;
     const isApart = indexPods(this.#input.inventory.kubernetes).byUid.get(target.id)?.apart;
     const requires = opened.requires.filter(({ code }) => code !== "workload" || !isApart);
-    const isAwaited = requires.some(({ code }) => code !== "old-pods" && code !== "role");
+    const isAwaited = requires.some(({ code }) => code !== "old-pods" && code !== "role" && code !== "in-sync");
     const record: TargetRecord = { ...(!isAwaited && { notReplaced: "no-workload" }), ...opened, requires };
     const source = { hit: () => [target], isOver: () => true, missing: async () => [] };
     this.#faults.push({ source, byId: new Map([[target.id, { fault, record, pods: [] }]]) });
@@ -243,6 +248,7 @@ export class TargetRecords {
         signal,
         healthChecks: this.#healthChecks,
         lookups: this.#lookupChecks,
+        brokers: this.#brokers,
         services: this.#services,
         requirements: due.flatMap(({ tracked }) => tracked.record.requires),
         targets: due.map(({ target }) => target),
@@ -347,7 +353,17 @@ export class TargetRecords {
     const { kinds, world, scenario, ignoredRoles = [] } = this.#input;
     const { traits } = kinds.faults[plan.kind] ?? {};
     const { environment } = world;
-    return lookupRequirements({ plan, spec, traits, slos: scenario?.slos ?? [], live, environment, ignoredRoles });
+    const ofLookups = lookupRequirements({
+      plan,
+      spec,
+      traits,
+      slos: scenario?.slos ?? [],
+      live,
+      environment,
+      ignoredRoles,
+    });
+    const ofBrokers = this.#brokers.requirements(plan, live);
+    return (target) => [...ofLookups(target), ...ofBrokers(target)];
   }
 
   #withCluster(inventory: Inventory): Inventory {

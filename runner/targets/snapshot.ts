@@ -13,6 +13,7 @@ import {
   type V1Job,
   type World,
 } from "../platform/index.ts";
+import type { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-record.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import type { MachineServices } from "./machine-services.ts";
@@ -29,6 +30,7 @@ export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly clock: Clock;
   readonly healthChecks: HealthChecks;
   readonly lookups: LookupChecks;
+  readonly brokers: BrokerChecks;
   readonly services: MachineServices;
   readonly requirements: readonly Requirement[];
   readonly targets: readonly Target[];
@@ -168,6 +170,7 @@ async function shrunkAmong(
 }
 
 async function lookUp(requirement: Requirement, input: SnapshotInput): Promise<Absence[] | undefined> {
+  if (requirement.code === "in-sync") return input.brokers.check(input.excused, input.signal);
   if (requirement.code === "job") return stalledJob(requirement, input);
   if (requirement.code === "group") return failedRefresh(requirement, input);
   if (requirement.code === "managed" || requirement.code === "ecs-service") return managedAbsences(requirement, input);

@@ -44,9 +44,9 @@ export const failoverSchema = z.object({
 
 export const uncheckedSchema = z.object({
   code: z
-    .enum(["health", "pods", "targets", "role", "service", "command", "callers"])
+    .enum(["health", "pods", "targets", "role", "service", "command", "replicas", "controllers", "callers"])
     .describe(
-      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; callers: those in a mesh, for the reasons in `callers`",
+      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; callers: those in a mesh, for the reasons in `callers`",
     ),
   names: list(text),
   key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).optional().describe("The key that would ask them"),

@@ -2,6 +2,7 @@ import type { Clock, Mask } from "../../core/index.ts";
 import type { EventSettings } from "../../environment/index.ts";
 import type { AwsLink } from "../aws/index.ts";
 import type { EventLog } from "./event-log.ts";
+import { withServerAddresses } from "./nats-addresses.ts";
 
 interface EventsOptions {
   /** The client name shown in the brokers' logs. */
@@ -21,7 +22,12 @@ export async function connectEvents(
   { nats, kafka }: EventSettings,
   { name, mask, clock, aws }: EventsOptions,
 ): Promise<EventLog> {
-  if (nats) return (await import("./nats.ts")).connectNats(nats, { name, mask, clock });
+  if (nats)
+    return withServerAddresses(
+      await (await import("./nats.ts")).connectNats(nats, { name, mask, clock }),
+      nats.servers,
+      clock,
+    );
   const token = async (): Promise<string> =>
     (await import("./msk-token.ts")).mskToken({ ...(await aws()), userAgent: name });
   return (await import("./kafka/client.ts")).connectKafka(kafka!, { name, clock, token });

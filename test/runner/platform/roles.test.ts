@@ -93,7 +93,10 @@ describe("asking a candidate for a role", () => {
   it("rejects lookups that could not tell the candidates apart", () => {
     const url = "http://{address}/";
     for (const [lookup, sections, problem] of [
-      [{}, {}, /one of url, label or command/],
+      [{}, {}, /one of url, label, command or broker/],
+      [{ broker: "leader" }, {}, /give the topic whose leader/],
+      [{ broker: "controller", partition: 1 }, {}, /only works with broker: leader/],
+      [{ broker: "controller" }, {}, /needs the events section/],
       [{ url: "http://db/primary" }, {}, /with \{address\} or \{name\}/],
       [{ url: "http://{adress}/" }, {}, /with \{address\} or \{name\}/],
       [{ url, among: {} }, {}, /give role, tags or names/],
