@@ -6,6 +6,12 @@ import { isMapping, pathText, type Path, type Report, type YamlTree } from "./ya
 
 export const parameterSchema = z.strictObject({
   default: parameterValue.optional(),
+  defaultFrom: z
+    .enum(["topic", "broker-port"])
+    .optional()
+    .describe(
+      "Takes its default from `events` in the environment file, if that has one: its first topic, or the brokers' port",
+    ),
   description: z.string().min(1),
   formerly: identifier
     .optional()

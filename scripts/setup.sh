@@ -110,6 +110,7 @@ mariadbd mariadb-server mariadb-server-galera
 /usr/lib/python3*/*-packages/pymysql python3-pymysql python3-PyMySQL"
 elif [ "$purpose" = kafka ]; then
   needs="$needs
+curl curl curl
 jq jq jq
 sshd openssh-server openssh-server
 systemctl systemd systemd

@@ -100,7 +100,22 @@ async function drillFor(
   environment: Environment | undefined,
 ): Promise<ChosenDrill> {
   const set = await completeSet(read, options.set ?? [], environment);
-  return drillIn(read, source, kinds, { ...options, set });
+  return drillIn(read, source, kinds, { variantFor: environment, ...options, set });
+}
+
+/** The values of the parameters with `defaultFrom`, as `--set` takes them. */
+function defaultsFrom(read: DrillFile, environment: Environment | undefined): string[] {
+  if (!environment?.events) return [];
+  const { topics, kafka, nats } = environment.events;
+  const values = {
+    topic:
+      topics?.find((one) => !one.includes("*")) ??
+      Object.values(environment.roleLookups ?? {}).find((one) => one.topic)?.topic,
+    "broker-port": /\d+$/.exec((kafka?.brokers ?? nats!.servers)[0]!)?.[0],
+  };
+  return [...declaredIn(read)].flatMap(([name, { defaultFrom }]) =>
+    defaultFrom && values[defaultFrom] ? [`${name}=${values[defaultFrom]}`] : [],
+  );
 }
 
 export function declaredIn({ text }: DrillFile): Declarations {
@@ -165,11 +180,16 @@ export function drillIn(
   read: DrillFile,
   source: string,
   kinds: Kinds,
-  { set = [], recoveryTimeout, undoTimeout, withoutResponses = false, undoEarly = true }: DrillOptions,
+  { set = [], variantFor, recoveryTimeout, undoTimeout, withoutResponses = false, undoEarly = true }: DrillOptions,
 ): ChosenDrill {
   const { text, file, catalogueName } = read;
   const scenario = withDefaults(
-    loadScenario(text, { file, set: parameters(set), vocabulary: kinds, catalogueName }),
+    loadScenario(text, {
+      file,
+      set: { ...parameters(defaultsFrom(read, variantFor)), ...parameters(set) },
+      vocabulary: kinds,
+      catalogueName,
+    }),
     kinds,
   );
   const recovery = {

@@ -62,7 +62,7 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
       return tried.map((given) => async () => {
         const values =
           key === undefined || !environment.kubernetes ? given : await completeParameters(declared, given, lookup);
-        const { scenario } = drillIn(read, source, kinds, { set: settingTexts(values) });
+        const { scenario } = drillIn(read, source, kinds, { set: settingTexts(values), variantFor: environment });
         if (needsNodeProxy(scenario, lookup))
           throw new ExpectedError("needs a proxy on each node (linkerd 1.x), and --set url=…");
         sets.set(scenario, settingTexts(given));
@@ -148,7 +148,8 @@ async function inEachNamespace(
   const asksService = service && url && !environment?.enter && given(url) === undefined;
   return places.map((place) => {
     const route = asksService ? [`${url}=`, ...(proxy ? [`${proxy}=`] : []), `${service}=any`] : [];
-    return drillIn(read, name, kinds, { set: [...set, `${namespace}=${place}`, ...route] }).scenario;
+    return drillIn(read, name, kinds, { set: [...set, `${namespace}=${place}`, ...route], variantFor: environment })
+      .scenario;
   });
 }
 

@@ -1,7 +1,7 @@
 import { count, ExpectedError, type Group, type Instance } from "../../runner/core/index.ts";
 import { configuredRegion, takeInventory } from "../../runner/platform/index.ts";
 import { lookAt, mark, type Part } from "./part.ts";
-import { loginOf } from "./etcd.ts";
+import { loginOf } from "./machines.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
 

@@ -5,7 +5,16 @@ export const init = command({
   help: `read a platform, and write its environment file: ${usualEnvironmentFile}, which is used when no other is named; touches nothing else`,
   options: {
     etcd: { value: "<address>", help: "any member of an etcd cluster", repeats: true },
-    cacert: { value: "<file>", help: "the CA of its members' certificates, as for etcdctl" },
+    kafka: { value: "<address>", help: "any broker of a Kafka cluster", repeats: true },
+    nats: { value: "<address>", help: "each server of a NATS cluster", repeats: true },
+    topic: { value: "<name>", help: "a topic or subject that drills may publish to", repeats: true },
+    sasl: {
+      value: "<mechanism>",
+      help: "how to log in to Kafka, with KAFKA_USERNAME and KAFKA_PASSWORD",
+      choices: ["plain", "scram-sha-256", "scram-sha-512", "aws-iam"],
+    },
+    tls: { help: "connect to the brokers over TLS, with the system's CAs" },
+    cacert: { value: "<file>", help: "the CA of etcd's certificates, as for etcdctl, or else of the brokers'" },
     cert: { value: "<file>", help: "the client certificate" },
     key: { value: "<file>", help: "its private key" },
     ssh: {

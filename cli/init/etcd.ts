@@ -1,9 +1,8 @@
-import { networkInterfaces } from "node:os";
-import { resolve } from "node:path";
-import { byName, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { byName, ExpectedError } from "../../runner/core/index.ts";
 import { membersByPod, takeInventory } from "../../runner/platform/index.ts";
 import { locateMember } from "./etcd-addresses.ts";
-import { lookAt, mark, type Part, type WrittenEnvironment } from "./part.ts";
+import { elsewhere, loginOf, loginsTo, tlsFiles, type Machines, type Reach } from "./machines.ts";
+import { lookAt, mark, type Part } from "./part.ts";
 import type { OptionsOf } from "../options.ts";
 import type { init } from "./command.ts";
 
@@ -11,16 +10,15 @@ type EtcdOptions = OptionsOf<typeof init>;
 
 type Others = Pick<Part["says"], "aws" | "kubernetes">;
 
-type Machines = NonNullable<WrittenEnvironment["machines"]>;
-type Reach = NonNullable<WrittenEnvironment["reach"]>;
-
 /** Discovers an etcd cluster from any member, and those of its machines that no other part knows. */
 export async function etcdPart(
   endpoints: readonly string[],
   options: EtcdOptions,
   { aws, kubernetes }: Others = {},
 ): Promise<Part> {
-  const tls = tlsOf(options);
+  const { ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process.env;
+  const { cacert = ETCDCTL_CACERT, cert = ETCDCTL_CERT, key = ETCDCTL_KEY } = options;
+  const tls = tlsFiles({ cacert, cert, key });
   const login = etcdLogin();
   // The file is read back once it is written, and refers to this variable.
   if (login) process.env["ETCDCTL_PASSWORD"] = login.password;
@@ -94,25 +92,6 @@ export async function etcdPart(
   };
 }
 
-/** A line per machine, with a remedy if it can't be reached. */
-function loginsTo(machines: Machines, reach: Reach): Promise<string[]> {
-  return lookAt({ reach, machines }, "machines", async (world) => {
-    const client = await world.machines();
-    return Promise.all(
-      machines.map(async (machine) => {
-        const { name, address } = machine;
-        const where = `machine ${name}${name === address ? "" : ` at ${address}`}`;
-        try {
-          const { output } = await client.run({ id: name, name, address }, "id -u");
-          return `${where}, ${reach.local ? "which is this one" : "reached by ssh"}${output === "0" ? "" : ", without root privileges"}`;
-        } catch (error) {
-          return `machine ${name}, but ${messageOf(error)} (no need to run init again afterwards)`;
-        }
-      }),
-    );
-  });
-}
-
 function wayTo(machines: Machines, { ssh }: EtcdOptions): Reach {
   if (ssh !== undefined) return { ssh: loginOf(ssh) };
   const others = elsewhere(machines.map(({ address = "" }) => address));
@@ -123,28 +102,11 @@ function wayTo(machines: Machines, { ssh }: EtcdOptions): Reach {
   return { local: {} };
 }
 
-function elsewhere(addresses: readonly string[]): string[] {
-  const own = new Set(
-    Object.values(networkInterfaces()).flatMap((addresses) => addresses!.map(({ address }) => address)),
-  );
-  return addresses.filter((address) => !isLoopback(address) && !own.has(address));
-}
-
 /** How its machines are reached when AWS or Kubernetes list them; undefined when neither does. */
 function wayBeside({ aws, kubernetes }: Others, { ssh }: EtcdOptions): Reach | undefined {
   if (aws === undefined && kubernetes === undefined) return undefined;
   if (ssh !== undefined) return { ssh: loginOf(ssh) };
   return aws === undefined ? { kubernetes: {} } : { ssm: {} };
-}
-
-const isLoopback = (host: string): boolean => /^(127\.|localhost$|::1$)/.test(host);
-
-/** As etcdctl takes them, including its environment variables. */
-function tlsOf({ cacert, cert, key }: EtcdOptions): { ca?: string; cert?: string; key?: string } | undefined {
-  const { ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process.env;
-  const files = { ca: cacert ?? ETCDCTL_CACERT, cert: cert ?? ETCDCTL_CERT, key: key ?? ETCDCTL_KEY };
-  const given = Object.entries(files).flatMap(([name, path]) => (path === undefined ? [] : [[name, resolve(path)]]));
-  return given.length === 0 ? undefined : (Object.fromEntries(given) as { ca?: string });
 }
 
 /** From etcdctl's variables: `ETCDCTL_USER` is `name:password`, or only the name if `ETCDCTL_PASSWORD` is set. */
@@ -155,11 +117,4 @@ function etcdLogin(): { username: string; password: string } | undefined {
   const colon = user.indexOf(":");
   if (colon === -1) throw new ExpectedError(`ETCDCTL_USER is ${user}, without a password; set ETCDCTL_PASSWORD`);
   return { username: user.slice(0, colon), password: user.slice(colon + 1) };
-}
-
-export function loginOf(ssh: string | true): { readonly user?: string } {
-  if (ssh === true) return {};
-  const [, user] = /^([^@\s]+)@?$/.exec(ssh) ?? [];
-  if (user === undefined) throw new ExpectedError(`--ssh is "${ssh}"; give the user to log in as, such as drills@`);
-  return { user };
 }

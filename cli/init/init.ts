@@ -15,6 +15,7 @@ import { secretsSentBy } from "../trust/secrets-sent.ts";
 import { awsPart } from "./aws.ts";
 import type { init } from "./command.ts";
 import { etcdPart } from "./etcd.ts";
+import { eventsPart } from "./events.ts";
 import { kubernetesPart } from "./kubernetes.ts";
 import { together, type Part, type WrittenEnvironment } from "./part.ts";
 
@@ -31,14 +32,19 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   }
   if (options.aws === undefined && (options.vpc ?? options.tag) !== undefined)
     throw new ExpectedError("--vpc and --tag narrow an AWS account; add --aws <profile>");
+  const hasBrokers = (options.kafka ?? options.nats) !== undefined;
+  if (options.kafka && options.nats) throw new ExpectedError("give either --kafka or --nats");
+  if (options.sasl && !options.kafka) throw new ExpectedError("--sasl is for Kafka; add --kafka <address>");
+  if (!hasBrokers && (options.topic ?? options.tls))
+    throw new ExpectedError("--topic and --tls are for brokers; add --kafka <address> or --nats <address>");
   const hasCluster = (options.kubeconfig ?? options.context ?? options.namespace) !== undefined;
   const looks = [
     ...(hasCluster ? [kubernetesPart(options.kubeconfig ?? true, options)] : []),
     ...(options.aws === undefined ? [] : [awsPart(options.aws, options)]),
   ];
-  if (looks.length === 0 && options.etcd === undefined)
+  if (looks.length === 0 && options.etcd === undefined && !hasBrokers)
     throw new ExpectedError(
-      "specify what to inspect: --etcd <address>, --kubeconfig <file> or --aws <profile>, or several of them",
+      "specify what to inspect: --etcd <address>, --kafka <address>, --nats <address>, --kubeconfig <file> or --aws <profile>, or several of them",
     );
   const others = await Promise.all(looks);
   const etcd =
@@ -46,6 +52,7 @@ export async function initCommand(named: string | undefined, given: InitOptions)
       ? []
       : [await etcdPart(options.etcd, options, Object.assign({}, ...others.map(({ says }) => says)) as Part["says"])];
   const parts = [...etcd, ...others];
+  if (hasBrokers) parts.push(await eventsPart(options, together("", parts)));
   const environment = together(options.name ?? parts[0]!.name, parts);
   mkdirSync(dirname(path), privateFolder);
   writeFileSync(path, environmentText(environment), { ...privateFile, flag: "wx" });
@@ -123,9 +130,11 @@ const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
   aws: "Drills are refused in any other account.",
   etcd: "All members. Drills are refused on any other cluster.",
   kubernetes: "Drills are refused on any other cluster, and hit pods only in these namespaces.",
+  events: "The brokers, and the only topics that drills may publish to.",
   machines: "Give each its zone, such as zone: rack-1, for drills that hit a whole zone.",
   reach: "How faults reach the machines, which then restore themselves.",
   roles: "What drills mean by a role: the tags of its machines.",
+  roleLookups: "Roles that move. Who holds one is looked up right before a fault.",
   optIn: "Drills hit only what carries these, and no more at once than the limits allow.",
   limits: null,
   maxFaultMinutes: null,

@@ -22,7 +22,13 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
   const merged = Object.assign({}, ...all) as Part["says"];
   const optIn = Object.assign({}, ...all.map((says) => says.optIn)) as Part["says"]["optIn"];
   const limits = Object.assign({}, ...all.map((says) => says.limits)) as Part["says"]["limits"];
-  return { ...merged, name, optIn, limits, maxFaultMinutes: 10 };
+  return {
+    ...merged,
+    name,
+    optIn: Object.keys(optIn!).length > 0 ? optIn : { tags: mark },
+    limits,
+    maxFaultMinutes: 10,
+  };
 }
 
 /**

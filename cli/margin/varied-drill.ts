@@ -52,6 +52,7 @@ export async function variedDrill(
     throw new ExpectedError(`--set and --vary both name ${name}; leave out the --set`);
   const set = await completeSet(read, given, environment);
   const { parameters, faults } = drillIn(read, source, kinds, {
+    variantFor: environment,
     set: isParameter ? [...set, `${name}=${written(range.from, unit)}`] : set,
   }).scenario;
   if (faults.length === 0)
@@ -89,7 +90,7 @@ export async function variedDrill(
     );
     const text = stringify(whole, { aliasDuplicateObjects: false });
     try {
-      const { scenario } = drillIn({ ...read, text }, source, kinds, { set: secretSet });
+      const { scenario } = drillIn({ ...read, text }, source, kinds, { set: secretSet, variantFor: environment });
       hideDrillSecrets(scenario, mask);
       return { text, set: secretSet, scenario };
     } catch (error) {

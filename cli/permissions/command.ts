@@ -2,7 +2,7 @@ import { command, env, json, lab, set } from "../options.ts";
 
 export const permissions = command({
   takes: "[drills...]",
-  help: "print the minimal Kubernetes roles and IAM policy that drills need; touches nothing; by default for all drills that the platform can run",
+  help: "print the minimal Kubernetes roles, IAM policy and Kafka ACLs that drills need; touches nothing; by default for all drills that the platform can run",
   completes: "drills",
   options: {
     env: { ...env, help: "the platform: restrict them to its account, region, tags and namespaces" },
@@ -15,7 +15,7 @@ export const permissions = command({
     watchdog: { help: "print only what the watchdog needs to undo the drills" },
     set,
     json,
-    only: { value: "<part>", help: "print only one of the two", choices: ["kubernetes", "iam"] },
+    only: { value: "<part>", help: "print only one of them", choices: ["kubernetes", "iam", "kafka"] },
     format: {
       value: "<format>",
       help: "print only the IAM policy, ready to apply",

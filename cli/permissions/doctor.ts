@@ -3,7 +3,10 @@ import type { Environment } from "../../runner/environment/index.ts";
 import { conditionalFor, loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
   discover,
+  eventRightsIn,
+  eventRightsOf,
   examine,
+  examineEvents,
   lacksAtEtcd,
   openLimits,
   requireVerifiedTls,
@@ -52,10 +55,26 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     const atEtcd = await lacksAtEtcd(scenarios, world, kinds);
     const atStore = await checkStore(world);
     const atPostgres = await checkDatabases(world);
-    const missing = [...denied, ...atEtcd.shortcomings, ...atStore.missing, ...atPostgres.missing];
+    const inEvents =
+      drills.length > 0 ? eventRightsOf(scenarios, kinds, world.environment) : eventRightsIn(world.environment);
+    const atBrokers =
+      drills.length === 0 || inEvents.length > 0
+        ? await examineEvents(inEvents, world)
+        : { checked: 0, missing: [], warnings: [] };
+    const missing = [
+      ...denied,
+      ...atEtcd.shortcomings,
+      ...atStore.missing,
+      ...atPostgres.missing,
+      ...atBrokers.missing,
+    ];
     for (const line of absent) print(`absent    ${line}`);
     for (const line of missing) print(`missing   ${line}`);
-    for (const line of [...atEtcd.warnings, ...(await missingForSomeTargets(scenarios, kinds, world))])
+    for (const line of [
+      ...atEtcd.warnings,
+      ...atBrokers.warnings,
+      ...(await missingForSomeTargets(scenarios, kinds, world)),
+    ])
       print(`warning   ${line}`);
     for (const line of await checkRunStore(world)) print(`warning   ${line}`);
     for (const { says, fix } of unverified) print(`warning   TLS is not verified: ${says}; ${fix}`);
@@ -63,7 +82,7 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     if (limitedTo) print(`unknown   nodes, zones, and everything else outside ${namespacesInWords(limitedTo)}`);
     if (drills.length === 0) print(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}`);
     print(
-      `${checked + atStore.checked + atPostgres.checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...optionWords("--env", options.env)].map(quoted).join(" ")}`,
+      `${checked + atStore.checked + atPostgres.checked + atBrokers.checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...optionWords("--env", options.env)].map(quoted).join(" ")}`,
     );
     // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
     const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== "expected");

@@ -4,6 +4,8 @@ import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import {
   bindingsFor,
+  eventRightsIn,
+  eventRightsOf,
   inPolicies,
   policyFor,
   powersOf,
@@ -24,6 +26,7 @@ import { chooseEnvironment } from "../platform/environment-file.ts";
 import { printJson, warn } from "../terminal/output.ts";
 import type { permissions } from "./command.ts";
 import { subjectOf, whoWeAre } from "./granting.ts";
+import { aclsFor, aclText } from "./kafka-acls.ts";
 
 const optional =
   "Optional: iam:SimulatePrincipalPolicy on its own role or user, and iam:GetRole where that role has a path, let firedrill doctor check what has no dry run.";
@@ -35,9 +38,9 @@ export async function permissionsCommand(
   drills: readonly string[],
   { set, json, only, env, format, serviceAccount, watchdog }: OptionsOf<typeof permissions>,
 ): Promise<number> {
-  if (format && (json || only === "kubernetes"))
+  if (format && (json || (only ?? "iam") !== "iam"))
     throw new ExpectedError(
-      `--format ${format} is for the IAM policy alone; leave out ${json ? "--json" : "--only kubernetes"}`,
+      `--format ${format} is for the IAM policy alone; leave out ${json ? "--json" : `--only ${only}`}`,
     );
   const accounts = serviceAccount.map(accountOf);
   const environment = env === undefined ? await usualEnvironment() : (await chooseEnvironment({ env }))?.environment;
@@ -45,7 +48,13 @@ export async function permissionsCommand(
   const scenarios = await drillsFor(drills, environment, kinds, { set });
   const undoRights = undoRightsOf(scenarios, kinds, environment);
   const rights = watchdog ? undoRights : rightsOf(scenarios, kinds, { looks: true, harness: true, environment });
-  const hasRoles = only !== "iam" && !format;
+  const kafka = environment?.events?.kafka;
+  if (only === "kafka" && !kafka) throw new ExpectedError("--only kafka needs an environment file with events.kafka");
+  const acls =
+    kafka && (only ?? "kafka") === "kafka" && !format && !watchdog
+      ? aclsFor(drills.length > 0 ? eventRightsOf(scenarios, kinds, environment) : eventRightsIn(environment))
+      : undefined;
+  const hasRoles = (only ?? "kubernetes") === "kubernetes" && !format && !(acls && !environment!.kubernetes);
   const given = hasRoles && !watchdog ? rolesFor(rights) : [];
   const named: readonly Subject[] = accounts.length > 0 || given.length === 0 ? accounts : await ourselves(environment);
   const watchdogs = watchdog && accounts.length > 0 ? accounts : watchdogAccount(environment);
@@ -53,7 +62,7 @@ export async function permissionsCommand(
   const roles = [...given, ...bindingsFor(given, named), ...undoing, ...bindingsFor(undoing, watchdogs)];
   const wide = policyFor(rights);
   const policies =
-    only === "kubernetes"
+    (only ?? "iam") !== "iam"
       ? []
       : environment
         ? inPolicies([...statementsFor(rights, scenarios, kinds, environment), ...storeStatements(environment)])
@@ -77,15 +86,17 @@ export async function permissionsCommand(
     const both = {
       kubernetes: { apiVersion: "v1", kind: "List", items: roles },
       iam: policies.length > 1 ? policies : (policies[0] ?? null),
+      ...(acls && { kafka: acls }),
     };
     for (const note of notes) warn(note);
-    printJson(only === undefined ? both : both[only]);
+    printJson(only === undefined ? both : (both[only] ?? []));
     return exitCodes.held;
   }
-  const text =
+  const others =
     format && policies.length > 0
       ? { terraform: asTerraform, cloudformation: asCloudFormation }[format](policies, environment?.name)
       : `${roles.map((role) => stringify(role)).join("---\n")}${policyText(policies, roles.length > 0)}`;
+  const text = others + (acls ? aclText(acls, environment!, others === "") : "");
   process.stdout.write(
     text === "" ? "# these drills need no permissions\n" : `${text}${notes.map((note) => `# ${note}\n`).join("")}`,
   );

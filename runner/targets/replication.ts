@@ -28,7 +28,7 @@ export async function readReplication(world: World, clock: Clock, signal?: Abort
         const earlier = (now.length > 0 && partitions.get(`${topic} ${index}`)?.inSync) || [];
         partitions.set(`${topic} ${index}`, { topic, replicas, inSync: [...new Set([...earlier, ...now])] });
       }
-    const isWhole = partitions.values().every(({ replicas, inSync }) => inSync.length >= replicas.length);
+    const isWhole = [...partitions.values()].every(({ replicas, inSync }) => inSync.length >= replicas.length);
     if (kafka || isWhole || read === natsReads.count)
       return {
         brokers,

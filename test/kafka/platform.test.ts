@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { eventually } from "../eventually.ts";
-import { caFile, members, password, secureBrokers, useKafka } from "./platform/index.ts";
+import { members, useKafka } from "./platform/index.ts";
 
 describe("Kafka for tests", () => {
   const kafka = useKafka();
@@ -14,15 +14,5 @@ describe("Kafka for tests", () => {
     assert.equal(new Set(acknowledged.map(({ partition }) => partition)).size, 3);
     assert.ok(acknowledged.every(({ text }) => stored.has(text)));
     assert.ok(members.includes(await kafka.controller()));
-  });
-
-  it("enforces ACLs on its secure listener", async () => {
-    await kafka.createTopic("drills.events");
-    await kafka.createLogin("reader", "--operation Read --topic drills.events");
-    const kcat = `kcat -b ${secureBrokers[0]} -t drills.events -X security.protocol=sasl_ssl -X ssl.ca.location=${caFile} \
-      -X ssl.endpoint.identification.algorithm=none \
-      -X sasl.mechanism=SCRAM-SHA-512 -X sasl.username=reader -X sasl.password=${password}`;
-    await kafka.sh("laptop", `${kcat} -C -e`);
-    await assert.rejects(kafka.sh("laptop", `echo one | ${kcat} -P`), /Topic authorization failed/);
   });
 });

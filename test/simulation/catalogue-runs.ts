@@ -11,6 +11,7 @@ import { checked } from "../reports/invariants.ts";
 import { catalogue, withParameters } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnDrill, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
+import type { DrawnPolicy } from "./policy.ts";
 
 const kinds = await loadKinds();
 
@@ -22,7 +23,12 @@ const clusters = {
   events: { ...quickCluster, hasMesh: true, hasEvents: true },
 };
 
-export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>, seed = catalogueSeed): Promise<JudgedRun> {
+export async function judged(
+  drill: DrawnDrill,
+  its: Partial<DrawnPlatform>,
+  seed = catalogueSeed,
+  policy?: DrawnPolicy,
+): Promise<JudgedRun> {
   const { journal, recorded, ending } = await live(
     {
       seed,
@@ -31,6 +37,7 @@ export async function judged(drill: DrawnDrill, its: Partial<DrawnPlatform>, see
       accidents: [],
       platform: { ...quickPlatform, ...its },
       weather: fair,
+      ...(policy && { policy }),
     },
     kinds,
   );

@@ -8,6 +8,8 @@ export interface DrawnPolicy {
   readonly windows?: readonly { readonly from: string; readonly to: string }[];
   readonly limits?: DrawnLimits;
   readonly maxFaultMinutes?: number;
+  /** Never drawn. */
+  readonly roleLookups?: object;
 }
 
 interface Marked {

@@ -7,6 +7,7 @@ import type { StsClient } from "../../runner/platform/aws/sts.ts";
 import { noAlarmId } from "../../runner/platform/etcd/members.ts";
 import type { EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
 import type { EventLog } from "../../runner/platform/events/event-log.ts";
+import { connectRoles } from "../../runner/platform/roles.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 import type {
   CallOptions,
@@ -270,6 +271,7 @@ export function worldFor({
       }) satisfies PodsClient,
     http: async () => cluster!.traffic.clientFor(process),
     events: async () => (eventLog ??= cluster!.events!.connect(process)),
+    roles: async () => connectRoles(environment, { ...(world as World), clock }),
     etcd: async () => etcd,
     dns: async () => ({
       addresses: async (name: string) =>
