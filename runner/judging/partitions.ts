@@ -1,3 +1,4 @@
+import { whyFailed, type RequestWindow } from "../platform/index.ts";
 import type { Outage } from "./judged-run.ts";
 import type { EventHistory, StreamHistory } from "./run-history.ts";
 
@@ -17,19 +18,25 @@ interface Downtime {
  */
 export function byPartition(stream: StreamHistory, events: EventHistory, timeoutMs: number): StreamHistory {
   const { keys, partitions, sentMs } = events;
-  if (partitions === 1) return stream;
-  const outages = [...stream.outages];
+  if (partitions === 1 || !stream.requests) return stream;
+  const failed = stream.requests.windows.filter(({ bad }) => bad);
+  const [found, silences] = [[...stream.outages], [...stream.silences]];
   for (const down of downtimesOf(events, timeoutMs)) {
-    const overlaps = ({ start, end }: Outage): boolean =>
-      start.min < down.lastMs && (end?.max ?? Infinity) > down.firstMs;
-    const [first, last] = [outages.findIndex(overlaps), outages.findLastIndex(overlaps)];
-    if (first >= 0) outages.splice(first, last - first + 1, joined(outages[first]!, outages[last]!, down));
+    // The windows leave out failures that a stall of firedrill may have caused.
+    const windows = failed.filter(({ bad }) => bad!.lastMs > down.beforeMs && bad!.firstMs <= down.lastMs);
+    if (down.lastMs > down.firstMs && windows.length > 0) found.push(outageOf(down, windows, timeoutMs));
+    else if (down.afterMs < Infinity) silences.push({ from: down.beforeMs, to: down.afterMs });
   }
   // An outage shorter than a turn may hit no event at all.
   const n = sentMs.findIndex((ms) => ms >= 0);
-  const turn = { from: sentMs[n] ?? 0, to: sentMs[n + partitions + (keys % partitions)] ?? sentMs.at(-1) ?? 0 };
-  const silences = turn.to > turn.from ? [...stream.silences, turn].sort((a, b) => a.from - b.from) : stream.silences;
-  return { ...stream, outages, silences };
+  if (n >= 0) silences.push({ from: sentMs[n]!, to: sentMs[n + partitions + (keys % partitions)] ?? sentMs.at(-1)! });
+  const outages: Outage[] = [];
+  for (const outage of found.sort((a, b) => a.start.min - b.start.min)) {
+    const before = outages.at(-1);
+    if (before && (before.end?.max ?? Infinity) > outage.start.min) outages[outages.length - 1] = union(before, outage);
+    else outages.push(outage);
+  }
+  return { ...stream, outages, silences: silences.sort((a, b) => a.from - b.from) };
 }
 
 function downtimesOf({ keys, partitions, sentMs, ackedMs }: EventHistory, timeoutMs: number): Downtime[] {
@@ -52,12 +59,38 @@ function downtimesOf({ keys, partitions, sentMs, ackedMs }: EventHistory, timeou
   return all;
 }
 
-function joined(first: Outage, last: Outage, { beforeMs, afterMs }: Downtime): Outage {
-  const start = { min: Math.min(first.start.min, beforeMs), max: first.start.max };
-  const end = last.end && afterMs < Infinity ? { min: last.end.min, max: Math.max(last.end.max, afterMs) } : null;
-  const untilMs = last.end?.min ?? last.start.max + last.length.min;
-  const min = first === last ? first.length.min : Math.max(first.length.min, untilMs - start.max);
-  const max = Math.max(first.length.max, (end?.max ?? Infinity) - start.min);
-  const bestMs = last.lengthMs + last.start.min - first.start.min;
-  return { ...first, start, end, length: { min, max }, lengthMs: Math.min(max, Math.max(min, bestMs)) };
+function outageOf(
+  { beforeMs, firstMs, lastMs, afterMs }: Downtime,
+  windows: RequestWindow[],
+  timeoutMs: number,
+): Outage {
+  const knownMs = Math.max(firstMs, windows[0]!.bad!.settledMs);
+  const start = { min: beforeMs, max: Math.min(knownMs, firstMs + timeoutMs, afterMs) };
+  const untilMs = Math.max(start.max, Math.min(lastMs, windows.at(-1)!.bad!.lastMs));
+  return {
+    start,
+    end: afterMs < Infinity ? { min: untilMs, max: afterMs } : null,
+    length: { min: untilMs - start.max, max: afterMs - beforeMs },
+    lengthMs: lastMs - beforeMs,
+    why: whyFailed(windows),
+  };
+}
+
+/** Of two whose error bars overlap. Their lengths only add up if they certainly overlap too. */
+function union(a: Outage, b: Outage): Outage {
+  const start = { min: a.start.min, max: Math.min(a.start.max, b.start.max) };
+  const end = a.end && b.end && { min: Math.max(a.end.min, b.end.min), max: Math.max(a.end.max, b.end.max) };
+  const untilMs = [a, b].map((one) => one.start.max + one.length.min);
+  const isOne = Math.min(...untilMs) >= Math.max(a.start.max, b.start.max);
+  const min = isOne ? Math.max(...untilMs) - start.max : Math.max(a.length.min, b.length.min);
+  const longer = a.lengthMs >= b.lengthMs ? a : b;
+  const length = { min, max: Math.max(a.length.max, b.length.max, (end?.max ?? Infinity) - start.min) };
+  return {
+    start,
+    end,
+    length,
+    lengthMs: Math.max(min, longer.lengthMs),
+    why: longer.why,
+    ...(a.late && b.late && { late: true }),
+  };
 }

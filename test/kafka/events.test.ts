@@ -26,6 +26,7 @@ function expectSameOutage({ slos, seen: { longestGapMs } }: Witnessed): void {
   const figures = `firedrill: ${min} to ${max} ms, the witness: ${longestGapMs} ms`;
   if (process.env["FIREDRILL_TEST_SHOW"]) console.log(figures);
   assert.ok(min <= longestGapMs && max >= longestGapMs - (2 * 200 + 2_000 + 1_000), figures);
+  assert.ok(max - min < 5_000, figures);
 }
 
 describe("the events probe, on three Kafka brokers", () => {

@@ -99,8 +99,8 @@ export class Cluster {
     const broker = idle[this.#turn++ % idle.length];
     if (!broker) return;
     this.#refreshing.add(keyOf(broker));
-    const done = (): boolean => this.#refreshing.delete(keyOf(broker));
-    this.viewOf(broker, [...this.#topics.keys()]).then(done, done);
+    const release = (): boolean => this.#refreshing.delete(keyOf(broker));
+    this.viewOf(broker, [...this.#topics.keys()]).then(release, release);
   }
 }
 

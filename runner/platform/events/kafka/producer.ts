@@ -29,7 +29,7 @@ export function createProducer(cluster: Cluster): (event: PublishedEvent, done: 
     const channel = `produce ${topic} ${leader}`;
     if (queues.has(channel)) return void queues.get(channel)!.push(event);
     queues.set(channel, [event]);
-    drain(leader, channel).catch((error: unknown) => done("error", reasonOf(error)));
+    drain(leader, channel).catch((error: unknown) => event.done("error", reasonOf(error)));
   }
 
   async function drain(leader: number, channel: string): Promise<void> {
@@ -78,8 +78,8 @@ export function createProducer(cluster: Cluster): (event: PublishedEvent, done: 
     const event = { topic, key, text, partition, deadlineMs: clock.now() + timeoutMs, done };
     if (cluster.topic(topic)) return enqueue(event);
     cluster.track(topic).then(
-      ({ errorCode }) => (errorCode === 0 ? enqueue(event) : done("refused", errorName(errorCode))),
-      (error: unknown) => done(failureOf(error), reasonOf(error)),
+      ({ errorCode }) => (errorCode === 0 ? enqueue(event) : event.done("refused", errorName(errorCode))),
+      (error: unknown) => event.done(failureOf(error), reasonOf(error)),
     );
   };
 }
