@@ -75,6 +75,7 @@ const servers = inFolder(
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
   specimen-programs large-account`,
 );
+const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */
 const sampledTables = inFolder("e2e", "etcd-consistency etcd-probes fuzz least-rights store store-contention");
 const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
@@ -160,7 +161,7 @@ export const shards: Readonly<Record<string, Shard>> = {
       [
         {
           title: "End-to-end tests",
-          files: restOf("e2e", machines, workflows, servers, tables, slowEndToEnd),
+          files: restOf("e2e", machines, workflows, servers, clients, tables, slowEndToEnd),
           jobs: 3,
         },
         { title: "Drills in simulated time", files: restOf("simulation", slowSimulations), lowPriority: true },
@@ -197,6 +198,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   "e2e-machines": oneStep("faults on processes, disks, clocks and packets", machines, 2),
   "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
   "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
+  "e2e-clients": oneStep("each client's consistency, retries, timeouts and TLS, against real servers", clients, 2),
   "e2e-tables": oneStep("every row of long tables, such as each release of etcd", [...sampledTables, ...tables], 2),
   "tools-gawk": toolShard("gawk"),
   "tools-mawk": toolShard("mawk"),

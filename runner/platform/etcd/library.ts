@@ -170,9 +170,13 @@ export function libraryAt(input: LibraryInput): Library {
 export function withToken(token: string): CallOptions {
   const addToken: Interceptor = (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
-      start(metadata, listener, next) {
+      start(metadata, _listener, next) {
         metadata.set("token", token);
-        next(metadata, listener);
+        next(metadata, {
+          // At these exact words the library resends the call until its deadline, whatever its retry policy says.
+          onReceiveStatus: (status, pass) =>
+            pass({ ...status, details: status.details.replace(/etcdserver(?=: invalid auth token)/, "auth") }),
+        });
       },
     });
   return { interceptors: [addToken] };
