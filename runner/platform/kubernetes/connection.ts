@@ -262,7 +262,8 @@ export async function openKubernetes(
           signal.throwIfAborted();
           // The answer comes from the kubelet, which knows nothing of the id.
           const headers = { ...login, "User-Agent": userAgent, [auditHeader]: audit.id };
-          const client = execClient(cluster, { ...tls, headers });
+          // Without the signal, a command that timed out while connecting would still run, perhaps after its undo.
+          const client = execClient(cluster, { ...tls, headers, signal });
           return runInContainer(client, { ...target, call, context: environment.context, mask }, signal);
         }),
       );
