@@ -2,7 +2,8 @@ import { createRequire } from "node:module";
 import type { Instance as SdkInstance, Volume as SdkVolume } from "@aws-sdk/client-ec2";
 import type { Instance, Volume } from "../../core/index.ts";
 import type { AwsEnvironment } from "./link.ts";
-import { allPages, openService, tagList, tagsOf, type AwsCommand, type AwsHooks, type Service } from "./sdk.ts";
+import { allPages, tagList, tagsOf, type AwsCommand, type AwsHooks, type Service } from "./sdk.ts";
+import { openWithSendOnce, type SendOnceService } from "./send-once.ts";
 import type { Ec2Connection, FilterMap, Tags } from "./ec2-connection.ts";
 import { dryRunCalls } from "./ec2-dry-run.ts";
 import { networkCalls } from "./ec2-network.ts";
@@ -49,10 +50,10 @@ export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<
   const sdk = import.meta.url.endsWith(".ts")
     ? (createRequire(import.meta.url)("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2"))
     : await import("@aws-sdk/client-ec2");
-  return ec2On(sdk, await openService(sdk.EC2Client, "ec2", aws, hooks));
+  return ec2On(sdk, await openWithSendOnce(sdk.EC2Client, "ec2", aws, hooks));
 }
 
-export function ec2On(sdk: Ec2Connection["sdk"], service: Service) {
+export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceService) {
   const { send, close } = service;
   const describe: Ec2Connection["describe"] = async (Command, { filters, signal, input }, read) => {
     const found = new Map<unknown, ReturnType<typeof read>[number]>();
@@ -69,9 +70,9 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service) {
   };
   const connection = { ...service, sdk, describe };
   const onInstances =
-    (Command: new (input: { InstanceIds: string[] }) => AwsCommand) =>
+    (Command: new (input: { InstanceIds: string[] }) => AwsCommand, sender = send) =>
     async (ids: readonly string[], { signal }: { signal?: AbortSignal } = {}): Promise<void> =>
-      void (await send(new Command({ InstanceIds: [...ids] }), signal));
+      void (await sender(new Command({ InstanceIds: [...ids] }), signal));
   return {
     ...networkCalls(connection),
     ...launchTemplateCalls(connection),
@@ -131,7 +132,7 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service) {
     },
     start: onInstances(sdk.StartInstancesCommand),
     /** The system restarts, while EC2 keeps reporting the instance as running. */
-    reboot: onInstances(sdk.RebootInstancesCommand),
+    reboot: onInstances(sdk.RebootInstancesCommand, service.sendOnce),
     async isProtected(InstanceId: string, by: Protection, signal?: AbortSignal): Promise<boolean> {
       const found = await send(new sdk.DescribeInstanceAttributeCommand({ InstanceId, Attribute: by }), signal);
       return (by === "disableApiStop" ? found.DisableApiStop : found.DisableApiTermination)?.Value === true;

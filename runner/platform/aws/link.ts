@@ -15,6 +15,7 @@ export interface AwsLink {
     readonly connectionTimeout: number;
     readonly requestTimeout: number;
     readonly throwOnRequestTimeout: true;
+    readonly socketTimeout?: number;
     readonly httpsAgent?: Agent;
   };
   readonly credentials: Credentials | Provider;
@@ -39,6 +40,8 @@ export async function linkToAws(
     connectionTimeout: connectionTimeoutMs,
     requestTimeout: requestTimeoutMs,
     throwOnRequestTimeout: true as const,
+    // The request's timeout ends with the headers of its response.
+    socketTimeout: requestTimeoutMs,
     ...(httpsAgent === undefined ? {} : { httpsAgent }),
   };
   return {

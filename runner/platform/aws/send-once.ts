@@ -14,11 +14,11 @@ const throttledPausesMs = [500, 1_000, 2_000, 4_000];
  */
 export async function openWithSendOnce(
   ...[Client, name, aws, hooks]: Parameters<typeof openService>
-): Promise<SendOnceService> {
+): Promise<Service & SendOnceService> {
   const retrying = await openService(Client, name, aws, hooks);
   const single = await openService(Client, name, aws, hooks, { maxAttempts: 1 });
   return {
-    send: retrying.send,
+    ...retrying,
     async sendOnce(command, signal) {
       for (let attempt = 0; ; attempt += 1) {
         try {

@@ -4,5 +4,6 @@ import { serviceOn } from "../../../../runner/platform/aws/sdk.ts";
 
 /** Our EC2 client on top of this SDK client. */
 export function ec2Behind(client: { send(command: never): Promise<unknown> }): Ec2Client {
-  return ec2On(sdk, serviceOn(client as never, { region: "eu-west-1" }));
+  const service = serviceOn(client as never, { region: "eu-west-1" });
+  return ec2On(sdk, { ...service, sendOnce: service.send });
 }
