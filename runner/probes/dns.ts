@@ -1,4 +1,4 @@
-import { Resolver } from "node:dns/promises";
+import { getServers, Resolver } from "node:dns/promises";
 import { isIP, isIPv6, SocketAddress } from "node:net";
 import { defineProbe, hostPort, splitHostPort, z } from "../kinds/plugin.ts";
 
@@ -23,6 +23,8 @@ const failures: Readonly<Record<string, string>> = {
   EBADRESP: "malformed response",
   ETIMEOUT: "timed out",
 };
+
+const maxWaitMs = 60_000;
 
 const withPort = (server: string): string =>
   isIPv6(server) ? `[${server}]:53` : isIP(server) ? `${server}:53` : server;
@@ -65,9 +67,11 @@ export default defineProbe({
   addresses: ({ name, server }) => [server === undefined ? name.replace(/\.$/, "") : withPort(server)],
 
   async check({ name, type, server, expect = [] }, { signal, dnsServer }) {
-    // A resolver caches, so each check has its own. The probe's timeout ends the wait.
-    const resolver = new Resolver({ tries: 1, timeout: 60_000 });
     const chosen = server ?? dnsServer;
+    // Without `maxTimeout`, a server is given up after 5 s, which is only right if there is another one to ask.
+    const isOnlyServer = chosen !== undefined || getServers().length === 1;
+    // A resolver caches, so each check has its own. The probe's timeout ends the wait.
+    const resolver = new Resolver({ tries: 1, timeout: maxWaitMs, ...(isOnlyServer && { maxTimeout: maxWaitMs }) });
     if (chosen !== undefined) resolver.setServers([chosen]);
     signal.addEventListener("abort", () => resolver.cancel());
     const comparable = type === "TXT" ? String : canonical;

@@ -16,7 +16,8 @@ import { pathWithTools } from "../toolsets.ts";
 const keysOf = (name: string) => ({ accessKeyId: `key-of-${name}`, secretAccessKey: `secret-of-the-${name}` });
 export const [writer, reader] = [keysOf("writer"), keysOf("reader")];
 
-export async function serve(port: number, [program, ...args]: readonly string[]): Promise<void> {
+/** Starts a server, and waits until it listens. @returns its process id */
+export async function serve(port: number, [program, ...args]: readonly string[]): Promise<number> {
   const child = spawn(program!, args, { stdio: ["ignore", "ignore", "pipe"] });
   let log = "";
   child.stderr.on("data", (text: Buffer) => (log = (log + text.toString()).slice(-2_000)));
@@ -31,6 +32,7 @@ export async function serve(port: number, [program, ...args]: readonly string[])
     return status === "fulfilled";
   };
   await eventually(`${program} to listen`, isListening, 120_000);
+  return child.pid!;
 }
 
 /** SeaweedFS with the bucket `team`. It checks signatures, but also lets in unsigned requests. @returns its address */

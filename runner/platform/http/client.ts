@@ -209,7 +209,7 @@ function connectionsFor(
 ): Connections {
   const url = new URL(spec.url);
   const openPool = (own: LookupFunction): Connections => {
-    const pool = { connect: connector(spec, own, tls), reuse: spec.connection, maxBodyBytes: bodyLimit, clock };
+    const pool = { connect: connector(spec, own, tls, clock), reuse: spec.connection, maxBodyBytes: bodyLimit, clock };
     return spec.http2
       ? openSessions({ ...pool, origin: url.origin })
       : openConnections({ ...pool, method: spec.method, serialize: serializer(spec) });
@@ -218,10 +218,14 @@ function connectionsFor(
   return acrossAddresses(lookup, openPool, workingFamilies(port, clock));
 }
 
+/** A resumed TLS session shows no certificate, so it goes on working after new clients have begun to reject the server. */
+const resumeForMs = 1_000;
+
 function connector(
   { url: address, proxy, http2 }: RequestSpec,
   lookup: LookupFunction,
   { servername: serverName, ...certificates }: Login["tls"],
+  clock: Clock,
 ): (onread?: OnReadOpts) => Socket {
   const url = new URL(address);
   const to: TcpNetConnectOpts = {
@@ -241,7 +245,9 @@ function connector(
   const servername = serverName ?? (isIP(host) === 0 ? host : "");
   /** Lets the next connection skip a full handshake. */
   let session: Buffer | undefined;
+  let verifiedMs = -Infinity;
   return (onread) => {
+    const resumed = clock.now() < verifiedMs + resumeForMs ? session : undefined;
     // @types/node lacks some of these for TLS.
     const options = {
       ...to,
@@ -249,10 +255,13 @@ function connector(
       secureContext,
       servername,
       ...(http2 && { ALPNProtocols: ["h2"] }),
-      ...(session && { session }),
+      ...(resumed && { session: resumed }),
     };
     return connectTls(options)
-      .on("session", (next) => (session = next))
+      .on("session", (next) => {
+        session = next;
+        if (!resumed) verifiedMs = clock.now();
+      })
       .on("error", () => (session = undefined));
   };
 }
