@@ -71,6 +71,19 @@ describe("writes to a real PostgreSQL", function () {
     await table.insert("two", soon());
   });
 
+  it("commit with their role's synchronous_commit, and never fall back from TLS, whatever the PG variables say", async () => {
+    const server = await startServer(template);
+    setVariable("PGOPTIONS", "-c synchronous_commit=off");
+    setVariable("PGSSLMODE", "disable");
+    await server.psql("ALTER ROLE drills SET synchronous_commit = remote_apply");
+    const { table } = await connect([server]);
+    await table.create(soon());
+    await server.psql(`ALTER TABLE ${name} ADD mode text DEFAULT current_setting('synchronous_commit')`);
+    await table.insert("one", soon());
+    await assert.rejects((await connect([server], { tls: {} })).table.insert("two", soon()), /does not support SSL/);
+    assert.deepEqual(await server.psql(`SELECT id, mode FROM ${name}`), ["one|remote_apply"]);
+  });
+
   it("are read from the only primary, and are lost if it never got the table", async () => {
     const primary = await startServer(template);
     const standby = await startServer(template, { "standby.signal": "" });
