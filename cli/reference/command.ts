@@ -21,15 +21,15 @@ export const list = command({
 });
 
 export const explain = command({
-  takes: "<kind>",
-  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; or the keys of a file: ${schemaKinds.join(", ")}`,
+  takes: "<name>",
+  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; a drill: its parameters, faults and SLOs; or the keys of a file: ${schemaKinds.join(", ")}`,
   completes: "kinds",
   options: {
     schema: { help: "print the file's JSON Schema, with which editors check and complete it" },
     env: { ...env, help: "an environment file, for the probes of its plugins" },
   },
-  action: async (options, kind: string): Promise<number> =>
-    (await import("./explain.ts")).explainCommand(kind, schemaKinds, options.schema, options.env),
+  action: async (options, name: string): Promise<number> =>
+    (await import("./explain.ts")).explainCommand(name, schemaKinds, options.schema, options.env),
 });
 
 export const schema = command({

@@ -10,11 +10,12 @@ import { flagOf, type AnyCommand, type Group } from "../options.ts";
 export async function completionCommand(shell: string | undefined, files: readonly string[]): Promise<void> {
   const shown = commands.filter(({ isHidden }) => !isHidden);
   const { faults, probes } = await loadKinds();
-  const kinds = new Set([...Object.keys(faults), ...Object.keys(probes), ...files]);
+  const drills = await catalogue();
+  const kinds = new Set([...Object.keys(faults), ...Object.keys(probes), ...files, ...drills]);
   const all = shown.flatMap((one) => wordsAfter(one.name, declarationOf(one)));
   const script = `_firedrill() {
   local word words='' path=''
-  local drills='${(await catalogue()).join(" ")}'
+  local drills='${drills.join(" ")}'
   local kinds='${[...kinds].join(" ")}'
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     case "\${path:+$path }$word" in

@@ -1,8 +1,10 @@
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
+import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { nearest, suggestOne } from "../../scenarios/nearest.ts";
 import { environmentWithPlugins } from "../drills/known-kinds.ts";
 import { manualPath } from "../terminal/manual.ts";
+import { explainDrill } from "./drill-explanation.ts";
 import { explanationsOf } from "./explanation.ts";
 import type { SchemaKind } from "./command.ts";
 
@@ -23,16 +25,22 @@ export async function explainCommand(
     return exitCodes.held;
   }
   if (schema) throw new ExpectedError(`there is no JSON Schema of "${name}"; ${suggestOne(name, files)}`);
+  const drills = await catalogue();
+  const isDrill = drills.includes(name) || /\/|\.(ya?ml|json)$/.test(name);
   const builtIn = await loadKinds();
   const isBuiltIn = name in builtIn.faults || name in builtIn.probes;
-  const environment = isBuiltIn ? undefined : await environmentWithPlugins({ env });
+  const environment = isBuiltIn || (isDrill && env === undefined) ? undefined : await environmentWithPlugins({ env });
   const kinds = await loadKinds(environment);
-  const pages = explanationsOf(kinds, name, columns, environment);
+  // A kind comes last, so that the output ends with its example.
+  const pages = [
+    ...(isDrill ? [explainDrill(await findDrill(name), columns)] : []),
+    ...explanationsOf(kinds, name, columns, environment),
+  ];
   if (pages.length === 0) {
-    const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files]);
-    const all = `see firedrill list faults and firedrill list probes, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;
+    const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files, ...drills]);
+    const all = `see firedrill list faults, firedrill list probes and firedrill list drills, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;
     throw new ExpectedError(
-      `there is no fault or probe "${name}"; ${near === undefined ? all : `did you mean ${near}?`}`,
+      `there is no fault, probe or drill "${name}"; ${near === undefined ? all : `did you mean ${near}?`}`,
     );
   }
   process.stdout.write(pages.join("\n"));

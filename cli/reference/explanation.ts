@@ -146,6 +146,6 @@ function granted(rules: readonly RbacRule[]): string[] {
   return [...byVerbs].map(([verbs, resources]) => `${verbs}: ${resources.join(", ")}`);
 }
 
-function fitted(rows: readonly (readonly string[])[], columns: number): string[] {
+export function fitted(rows: readonly (readonly string[])[], columns: number): string[] {
   return wrapped(rows, columns - 2).flat();
 }

@@ -72,6 +72,7 @@ const mistakes = [
   ["init --kubeconfig kubeconfig --context stagng", "staging"],
   ["forecast --kubeconfig kubeconfig --context stagng", "staging"],
   ["explain pod-kil", "pod-kill"],
+  ["explain mesh-slow-request", "mesh-slow-requests"],
   ["completion bsh", "bash"],
 ] as const;
 

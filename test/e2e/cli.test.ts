@@ -53,7 +53,8 @@ describe("the command line", () => {
     assert.deepEqual(completed("lab", "up", "--kube"), ["--kubernetes", "--kube-assets"]);
     assert.deepEqual(completed("approve", "zone-power-loss-"), ["zone-power-loss-workers"]);
     assert.deepEqual(completed("during", "--drill", "zone-power-loss-"), ["zone-power-loss-workers"]);
-    assert.deepEqual(completed("explain", "pod-"), ["pod-evict", "pod-kill", "pod-starts"]);
+    assert.deepEqual(completed("explain", "pod-st"), ["pod-starts"]);
+    assert.deepEqual(completed("explain", "zone-power-loss-"), ["zone-power-loss-workers"]);
     assert.deepEqual(completed("list", "p"), ["probes"]);
     assert.deepEqual(completed("wat"), ["watch"]);
     assert.deepEqual(completed("comp"), ["completion"]);
@@ -99,6 +100,10 @@ describe("the command line", () => {
       [],
     );
     await answers(0, "validate", file("try.yaml", stdout.slice(stdout.indexOf("name: "))));
+  });
+
+  it("explains both the drill and the fault of one name", async () => {
+    assert.match((await answers(0, "explain", "pod-kill")).stdout, /^pod-kill \(drill\)\n[^]*\npod-kill \(fault\)\n/);
   });
 
   it("prints a JSON Schema, also under the former name", async () => {
@@ -149,7 +154,7 @@ describe("the command line", () => {
     [
       "a kind that is mistyped",
       () => ["explain", "pod-kil"],
-      /there is no fault or probe "pod-kil"; did you mean pod-kill\?/,
+      /there is no fault, probe or drill "pod-kil"; did you mean pod-kill\?/,
     ],
     ["a report of no run", () => ["report"], /Usage: firedrill report .*<run>\n.*given its folder/],
     ["a list of nothing", () => ["list"], /missing required argument 'faults\|probes\|drills'/],

@@ -1,0 +1,66 @@
+import { Document } from "yaml";
+import { z } from "zod";
+import { ExpectedError } from "../../runner/core/index.ts";
+import type { DrillFile } from "../../scenarios/find.ts";
+import { declarationsOf } from "../../scenarios/parameters.ts";
+import { quoted } from "../../scenarios/shell.ts";
+import { readYaml } from "../../scenarios/yaml-tree.ts";
+import { visibleLines } from "../terminal/output.ts";
+import { fitted, keyLines, sections } from "./explanation.ts";
+
+const steps = z.array(z.looseObject({ id: z.string(), kind: z.string() })).default([]);
+
+/** A drill as it is written, so that it shows where each parameter goes, and none needs a value. */
+const outlineSchema = z.object({
+  name: z.string(),
+  title: z.string(),
+  why: z.string(),
+  probes: z.record(z.string(), z.looseObject({ kind: z.string() })).default({}),
+  faults: steps,
+  respond: steps,
+  slos: z.array(z.looseObject({ name: z.string() })).default([]),
+});
+
+/** @throws ExpectedError if the file isn't a drill */
+export function explainDrill({ file, text, catalogueName }: DrillFile, columns: number): string {
+  const { value } = readYaml(text);
+  const drill = outlineSchema.safeParse(value).data;
+  if (!drill) throw new ExpectedError(`${file} is not a valid drill; see why: firedrill validate ${quoted(file)}`);
+  const stepLines = ({ id, kind, ...keys }: z.output<typeof steps>[number]): string[] =>
+    keyLines({ name: id, type: kind, description: inline(keys) }, columns);
+  const parameters = [...declarationsOf(value)].flatMap(([name, one]) => {
+    const asides = [
+      one.optional && "optional",
+      one.default !== undefined && `default ${one.default}`,
+      one.example !== undefined && `for example ${one.example}`,
+      one.alternatives && `or set ${one.alternatives.join(" or ")}`,
+    ];
+    return keyLines({ name, type: asides.filter(Boolean).join("; "), description: one.description }, columns);
+  });
+  const page = sections([
+    [
+      `${drill.name} (drill)`,
+      [drill.title, drill.why].flatMap((one) => fitted([[one.replaceAll(/\s+/g, " ")]], columns)),
+    ],
+    ["Parameters (--set <name>=<value>)", parameters],
+    ["Faults", drill.faults.flatMap(stepLines)],
+    ["Responses", drill.respond.flatMap(stepLines)],
+    [
+      "Probes",
+      fitted(
+        Object.entries(drill.probes).map(([name, { kind }]) => [name, kind]),
+        columns,
+      ),
+    ],
+    [
+      "SLOs",
+      drill.slos.flatMap(({ name, formerly: _, ...keys }) => keyLines({ name, description: inline(keys) }, columns)),
+    ],
+  ]);
+  return visibleLines(`${page}What it would do: firedrill plan ${quoted(catalogueName ?? file)}\n`);
+}
+
+/** YAML on one line, without the outer braces. */
+function inline(keys: object): string {
+  return new Document(keys, { flow: true }).toString({ lineWidth: 0 }).replaceAll(/\s+/g, " ").slice(1, -2).trim();
+}

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { explainDrill } from "../../../cli/reference/drill-explanation.ts";
+import { catalogue, findDrill } from "../../../scenarios/find.ts";
+import { put, tempFolder } from "../../scratch.ts";
+
+const explained = async (name: string): Promise<string> => explainDrill(await findDrill(name), 80);
+
+describe("the explanation of a drill", () => {
+  it("has its title, reason, parameters with defaults, faults and SLOs", async () => {
+    const text = await explained("pod-kill");
+    assert.match(text, /^pod-kill \(drill\)\n {2}Kill one pod of a service\n {2}The smallest failure/);
+    assert.match(text, /^ {2}availability \(default 90%\)\n {6}the share of requests/m);
+    assert.match(text, /^Faults\n {2}pod \(pod-kill\)\n {6}at: 0s, graceSeconds: 0, select: \{/m);
+    assert.match(text, /^ {2}requests keep succeeding\n {6}probe: requests, availability: \$availability$/m);
+  });
+
+  it("fits 80 columns for the whole catalogue", async () => {
+    for (const name of await catalogue()) assert.doesNotMatch(await explained(name), /.{81}|undefined|\[object/);
+  });
+
+  it("points to validate if the file is no drill", async () => {
+    for (const text of ["", "a: [", "name: web\ndrills: [pod-kill]"])
+      await assert.rejects(explained(put(tempFolder(), "x.yaml", text)), /not a valid drill; .*firedrill validate/);
+  });
+});
