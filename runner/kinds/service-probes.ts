@@ -15,6 +15,8 @@ export interface ServiceRoute {
   /** Of its observers' pods. */
   readonly namespace?: string;
   readonly mesh?: PodMesh;
+  /** Asked in place of its name; in brackets if it is IPv6. */
+  readonly clusterIp?: string;
   /** What may keep its requests from arriving, with the remedy. */
   readonly obstacle?: string;
 }
@@ -106,7 +108,16 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
       if (namespace === undefined) return kind.requirements?.(spec) ?? {};
       return { needs: ["kubernetes"], elsewhere: { namespace, permissions: { iam: [], rbac, optionalRbac } } };
     },
-    traffic: (spec, observers) => kind.traffic!(provisional(spec), observers),
+    traffic(spec, observers) {
+      const traffic = kind.traffic!(provisional(spec), observers);
+      const { service = "", clusterIp } = routeOf(spec as ProbeSpec) ?? {};
+      if (clusterIp === undefined) return traffic;
+      // traffic.hosts allows a Service by its name.
+      const name = serviceHost(parseService(service)!);
+      const byName = (host: string): string =>
+        host.startsWith(`${clusterIp}:`) ? host.replace(clusterIp, name) : host;
+      return { ...traffic, hosts: traffic.hosts.map(byName) };
+    },
     sideEffect: (spec, environment) => kind.sideEffect?.(provisional(spec), environment),
   };
 }

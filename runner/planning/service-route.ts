@@ -15,7 +15,7 @@ import {
   type ResolveContext,
   type ServiceRoute,
 } from "../kinds/index.ts";
-import { knock, meshFacts, type ObserverPool, type World } from "../platform/index.ts";
+import { knock, meshFacts, noClusterDns, type ObserverPool, type World } from "../platform/index.ts";
 import { requireMeshAccess } from "./mesh-access.ts";
 import { matchesHost } from "./traffic.ts";
 
@@ -118,16 +118,29 @@ async function chooseRoute(spec: ProbeSpec, service: FoundService, { world, cloc
     throw new Refused([`${notInjected}, so no observer can join the mesh; check its injector and observers.namespace`]);
   const from = `from ${places.length > 0 ? "its observers" : "an observer"} in namespace ${namespace}`;
   const why = wanted ? `, as ${notInjected}` : places.length > 0 ? "" : ", as this machine can't reach the Service";
+  const clusterIp = obstacle === noClusterDns ? fallbackAddress(spec, service, environment) : undefined;
   return {
     says: isMeshed
       ? `${from} through ${title}, as the Service's pods are in that mesh`
       : `${from} ${service.isHeadless ? "to its pods' addresses" : "through its cluster IP"}${why}`,
-    host,
+    host: clusterIp ?? host,
     namespace,
     ...(places.length === 0 && { observers: { pods: 1 } }),
     ...(isMeshed && wanted && { mesh: wanted }),
-    ...(obstacle && { obstacle }),
+    ...(clusterIp ? { clusterIp } : obstacle && { obstacle }),
   };
+}
+
+/** The cluster IP, for an optional probe that would be left out because its Service's name may not resolve. */
+function fallbackAddress(
+  spec: ProbeSpec,
+  { host, protocol, isHeadless, addresses: [address] }: FoundService,
+  { credentials = {}, enter }: Environment,
+): string | undefined {
+  const needsName = protocol === "https" || spec["tls"] || Object.keys(credentials).some((key) => key.includes(host));
+  // A lab without DNS for Services has no kube-proxy either.
+  if (!spec.optional || needsName || isHeadless || enter) return undefined;
+  return address?.includes(":") ? `[${address}]` : address;
 }
 
 /** Where one attempt has timed out, those for other Services would too. */

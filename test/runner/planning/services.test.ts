@@ -6,6 +6,7 @@ import { routeOf, withDefaults, type Backends } from "../../../runner/kinds/inde
 import { drillFingerprint, resolveService } from "../../../runner/planning/index.ts";
 import { placeObservers } from "../../../runner/planning/observers.ts";
 import { resourcesWithin } from "../../../runner/platform/observers/admission.ts";
+import { noClusterDns } from "../../../runner/platform/observers/cluster-dns.ts";
 import { observersJob } from "../../../runner/platform/observers/job.ts";
 import { blockedRequests } from "../../../runner/platform/observers/policies.ts";
 import { loadScenario } from "../../../scenarios/load.ts";
@@ -128,6 +129,32 @@ describe("a probe that names a Service", () => {
     await assert.rejects(async () => resolved({ mesh: true, path: "/" }, only), /leave out path/);
     const both = { containers: meshed, service: { ports: [port, { port: 3000 }] } };
     assert.match((await resolved({}, both)).caveats!.join(), /makes no gRPC call to port 9000/);
+  });
+
+  it("asks the cluster IP rather than being left out, if the cluster has no DNS Service", async () => {
+    for (const [clusterIP, host] of [
+      ["10.96.0.7", "10.96.0.7"],
+      ["fd00::7", "[fd00::7]"],
+    ])
+      for (const kind of ["http", "tcp"]) {
+        const { spec, warnings } = await resolved(
+          { kind, optional: true },
+          { obstacle: noClusterDns, service: { clusterIP } },
+        );
+        assert.equal(spec["url"] ?? spec["address"], kind === "http" ? `http://${host}:80/ready` : `${host}:80`);
+        assert.deepEqual([kinds.probes[kind]!.traffic!(spec).hosts, warnings], [["web.shop.svc:80"], []]);
+      }
+    assert.equal((await resolved({}, { obstacle: noClusterDns })).spec["url"], "http://web.shop.svc:80/ready");
+    for (const needsName of [
+      { service: { clusterIP: "None" } },
+      { service: { ports: [{ name: "https", port: 443 }] } },
+      { environment: { credentials: { "http://web.shop.svc": { token: "a-long-enough-token" } } } },
+    ])
+      await assert.rejects(
+        async () => resolved({ optional: true }, { obstacle: noClusterDns, ...needsName }),
+        /no DNS Service/,
+      );
+    assert.throws(() => drillWith({ p: { kind: "http", url: "http://pay", serviceRoute: {} } }), /serviceRoute/);
   });
 
   const rewritten = "/app-health/app/readyz";
