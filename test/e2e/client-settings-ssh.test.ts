@@ -3,8 +3,8 @@ import { existsSync, mkdirSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../eventually.ts";
-import { afterTest, freePort, put, setVariable, tempFolder, textAt } from "../scratch.ts";
-import { worldFor } from "../world.ts";
+import { afterTest, freePort, put, tempFolder, textAt } from "../scratch.ts";
+import { worldOf } from "../runner/platform/worlds.ts";
 import { pauseProcess } from "./local-etcd.ts";
 import { makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { serve } from "./store-servers.ts";
@@ -19,7 +19,7 @@ const contrary = [
   "RequestTTY force",
 ];
 
-async function start() {
+async function start(variables = {}) {
   const [folder, port] = [tempFolder(), await freePort()];
   const config = makeSshKeys(folder, contrary);
   if (process.getuid?.() === 0) mkdirSync("/run/sshd", { recursive: true, mode: 0o755 });
@@ -31,7 +31,10 @@ async function start() {
     `ListenAddress=127.0.0.1:${port}`,
   ]);
   const machine = { name: "m1", address: "127.0.0.1" };
-  const world = worldFor({ machines: [machine], reach: { ssh: { config, port, user: userInfo().username } } });
+  const world = worldOf(
+    { machines: [machine], reach: { ssh: { config, port, user: userInfo().username } } },
+    { variables: { PATH: process.env["PATH"], ...variables } },
+  );
   afterTest(() => world.close());
   const run = async (script: string) => (await world.machines()).run({ id: "m1", ...machine }, script);
   return { folder, pid, run, logins: () => textAt(folder, "log").split("Accepted publickey").length - 1 };
@@ -47,9 +50,8 @@ describe("ssh's settings, against sshd and a contrary ssh_config", function () {
   this.timeout("1m");
 
   it("a host with a changed or unknown key gets no login, and nobody is asked", async () => {
-    setVariable("SSH_ASKPASS", put(tempFolder(), "agree", "#!/bin/sh\necho yes\n", 0o755));
-    setVariable("SSH_ASKPASS_REQUIRE", "force");
-    const { folder, run, logins } = await start();
+    const agrees = put(tempFolder(), "agree", "#!/bin/sh\necho yes\n", 0o755);
+    const { folder, run, logins } = await start({ SSH_ASKPASS: agrees, SSH_ASKPASS_REQUIRE: "force" });
     put(folder, "config", textAt(folder, "config").replace("StrictHostKeyChecking yes", "StrictHostKeyChecking ask"));
     for (const known of [`* ${textAt(folder, "user.pub")}`, ""]) {
       put(folder, "known_hosts", known);
