@@ -148,7 +148,7 @@ describe("the events probe, on three Kafka brokers", () => {
       // The fault's own target comes back either way, so only the probe can tell.
       const keys = {
         ...drill(
-          [{ kind: "process-pause", for: "1s", ...on("m2") }],
+          [{ kind: "process-pause", for: "4s", ...on("m2") }],
           [{ name: "it recovers", probe: "lag", recoversWithin: "30s" }],
         ),
         probes: { lag: { kind: "consumer-lag", topic, groups: [restart], atMost: 10_000, timeout: "5s" } },
@@ -191,8 +191,12 @@ describe("the events probe, on three Kafka brokers", () => {
     await kafka.until("laptop", `${ask(others[0]!)} | grep '2 brokers'`);
     assert.match(await kafka.sh("laptop", ask(cut)), new RegExp(`partition 0, leader ${nodeId(cut)}`));
     const script = `import { worldFor } from "${import.meta.resolve("../world.ts")}";
+      import { settlesAt } from "${import.meta.resolve("../eventually.ts")}";
       const log = await worldFor({ events: { kafka: { brokers: "${addresses[cut]}:9092" } } }).events();
-      console.log(JSON.stringify({ ...(await log.state()), ...(await log.quorum()) }));
+      const state = await log.state();
+      // Brokers keep forwarding to the former controller for a while.
+      await settlesAt(undefined, async () => Object.assign(state, { unknown: undefined }, await log.quorum()).unknown, 50_000);
+      console.log(JSON.stringify(state));
       await log.close();`;
     const inSync = others.map((name) => `broker ${nodeId(name)}`);
     assert.partialDeepStrictEqual(JSON.parse(await kafka.sh("laptop", `${process.execPath} -e '${script}'`)), {

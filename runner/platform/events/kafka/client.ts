@@ -6,7 +6,7 @@ import { readPem } from "../../tls.ts";
 import type { EventLog, TopicDescription } from "../event-log.ts";
 import { Cluster } from "./cluster.ts";
 import { Connections } from "./connections.ts";
-import { connectionError, errorName } from "./errors.ts";
+import { connectionError, errorName, failureOf } from "./errors.ts";
 import { backlogOf, listGroups } from "./offsets.ts";
 import { createProducer } from "./producer.ts";
 import { readTopic } from "./reader.ts";
@@ -14,6 +14,7 @@ import { keptTopics, quorumOf, stateOf } from "./state.ts";
 
 type KafkaSettings = NonNullable<EventSettings["kafka"]>;
 
+const maxConnectAttempts = 3;
 const mechanisms = {
   plain: "PLAIN",
   "scram-sha-256": "SCRAM-SHA-256",
@@ -44,7 +45,13 @@ export async function connectKafka(
   const unreachable = (error: unknown): never => {
     throw connectionError(error, settings.brokers);
   };
-  await Promise.any(bootstrap.map((broker) => cluster.viewOf(broker, []))).catch((error: unknown) => {
+  // Nothing is measured yet, and a busy broker's first TLS handshake can take seconds.
+  const greet = (attempts: number): Promise<unknown> =>
+    Promise.any(bootstrap.map((broker) => cluster.viewOf(broker, []))).catch((error: AggregateError) => {
+      if (attempts === 1 || error.errors.some((one) => failureOf(one) !== "timeout")) throw error;
+      return greet(attempts - 1);
+    });
+  await greet(maxConnectAttempts).catch((error: unknown) => {
     connections.close();
     unreachable(error);
   });
