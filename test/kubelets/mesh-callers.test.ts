@@ -20,13 +20,23 @@ async function platform(kind: "linkerd" | "istio", strict: boolean) {
     meshedClient(shop, "web", { timeoutMs: 5_000 }),
     user.expectExit(0, "init", "--namespace", shop.name, "--name", shop.name),
   ]);
+  const drill = user.write("drill.yaml", {
+    name: "web-serves",
+    title: "Ask for the readiness path",
+    why: "It answers whatever becomes of other requests.",
+    probes: { web: { kind: "http", service: `${shop.name}/web`, mesh: true, rate: "10/s", timeout: "5s" } },
+    faults: [{ id: "unused", kind: "pod-kill", at: "0s", select: { namespace: shop.name, pick: 1 } }],
+    slos: [{ name: "requests succeed", probe: "web", availability: "90%" }],
+    // Longer than the caller waits for an answer.
+    recovery: { timeout: "2m", stableFor: "8s" },
+  });
 
   /** Measures a command that makes requests fail. @returns the verdict, and the failures that each side counted */
   async function during(exitCode: number, status: number, requests: number) {
     const script = `fetch("http://localhost:8080/fail/${status}/${requests}")`;
     const command = ["kubectl", "exec", "deployment/web", "--container=app", "--", "node", "-e", script];
     const sinceMs = Date.now();
-    await user.expectExit(exitCode, "during", "--objective", "availability: 99%", "--", ...command);
+    await user.expectExit(exitCode, "during", "--drill", drill, "--", ...command);
     const { verdict, callers } = user.report();
     assert.deepEqual(
       callers!.calls.map(({ pod }) => pod),

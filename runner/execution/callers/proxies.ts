@@ -33,6 +33,7 @@ interface Followed {
   last?: { readonly atMs: number; readonly series: readonly Series[] };
   /** It has called a Service that matters. */
   isCaller?: boolean;
+  sizeBytes?: number;
   /** Of its latest reading. */
   error?: unknown;
   /** Why it wasn't read until after the first fault. */
@@ -41,6 +42,9 @@ interface Followed {
 
 const maxProxies = 100;
 const maxAtOnce = 8;
+const minPauseMs = 2_000;
+/** Linkerd prints about 50 KB for each Service that a pod calls. */
+const maxPerSecond = { reads: 10, bytes: 2_000_000 };
 /** The pause between two listings: at least, and for each pod in them. */
 const listPauseMs = { min: 10_000, perPod: 20 };
 
@@ -69,6 +73,13 @@ export class Proxies {
   /** How many are read in every round. */
   get callers(): number {
     return this.#pods.filter(({ uid }) => this.#followed.get(uid)!.isCaller).length;
+  }
+
+  /** How long to wait between two rounds, to go easy on the API server. */
+  get pauseMs(): number {
+    const sizes = this.#pods.map(({ uid }) => this.#followed.get(uid)!).map(({ isCaller, sizeBytes = 0 }) => (isCaller ? sizeBytes : 0));
+    const sizeBytes = sizes.reduce((all, one) => all + one, 0);
+    return Math.max(minPauseMs, (1_000 * this.callers) / maxPerSecond.reads, (1_000 * sizeBytes) / maxPerSecond.bytes);
   }
 
   get isListDue(): boolean {
@@ -144,7 +155,9 @@ export class Proxies {
       if (error instanceof MetricsForbidden || (which === "callers" && !isCaller)) return;
       try {
         const atMs = this.#clock.now();
-        const series = outboundSeries(await this.#metrics.read(pod, pod.mesh, signal));
+        const metrics = await this.#metrics.read(pod, pod.mesh, signal);
+ const series = outboundSeries(metrics);
+ state.sizeBytes = metrics.length;
         const about = { pod: `${pod.namespace}/${pod.name}`, node: pod.node, ...(last && { from: last.atMs }) };
         const own = [...callsBetween(last?.series ?? [], series, this.#services)].flatMap(([service, calls]) =>
           this.#scope.matters(service) ? { ...about, service, ...calls } : [],

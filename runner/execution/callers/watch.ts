@@ -5,8 +5,6 @@ import type { Recording } from "../record.ts";
 import { Proxies } from "./proxies.ts";
 import { scopeOf, type Scope, type ScopeInput } from "./scope.ts";
 
-/** The pause between two rounds: at least, and for each caller. */
-const pauseMs = { min: 2_000, perCaller: 100 };
 const roundTimeoutMs = 20_000;
 /** How long the baseline waits for callers that are failing, as they may be after an earlier drill. */
 const settleWithinMs = 30_000;
@@ -94,7 +92,7 @@ export class CallerWatch {
   async #follow(proxies: Proxies): Promise<never> {
     const { signal } = this.#ending;
     for (;;) {
-      await this.#input.clock.sleep(Math.max(pauseMs.min, pauseMs.perCaller * proxies.callers), signal);
+      await this.#input.clock.sleep(proxies.pauseMs, signal);
       const { isListDue } = proxies;
       if (isListDue) await this.#list(signal);
       await this.#read(isListDue ? "all" : "callers", signal);

@@ -67,7 +67,9 @@ function tallyOf({ ok, failed }: Pick<Tally, "failed"> & { readonly ok: number }
 /** Tells requests that were never answered from those in flight: only the first raise the pending ones for good. */
 function unansweredIn(rows: readonly { ok: number; pending: number; fromMs: number; toMs: number }[]): number[] {
   const rises = rows.map(() => 0);
+  const inFlightAt: number[] = [];
   for (let at = rows.length - 1, answeredLater = 0; at >= 0; at--) {
+    inFlightAt.push(answeredLater);
     rises[at] = Math.max(0, rows[at]!.pending - answeredLater);
     answeredLater = Math.max(0, answeredLater - rows[at]!.pending);
   }
@@ -80,9 +82,8 @@ function unansweredIn(rows: readonly { ok: number; pending: number; fromMs: numb
   const before = rows.filter(({ toMs }) => toMs <= 0);
   ignoreUpTo(inFlight(before.at(-1)), 0, before.length);
   ignoreUpTo(inFlight(rows.at(-1)), -3);
-  // A busy caller's number never rests, and any caller may open a stream or two.
-  const drops = rows.flatMap(({ pending }) => (pending < 0 ? -pending : [])).sort((a, b) => a - b);
-  ignoreUpTo(drops.length > Math.max(1, rows.length / 4) ? 4 * drops[drops.length >> 1]! : 2, 0);
+  // For a caller that nearly always has some in flight, a small rise may be chance.
+  ignoreUpTo(3 * (inFlightAt.sort((a, b) => a - b)[rows.length >> 2] ?? 0), 0);
   return rises;
 }
 

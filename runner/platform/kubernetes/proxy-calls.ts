@@ -24,6 +24,7 @@ export function outboundSeries(metrics: string): Series[] {
     "outbound_(?:tcp|tls)_route_(?:open|close)_total",
     "outbound_tcp_errors_total",
     "(?:route_)?response_total",
+    "response_latency_ms_count",
     "istio_(?:requests|tcp_connections_closed)_total",
   ]).filter(({ labels }) => labels["direction"] !== "inbound" && labels["reporter"] !== "destination");
 }
@@ -43,6 +44,7 @@ export function callsBetween(
     new Set(after.flatMap((one) => (pattern.test(one.name) && serviceOf(one.labels, services)) || []));
   const hasRoutes = after.some(({ name }) => name.endsWith("_statuses_total"));
   const withGrpcStatus = having(/^(outbound_grpc_route_request|route_response)_/);
+  const withPending = hasRoutes ? having(/_backend_requests_total$/) : new Set();
   const opaque = having(/_route_close_total$/);
 
   for (const { name, labels, value } of increments(before, after)) {
@@ -66,12 +68,17 @@ export function callsBetween(
         break;
       // It counts each attempt, but only it has the status of gRPC without a GRPCRoute, and old proxies have no other.
       case "response_total":
+        if (labels["status_code"] && withPending.has(service)) calls.pending += value;
         if (withGrpcStatus.has(service)) break;
         if (!hasRoutes) count(linkerdFailure(labels));
         else if (labels["status_code"] === "200") recount(grpcFailure(labels["grpc_status"]));
         break;
+      // A response that has begun and not ended is an open stream, which isn't waiting for an answer.
+      case "response_latency_ms_count":
+        if (labels["status_code"] && withPending.has(service)) calls.pending -= value;
+        break;
       case "backend_requests_total":
-        if (hasRoutes) calls.pending += value;
+        if (withPending.has(service)) calls.pending += value;
         break;
       case "backend_response_statuses_total":
         calls.pending -= value;

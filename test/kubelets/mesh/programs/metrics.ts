@@ -46,6 +46,8 @@ export function countRequest(service: Destination, response: ServerResponse): vo
     increment("outbound_http_route_request_statuses_total", { ...route, ...result });
     increment("outbound_http_route_backend_response_statuses_total", { ...route, ...result });
     const classification = statusCode < 500 ? "success" : "failure";
-    if (!isOwn) increment("response_total", { ...endpoint, status_code: statusCode, classification });
+    if (isOwn) return;
+    increment("response_latency_ms_count", { ...endpoint, status_code: statusCode });
+    increment("response_total", { ...endpoint, status_code: statusCode, classification });
   });
 }

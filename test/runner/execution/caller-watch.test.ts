@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { CallerWatch } from "../../../runner/execution/callers/watch.ts";
+import type { EntryBodies } from "../../../runner/journal/index.ts";
+import type { KubernetesRequest } from "../../../runner/platform/index.ts";
+import { refusal } from "../../../runner/platform/kubernetes/failure.ts";
+import { drill } from "../journal-builder.ts";
+import { simulatedClock } from "../simulated-clock.ts";
+
+const never = new AbortController().signal;
+
+/** Pods whose proxies count ten more calls with their current status each time they are read. */
+function meshOf(names: readonly string[], lacks: readonly string[] = []) {
+  const clock = simulatedClock();
+  const statuses = new Map<string, number | "frozen" | "denies">(names.map((name) => [name, 200]));
+  const counters: Record<string, Record<string, number>> = {};
+  const entries: [string, unknown][] = [];
+  const connection = {
+    async request({ body }: { body: { spec: { resourceAttributes: { subresource?: string } } } }) {
+      return { status: { allowed: !lacks.includes(body.spec.resourceAttributes.subresource ?? "") } };
+    },
+    async stream(request: KubernetesRequest) {
+      const name = request.name!.split(":")[0]!;
+      const status = statuses.get(name)!;
+      if (status === "frozen") return new Promise(() => {});
+      if (status === "denies") throw refusal(403, "", request, "test");
+      const own = (counters[name] ??= {});
+      own[status] = (own[status] ?? 0) + 10;
+      const series = 'istio_requests_total{reporter="source",destination_service="web.shop.svc"';
+      return Readable.from(Object.entries(own).map(([code, n]) => `${series},response_code="${code}"} ${n}\n`));
+    },
+  };
+  const podOf = (name: string) => ({
+    metadata: { namespace: "shop", name, uid: name, ownerReferences: [{ uid: name.split("-")[0] }] },
+    spec: { containers: [{ name: "linkerd-proxy" }] },
+    status: { phase: "Running" },
+  });
+  const all = async ({ name }: { name: string }, _scope: object, keep: (pod: object) => unknown) =>
+    name === "pods" ? [...statuses.keys()].map(podOf).map(keep) : [];
+  const watch = new CallerWatch({
+    scenario: drill(),
+    plan: { faults: [{ targets: [], meshNamespaces: ["shop"] }] },
+    inventory: {},
+    world: { environment: { kubernetes: {} }, kubernetes: async () => ({ connection, all }) },
+    journal: { append: (type: string, body: unknown) => entries.push([type, body]) },
+    clock,
+  } as unknown as ConstructorParameters<typeof CallerWatch>[0]);
+  return {
+    clock,
+    statuses,
+    watch,
+    async begin() {
+      await clock.until(watch.start(never).then(() => watch.awaitBaseline(never)));
+      watch.begin();
+    },
+    async end() {
+      await clock.until(watch.end(never));
+      const calls = entries.flatMap(([type, body]) => (type === "callers" ? (body as EntryBodies["callers"]).calls : []));
+      return { calls, ...(entries.at(-1)![1] as EntryBodies["callers.ended"]) };
+    },
+  };
+}
+
+describe("watching real callers", () => {
+  it("finds no recovery while one of them fails", async () => {
+    const { clock, statuses, watch, begin, end } = meshOf(["a", "b"]);
+    await begin();
+    for (const status of [503, 200]) {
+      statuses.set("b", status);
+      await clock.advance(10_000);
+      assert.equal(watch.areGoodSince(0), status === 200);
+    }
+    await end();
+  });
+
+  it("counts all calls of a new pod, and names a frozen proxy but not a pod that is gone", async () => {
+    const { statuses, begin, end } = meshOf(["old", "stuck"]);
+    await begin();
+    statuses.set("new", 503).set("stuck", "frozen").delete("old");
+    const { calls, unread } = await end();
+    const { from, failed } = calls.find(({ pod }) => pod === "shop/new")!;
+    assert.deepEqual([typeof from, failed], ["number", { 503: 10 }]);
+    assert.deepEqual(unread.map(({ reason, names }) => [reason, names]), [["no-answer", ["shop/stuck"]]]);
+  });
+
+  for (const lacks of [["proxy", "portforward"], ["portforward"]])
+    it(`asks for pods/${lacks[0]} without ${lacks.join(" and ")}, if a policy shuts the API server out`, async () => {
+      const { statuses, watch, begin, end } = meshOf([], lacks);
+      statuses.set("a", "denies");
+      await begin();
+      assert.ok(watch.areGoodSince(Infinity));
+      assert.deepEqual((await end()).unread, [{ reason: "forbidden", names: ["shop"], detail: `get pods/${lacks[0]}` }]);
+    });
+
+  it("reads 100 proxies of a large mesh, of every workload, and says how many it left out", async () => {
+    const { begin, end } = meshOf([...Array.from({ length: 120 }, (_, n) => `big-${n}`), "small-1"]);
+    await begin();
+    const { proxies, unread, calls } = await end();
+    assert.deepEqual([proxies, unread[0]!.reason, unread[0]!.names.length], [100, "too-many", 21]);
+    assert.ok(calls.some(({ pod }) => pod === "shop/small-1"));
+  });
+});
