@@ -77,7 +77,9 @@ export class Proxies {
 
   /** How long to wait between two rounds, to go easy on the API server. */
   get pauseMs(): number {
-    const sizes = this.#pods.map(({ uid }) => this.#followed.get(uid)!).map(({ isCaller, sizeBytes = 0 }) => (isCaller ? sizeBytes : 0));
+    const sizes = this.#pods
+      .map(({ uid }) => this.#followed.get(uid)!)
+      .map(({ isCaller, sizeBytes = 0 }) => (isCaller ? sizeBytes : 0));
     const sizeBytes = sizes.reduce((all, one) => all + one, 0);
     return Math.max(minPauseMs, (1_000 * this.callers) / maxPerSecond.reads, (1_000 * sizeBytes) / maxPerSecond.bytes);
   }
@@ -156,8 +158,8 @@ export class Proxies {
       try {
         const atMs = this.#clock.now();
         const metrics = await this.#metrics.read(pod, pod.mesh, signal);
- const series = outboundSeries(metrics);
- state.sizeBytes = metrics.length;
+        const series = outboundSeries(metrics);
+        state.sizeBytes = metrics.length;
         const about = { pod: `${pod.namespace}/${pod.name}`, node: pod.node, ...(last && { from: last.atMs }) };
         const own = [...callsBetween(last?.series ?? [], series, this.#services)].flatMap(([service, calls]) =>
           this.#scope.matters(service) ? { ...about, service, ...calls } : [],

@@ -1,9 +1,13 @@
 import { DeadlineExceeded, messageOf, withDeadline } from "../../core/index.ts";
+import type { Journal } from "../../journal/index.ts";
 import { callersIn, isDown, stillFailing, type CallerRound } from "../../judging/index.ts";
 import { patiently } from "../../planning/index.ts";
-import type { Recording } from "../record.ts";
 import { Proxies } from "./proxies.ts";
 import { scopeOf, type Scope, type ScopeInput } from "./scope.ts";
+
+interface WatchInput extends ScopeInput {
+  readonly journal: Pick<Journal, "append" | "runTime">;
+}
 
 const roundTimeoutMs = 20_000;
 /** How long the baseline waits for callers that are failing, as they may be after an earlier drill. */
@@ -16,7 +20,7 @@ const keptRounds = 10;
  * another identity, another path and a fresh proxy, so they may succeed while those fail.
  */
 export class CallerWatch {
-  readonly #input: ScopeInput & Pick<Recording, "journal">;
+  readonly #input: WatchInput;
   readonly #ending = new AbortController();
   readonly #baseline: CallerRound[] = [];
   #recent: CallerRound[] = [];
@@ -29,7 +33,7 @@ export class CallerWatch {
   /** Why the pods couldn't be listed the last time. */
   #failure: string | undefined;
 
-  constructor(input: ScopeInput & Pick<Recording, "journal">) {
+  constructor(input: WatchInput) {
     this.#input = input;
   }
 
@@ -116,7 +120,8 @@ export class CallerWatch {
       late.abort(new DeadlineExceeded("its proxy", roundTimeoutMs)),
     );
     const calls = await this.#proxies!.read(which, AbortSignal.any([stop, late.signal])).finally(cancel);
-    if (calls.length > 0 || this.#proxies!.callers > 0) journal.append("callers", { calls });
+    const recorded = calls.map((one) => (one.from === undefined ? one : { ...one, from: journal.runTime(one.from) }));
+    if (calls.length > 0 || this.#proxies!.callers > 0) journal.append("callers", { calls: recorded });
     const round = { t: clock.now(), calls };
     if (this.#faultMs === undefined) this.#baseline.push(round);
     else this.#recent = [...this.#recent, round].slice(-keptRounds);

@@ -11,7 +11,7 @@ const never = new AbortController().signal;
 
 /** Pods whose proxies count ten more calls with their current status each time they are read. */
 function meshOf(names: readonly string[], lacks: readonly string[] = []) {
-  const clock = simulatedClock();
+  const clock = simulatedClock(1_000);
   const statuses = new Map<string, number | "frozen" | "denies">(names.map((name) => [name, 200]));
   const counters: Record<string, Record<string, number>> = {};
   const entries: [string, unknown][] = [];
@@ -42,7 +42,10 @@ function meshOf(names: readonly string[], lacks: readonly string[] = []) {
     plan: { faults: [{ targets: [], meshNamespaces: ["shop"] }] },
     inventory: {},
     world: { environment: { kubernetes: {} }, kubernetes: async () => ({ connection, all }) },
-    journal: { append: (type: string, body: unknown) => entries.push([type, body]) },
+    journal: {
+      runTime: (ms: number) => ms - 1_000,
+      append: (type: string, body: unknown) => entries.push([type, body]),
+    },
     clock,
   } as unknown as ConstructorParameters<typeof CallerWatch>[0]);
   return {
@@ -55,7 +58,9 @@ function meshOf(names: readonly string[], lacks: readonly string[] = []) {
     },
     async end() {
       await clock.until(watch.end(never));
-      const calls = entries.flatMap(([type, body]) => (type === "callers" ? (body as EntryBodies["callers"]).calls : []));
+      const calls = entries.flatMap(([type, body]) =>
+        type === "callers" ? (body as EntryBodies["callers"]).calls : [],
+      );
       return { calls, ...(entries.at(-1)![1] as EntryBodies["callers.ended"]) };
     },
   };
@@ -79,8 +84,11 @@ describe("watching real callers", () => {
     statuses.set("new", 503).set("stuck", "frozen").delete("old");
     const { calls, unread } = await end();
     const { from, failed } = calls.find(({ pod }) => pod === "shop/new")!;
-    assert.deepEqual([typeof from, failed], ["number", { 503: 10 }]);
-    assert.deepEqual(unread.map(({ reason, names }) => [reason, names]), [["no-answer", ["shop/stuck"]]]);
+    assert.deepEqual([from, failed], [0, { 503: 10 }]);
+    assert.deepEqual(
+      unread.map(({ reason, names }) => [reason, names]),
+      [["no-answer", ["shop/stuck"]]],
+    );
   });
 
   for (const lacks of [["proxy", "portforward"], ["portforward"]])
@@ -89,7 +97,9 @@ describe("watching real callers", () => {
       statuses.set("a", "denies");
       await begin();
       assert.ok(watch.areGoodSince(Infinity));
-      assert.deepEqual((await end()).unread, [{ reason: "forbidden", names: ["shop"], detail: `get pods/${lacks[0]}` }]);
+      assert.deepEqual((await end()).unread, [
+        { reason: "forbidden", names: ["shop"], detail: `get pods/${lacks[0]}` },
+      ]);
     });
 
   it("reads 100 proxies of a large mesh, of every workload, and says how many it left out", async () => {
