@@ -2,7 +2,6 @@ import { messageOf, withDeadline, type Clock, type FaultPlan } from "../core/ind
 import type { Journal, JournalWords } from "../journal/index.ts";
 import type { Fault, ObserveContext, EffectCheck } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
-import { noteFact } from "./record.ts";
 
 /** The default time for a fault's effect to show, the timeout of one check, and the pause between checks. */
 const usualMs = 60_000;
@@ -27,6 +26,7 @@ export interface EffectWatchInput {
   readonly untilMs?: number | undefined;
   /** How long an effect that is under way is waited for. */
   readonly maxWaitMs?: number;
+  readonly onHealed?: (id: string, says: string) => void;
   readonly world: World;
   readonly clock: Clock;
   readonly run: ObserveContext["run"];
@@ -53,6 +53,7 @@ export function watchEffect({
   plan,
   untilMs: endMs = Infinity,
   maxWaitMs = 0,
+  onHealed,
   world,
   clock,
   run,
@@ -94,7 +95,7 @@ export function watchEffect({
     if (!one) return false;
     if (isHealed) {
       inForce.delete(id);
-      noteFact({ journal, words }, { code: "healed", fault, id, says });
+      onHealed?.(id, says);
     } else if (isInForce) inForce.set(id, { lastMs: askedMs });
     else if (one.goneMs === undefined) one.goneMs = clock.now();
     else {

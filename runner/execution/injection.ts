@@ -304,6 +304,10 @@ export class Injection {
       fault: kind,
       plan: { ...plan, targets },
       untilMs,
+      onHealed: (id, says) => {
+        this.strikes.markHealed(id);
+        noteFact(this.#input, { code: "healed", fault: spec.id, id, says });
+      },
       maxWaitMs: this.#input.scenario.recovery.timeout,
     });
   }

@@ -11,6 +11,7 @@ export class Strikes {
   readonly #hits = new Map<string, { fromMs: number; toMs: number | undefined }>();
   readonly #spared = new Map<string, string>();
   readonly #alive = new Set<string>();
+  readonly #healedMs = new Map<string, number>();
   #ended: "injected" | "failed" | undefined;
   #undoingMs: number | undefined;
   #restoredMs: number | undefined;
@@ -43,6 +44,11 @@ export class Strikes {
     for (const id of ids) this.#alive.add(id);
   }
 
+  /** The platform has ended the fault on this target, so it can answer again before the undo. */
+  markHealed(id: string): void {
+    this.#healedMs.set(id, this.#now());
+  }
+
   /**
    * Ends the injection: everything not spared counts as hit. If it failed, targets without a completed call are only
    * possibly hit.
@@ -71,13 +77,14 @@ export class Strikes {
     return hit.map((target) => {
       const { fromMs: sentMs, toMs } = this.#hits.get(target.id) ?? {};
       const isUnsure = this.#ended !== "injected" && toMs === undefined;
+      const restoredMs = this.#healedMs.get(target.id) ?? this.#restoredMs;
       return {
         ...target,
         ...(isUnsure ? { isUnsure } : {}),
         ...(target.kind === "pod" && target.isCutOff && !this.#isEffectSeen() && { isUnconfirmed: true }),
         ...(sentMs === undefined ? {} : { sentMs }),
         ...(this.#undoingMs === undefined ? {} : { undoingMs: this.#undoingMs }),
-        ...(this.#restoredMs === undefined ? {} : { restoredMs: this.#restoredMs }),
+        ...(restoredMs === undefined ? {} : { restoredMs }),
         ...(this.#alive.has(target.id) ? { survives: true } : {}),
       };
     });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { judge } from "../../../runner/judging/judge.ts";
+import { judge } from "../../judged.ts";
 import type { EffectCheck, Fault } from "../../../runner/kinds/fault.ts";
 import { runDrill, Service, serviceKinds, type Ran } from "../engine.ts";
 
@@ -136,6 +136,17 @@ describe("the engine, observing a fault's effect,", () => {
         over!.notYet - beganMs < 2_000 && over!.seen - beganMs >= 2_000 && over!.seen - beganMs < 5_000,
         `${over!.notYet} to ${over!.seen}`,
       );
+    });
+
+    it("tells the platform's own repair from somebody else's", async () => {
+      let checks = 0;
+      const observe = () => [
+        { id: target, took: ++checks < 3, inForce: true, isHealed: checks >= 3, says: "svc exited" },
+      ];
+      const { entries } = await observedBy(observe, { kind: "stop", for: whole });
+      const { faults, verdict } = judge(entries);
+      assert.ok(faults[0]!.healedWithinMs! < 5_000);
+      assert.match(verdict.headline, /^Held: .*, and the platform restarted it by itself within [\d.]+ s\./);
     });
 
     it("notices that even just before the undo", async () => {

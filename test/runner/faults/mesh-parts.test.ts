@@ -264,3 +264,40 @@ describe("a control plane that is scaled to zero", () => {
     assert.deepEqual(one.evictions(), []);
   });
 });
+
+describe("the plan of a fault on a mesh", () => {
+  const policy = (value: string) => [{ name: "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY", value }];
+  const outages = ({ warnings = [] }: FaultPlan) => warnings.filter((one) => one.startsWith("expect an outage"));
+
+  for (const [kind, defaultPolicy, foreseen] of [
+    ["linkerd", "all-unauthenticated", 1],
+    ["linkerd", "audit", 1],
+    ["linkerd", "all-authenticated", 0],
+    ["linkerd", "deny", 0],
+    ["istio", "all-unauthenticated", 0],
+  ] as const)
+    it(`foresees ${foreseen ? "an" : "no"} outage without discovery on ${kind} with ${defaultPolicy}`, async () => {
+      const { aws, plan } = inMesh(kind, deploymentScale);
+      for (const pod of aws.kubernetes.all("pods")) pod.spec.containers[0].env = policy(defaultPolicy);
+      const planned = await plan(ofWeb("discovery"));
+      assert.deepEqual([outages(planned).length, planned.remedies!.length], [foreseen, foreseen]);
+    });
+
+  it("foresees the outage of a rollout that stops all pods first", async () => {
+    const { aws, plan } = inMesh("istio", rolloutRestart);
+    aws.kubernetes.get("deployments", "web").spec.strategy = { type: "Recreate" };
+    assert.deepEqual(outages(await plan(ofWeb("control-plane"))), [
+      "expect an outage during a rollout: deployment/web stops all its pods before a new one is ready",
+    ]);
+  });
+
+  it("advises only the retry settings that a Service lacks", async () => {
+    const { aws, plan } = inMesh("linkerd", deploymentScale);
+    aws.kubernetes.put("services", {
+      metadata: { name: "web", namespace: "shop", annotations: { "retry.linkerd.io/http": "503" } },
+      spec: { selector: { app: "web" }, ports: [{ port: 80 }] },
+    });
+    const { remedies } = await plan(ofWeb("identity"));
+    assert.match(remedies![0]!.command!, / -n shop annotate service\/web retry.linkerd.io\/limit=3 /);
+  });
+});

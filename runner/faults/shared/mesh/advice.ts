@@ -146,7 +146,7 @@ function noRetries({ services, pod, linkerd, kubectl: command }: Subject): Weakn
     const { name = "", annotations = {} } = service.metadata ?? {};
     const ports = servicePortsOf(service, pod).filter(({ isAuxiliary }) => !isAuxiliary);
     const missing = Object.entries({
-      "retry.linkerd.io/http": "gateway-error",
+      "retry.linkerd.io/http": "5xx",
       "retry.linkerd.io/limit": "3",
       "retry.linkerd.io/timeout": "1s",
       "balancer.linkerd.io/failure-accrual": "consecutive",

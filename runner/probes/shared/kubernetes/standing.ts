@@ -59,6 +59,8 @@ export class Standings {
   readonly #struckMs = new Map<string, number>();
   /** By target id: the pods that a node had when it was killed. Pods scheduled there later are not affected. */
   readonly #lost = new Map<string, readonly string[]>();
+  /** The pods with a frozen container that Kubernetes has reported as not ready. */
+  readonly #noticed = new Set<string>();
   #byPod: ReadonlyMap<string, readonly Hit[]> = new Map();
   #byNode: ReadonlyMap<string, readonly Hit[]> = new Map();
 
@@ -139,6 +141,11 @@ export class Standings {
     const sinceMs = this.#sinceMs(hits, ready, ({ target, struckMs }) =>
       answer || target.kind === "pod" ? answeredBy(answer, target, struckMs) : isHeardSince(struckMs, beat),
     );
+    const isFrozen = hits.some(({ target }) => target.container !== undefined && target.restoredMs === undefined);
+    if (!isFrozen) this.#noticed.delete(uid);
+    else if (!ready) this.#noticed.add(uid);
+    // Ready again: the kubelet may have restarted the container, which the fault's next check will show.
+    if (sinceMs === "away" && this.#noticed.has(uid)) return "unknown";
     if (typeof sinceMs === "string") return sinceMs;
     // A node's kernel accepts connections, whatever has happened to its processes.
     if (answer && (!beat?.isLate || answer.answers === false || (answer.isProof && answer.askedMs > beat.heardMs))) {
