@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { judge } from "../../judged.ts";
+import { whatWasHit } from "../../../reports/words/faults.ts";
+import { judge } from "../../../runner/judging/judge.ts";
 import type { EffectCheck, Fault } from "../../../runner/kinds/fault.ts";
 import { runDrill, Service, serviceKinds, type Ran } from "../engine.ts";
 
@@ -144,9 +145,10 @@ describe("the engine, observing a fault's effect,", () => {
         { id: target, took: ++checks < 3, inForce: true, isHealed: checks >= 3, says: "svc exited" },
       ];
       const { entries } = await observedBy(observe, { kind: "stop", for: whole });
-      const { faults, verdict } = judge(entries);
-      assert.ok(faults[0]!.healedWithinMs! < 5_000);
-      assert.match(verdict.headline, /^Held: .*, and the platform restarted it by itself within [\d.]+ s\./);
+      const run = judge(entries);
+      assert.equal(run.faults[0]!.effect!.over, undefined);
+      assert.ok(run.faults[0]!.healedWithinMs! < 5_000);
+      assert.match(whatWasHit(run).clause, /, and the platform restarted it by itself within [\d.]+ s$/);
     });
 
     it("notices that even just before the undo", async () => {

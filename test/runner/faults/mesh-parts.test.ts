@@ -280,7 +280,8 @@ describe("the plan of a fault on a mesh", () => {
       const { aws, plan } = inMesh(kind, deploymentScale);
       for (const pod of aws.kubernetes.all("pods")) pod.spec.containers[0].env = policy(defaultPolicy);
       const planned = await plan(ofWeb("discovery"));
-      assert.deepEqual([outages(planned).length, planned.remedies!.length], [foreseen, foreseen]);
+      const remedies = planned.remedies!.filter(({ symptom }) => symptom === "failed-requests");
+      assert.deepEqual([outages(planned).length, remedies.length], [foreseen, foreseen]);
     });
 
   it("foresees the outage of a rollout that stops all pods first", async () => {
