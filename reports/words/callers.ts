@@ -19,7 +19,7 @@ function kindsOf({ failed }: Tally): string {
 
 function findingInWords({ pod, service, verdict }: CallerFacts, finding: NonNullable<CallerFacts["finding"]>): string {
   const calls = `${failuresIn(finding)} of ${count(finding.sent, "call")} from pod ${pod} to Service ${service} failed with ${kindsOf(finding)}`;
-  const doubt = verdict === "broken" ? "" : "; the counts are too close to be sure";
+  const doubt = verdict === "broken" ? "" : ", though that may be chance";
   switch (finding.code) {
     case "unexpected":
       return `${calls}, which the drill didn't ask for${doubt}`;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createNamespace, images, newUser, useCluster } from "./cluster/index.ts";
-import { installMesh, meshedClient } from "./mesh/index.ts";
+import { installMesh, isRealLinkerd, meshedClient } from "./mesh/index.ts";
 
 /** Always healthy. After `/fail/403/20`, the next 20 requests for `/` get that status; with 0, no answer. */
 const server = `let status, left = 0;
@@ -25,6 +25,7 @@ async function platform(kind: "linkerd" | "istio", strict: boolean) {
     title: "Ask for the readiness path",
     why: "It answers whatever becomes of other requests.",
     probes: { web: { kind: "http", service: `${shop.name}/web`, mesh: true, rate: "10/s", timeout: "5s" } },
+    baseline: { for: "3s", within: "2m" },
     faults: [{ id: "unused", kind: "pod-kill", at: "0s", select: { namespace: shop.name, pick: 1 } }],
     slos: [{ name: "requests succeed", probe: "web", availability: "90%" }],
     // Longer than the caller waits for an answer.
@@ -64,7 +65,7 @@ describe("real callers in a mesh", function () {
     assert.match(sound.verdict.notChecked!, /real callers outside namespace callers-\w+ \(grant list pods/);
   });
 
-  for (const kind of ["linkerd", "istio"] as const)
+  for (const kind of isRealLinkerd ? (["linkerd"] as const) : (["linkerd", "istio"] as const))
     it(`count the requests that they gave up on, in ${kind}`, async () => {
       const { during } = await platform(kind, false);
       const { counted, witnessed } = await during(1, 0, 40);
