@@ -35,7 +35,7 @@ export async function eventsPart(options: Options, others: Says): Promise<Part> 
   const advertised = brokers.flatMap(({ hosts: [host = ""], port }) =>
     port === undefined ? [] : [`${host.includes(":") ? `[${host}]` : host}:${port}`],
   );
-  const addresses = [...new Set([...given, ...(kafka ? advertised : [])])];
+  const addresses = [...new Set([...(kafka ? advertised : []), ...given])];
   const [topic] = topics;
   const roleLookups = among && {
     ...(topic !== undefined && { "topic-leader": { among, broker: "leader" as const, topic } }),

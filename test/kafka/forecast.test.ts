@@ -5,8 +5,12 @@ import { members, newUser, password, useKafka } from "./platform/index.ts";
 describe("the forecast of Kafka", () => {
   const kafka = useKafka();
   async function forecast(environment = {}) {
-    const { stdout } = await newUser(kafka, environment, { KAFKA_PASSWORD: password }).start("forecast", "--json")
-      .ended;
+    const { stdout } = await newUser(kafka, environment, { KAFKA_PASSWORD: password }).start(
+      "forecast",
+      "--json",
+      "--env",
+      "environments/default.yaml",
+    ).ended;
     const { services, risks } = JSON.parse(stdout) as Forecast;
     return { risks, row: (id: string) => services.find((one) => one.id === id)! };
   }

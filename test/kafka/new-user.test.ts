@@ -5,6 +5,7 @@ import { textAt } from "../scratch.ts";
 import { addresses, caFile, newUser, password, runWitnessed, secureBrokers, useKafka } from "./platform/index.ts";
 
 const topics = ["drills.events"];
+const env = ["--env", "environments/default.yaml"];
 
 describe("a new user of Kafka", () => {
   const kafka = useKafka();
@@ -23,7 +24,7 @@ describe("a new user of Kafka", () => {
 
   it("is told by doctor and init of a wrong password or certificate", async () => {
     const login = await kafka.createLogin("drills", "--operation Describe --topic drills.events");
-    const doctor = ["doctor", "broker-kill"];
+    const doctor = ["doctor", "broker-kill", ...env];
     assert.match((await userWith(login, "outdated").expectExit(3, ...doctor)).stdout, /missing .*password/);
     assert.match((await userWith({ ...login, tls: {} }).expectExit(3, ...doctor)).stdout, /missing .*certificate/);
     const init = ["init", "new.yaml", "--kafka", secureBrokers[0]!, "--sasl", "scram-sha-512", "--cacert", caFile];
@@ -42,17 +43,17 @@ describe("a new user of Kafka", () => {
       slos: [{ name: "no event is lost", probe: "events", lossless: true }],
       recovery: { timeout: "2m", stableFor: "3s" },
     });
-    const { stdout: missing } = await user.expectExit(3, "doctor", drill);
+    const { stdout: missing } = await user.expectExit(3, "doctor", drill, ...env);
     assert.match(missing, /may not Read topic drills.events\n.*may not Write topic drills.events/);
-    assert.match((await user.start("plan", drill).ended).stderr, /Write/);
+    assert.match((await user.start("plan", drill, ...env).ended).stderr, /Write/);
 
-    const { stdout } = await user.expectExit(0, "permissions", drill);
+    const { stdout } = await user.expectExit(0, "permissions", drill, ...env);
     const [needed, ...optional] = stdout.match(/--add .*/g)!.map((line) => `AclCommand ${line.replaceAll("'", "")}`);
     await kafka.tool(needed!);
-    assert.match((await user.expectExit(0, "doctor", drill)).stdout, /warning .*Describe on the cluster/);
+    assert.match((await user.expectExit(0, "doctor", drill, ...env)).stdout, /warning .*Describe on the cluster/);
     const { verdict } = await runWitnessed(kafka, user, 0, drill);
     assert.deepEqual(verdict.unchecked, [{ code: "controllers", names: ["java on m1"] }]);
     for (const command of optional) await kafka.tool(command);
-    assert.doesNotMatch((await user.expectExit(0, "doctor", drill)).stdout, /Describe/);
+    assert.doesNotMatch((await user.expectExit(0, "doctor", drill, ...env)).stdout, /Describe/);
   });
 });
