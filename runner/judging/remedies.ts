@@ -1,4 +1,5 @@
 import type { Remedy } from "../core/index.ts";
+import type { CallersFacts } from "./facts/callers.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { History } from "./run-history.ts";
 
@@ -6,11 +7,13 @@ import type { History } from "./run-history.ts";
 export function remediesOf(
   { plan, faults, notes }: History,
   slos: readonly SloFacts[],
-  callersFailed: boolean,
+  callers?: CallersFacts,
 ): Remedy[] {
   const symptoms = new Set(slos.filter(({ verdict }) => verdict === "broken").map(symptomOf));
   if (notes.some(({ fact }) => fact.code === "no-proxy")) symptoms.add("no-proxy");
-  if (callersFailed) symptoms.add("failed-requests");
+  // A remedy for what a fault does is none for other failures, such as 403s under a delay.
+  if (callers?.calls.some(({ verdict, finding }) => verdict === "broken" && finding?.code === "over-limit"))
+    symptoms.add("failed-requests");
   const fitting = (plan?.faults ?? [])
     .filter(({ id }) => faults.some((fault) => fault.id === id && fault.injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)

@@ -76,7 +76,7 @@ export function verdictOf(
   const lostProxy = history.notes.some(({ fact }) => fact.code === "no-proxy");
   const value = breach?.afterFault || lostProxy ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
   const keySlo = keySloOf(slos, value);
-  const remedies = value === "broken" ? remediesOf(history, slos, byCallers === "broken") : [];
+  const remedies = value === "broken" ? remediesOf(history, slos, callers) : [];
   return {
     value,
     exitCode: exitCodeOf(history, value),
