@@ -68,7 +68,7 @@ describe("the events probe, on three Kafka brokers", () => {
   it("sees one offline partition of twelve as one outage, and goes on with the others", async () => {
     await kafka.createTopic(topic, "1,2,1,2,1,2,1,2,1,2,1,3", { "min.insync.replicas": 1 });
     const stop = { kind: "service-stop", for: "8s", ...on("m3") };
-    const most = { name: "most get through", probe: "events", availability: "85%" };
+    const most = { name: "most get through", probe: "events", availability: "85%", outageUntilUndo: "expected" };
     const run = await runWitnessed(kafka, newUser(kafka), 1, drill([stop], [outage("3s"), most, lossless]));
     expectSameOutage(run);
     assert.deepEqual(
