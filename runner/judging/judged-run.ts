@@ -153,7 +153,7 @@ const fault = part({
     lastedMs: number
       .optional()
       .describe(
-        "For a fault without `for`, or one that was kept longer to overlap with others: how long it was in force",
+        "For a fault without `for`, one that was kept longer to overlap with others, or in a run that was undone early: how long it was in force",
       ),
     healedWithinMs: number.optional().describe("The platform ended it by itself, at most this long after it began"),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),

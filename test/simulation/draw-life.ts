@@ -1,6 +1,7 @@
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import type { Kinds } from "../../runner/kinds/kinds.ts";
 import { Chance } from "./chance.ts";
+import { withCutShort } from "./cut-short.ts";
 import { drawDrill, drawRare } from "./drill.ts";
 import { edits } from "./edits.ts";
 import { withEarlyEnd } from "./ended-early.ts";
@@ -47,7 +48,7 @@ export function drawNewLife(seed: number, kinds: Kinds): DrawnLife {
       : life;
   const whole = ofSpace.happens(0.03) ? withoutSpace(drawn, ofSpace) : drawn;
   const odd = withEarlyEnd(withOddities(whole, chance("oddities")), chance("early end"));
-  return ofPolicy.happens(0.3) ? withPolicy(odd, ofPolicy) : odd;
+  return withCutShort(ofPolicy.happens(0.3) ? withPolicy(odd, ofPolicy) : odd, chance("cut short"));
 }
 
 /** Adds the environment's policy, and people who change what it depends on during the drill. */

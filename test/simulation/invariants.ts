@@ -6,6 +6,7 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { openFaults } from "../../runner/recovery/recover.ts";
 import { judge } from "../judged.ts";
 import { contradictionsIn } from "../reports/invariants.ts";
+import { undoesEarlyOnlyWhatIsBroken, watchesAfterAbort } from "./cut-short.ts";
 import { knowsTheTruth, staysTrue } from "./knows-the-truth.ts";
 import {
   countsLostWrites,
@@ -118,6 +119,8 @@ const invariants: readonly Invariant[] = [
   hitsSomething,
   showsWhatItSays,
   endsFaultsInTime,
+  undoesEarlyOnlyWhatIsBroken,
+  watchesAfterAbort,
   goesOnWithTheJournal,
   knowsTheTruth,
   staysTrue,

@@ -89,6 +89,11 @@ describe("the drills of a slot", () => {
     tags: [drill === "d" ? "other" : "zone"],
   }));
 
+  it("go on after a broken SLO if the slot says so", () => {
+    const [drill] = drillsOf({ key: "k" }, { drills: [{ drill: "x" }], undoEarly: false }, [], String);
+    assert.equal(drill!.undoEarly, false);
+  });
+
   it("are those in the file, each with its own seed, which depends on the slot", () => {
     const spec = { drills: [{ drill: "x", set: { zone: "a", count: 2 } }, { drill: "./y.yaml" }], draw: undefined };
     const drills = drillsOf({ key: "k" }, spec, [], (drill) => `at ${drill}`);
