@@ -106,6 +106,8 @@ function unreadInWords({ reason, names, detail }: CallersFacts["unread"][number]
       return `the calls of ${count(names.length, "more pod")} in the mesh (too many to read)`;
     case "ambient":
       return `real callers in ${namespaces} (ztunnel counts no requests)`;
+    case "discovery":
+      return "real callers' new connections that waited for discovery (Linkerd doesn't count them)";
     case "failed":
       return `real callers in a mesh (${detail})`;
   }

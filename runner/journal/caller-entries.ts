@@ -4,9 +4,9 @@ import { counts, list, number, text } from "../core/index.ts";
 
 export const unreadCallersSchema = z.object({
   reason: z
-    .enum(["forbidden", "other-namespaces", "no-answer", "too-many", "ambient", "failed"])
+    .enum(["forbidden", "other-namespaces", "no-answer", "too-many", "ambient", "discovery", "failed"])
     .describe(
-      "forbidden, ambient, failed: `names` are namespaces; other-namespaces: the only ones that were read; otherwise pods",
+      "forbidden, ambient, discovery, failed: `names` are namespaces; other-namespaces: the only ones that were read; otherwise pods",
     ),
   names: list(text),
   detail: text.optional().describe("The right that is missing, or the error"),

@@ -180,7 +180,9 @@ export class Proxies {
 
   summary(): EntryBodies["callers.ended"] {
     const all = [...this.#unread];
-    for (const { uid, namespace, name, isEnding } of this.#pods) {
+    for (const { uid, namespace, name, mesh, isEnding } of this.#pods) {
+      // A connection to a Service that its proxy has forgotten hangs in front of every counter.
+      if (mesh === "linkerd" && this.#scope.hitsDiscovery) all.push({ reason: "discovery", name: namespace });
       const { missed, error = missed } = this.#followed.get(uid)!;
       if (error instanceof MetricsForbidden) all.push({ reason: "forbidden", name: namespace, detail: error.right });
       else if (error !== undefined && !isEnding)

@@ -19,6 +19,7 @@ export interface Scope {
   readonly probed: readonly string[];
   /** Where they are, and where callers are looked for first. */
   readonly namespaces: readonly string[];
+  readonly hitsDiscovery: boolean;
   matters(service: string): boolean;
 }
 
@@ -60,6 +61,7 @@ export async function scopeOf({ scenario, plan, inventory, world, clock }: Scope
   return {
     hit: [...hit, ...[...unknown].map((namespace) => `${namespace}/*`)],
     probed,
+    hitsDiscovery: scenario.faults.some(({ select }) => select?.mesh === "discovery"),
     namespaces: [...namespaces],
     matters: (service) => hitsMesh || hit.has(service) || probed.includes(service) || whole.has(namespaceOf(service)),
   };

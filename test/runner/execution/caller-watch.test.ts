@@ -10,7 +10,7 @@ import { simulatedClock } from "../simulated-clock.ts";
 const never = new AbortController().signal;
 
 /** Pods whose proxies count ten more calls with their current status each time they are read. */
-function meshOf(names: readonly string[], lacks: readonly string[] = []) {
+function meshOf(names: readonly string[], lacks: readonly string[] = [], scenario = drill()) {
   const clock = simulatedClock(1_000);
   const statuses = new Map<string, number | "frozen" | "denies">(names.map((name) => [name, 200]));
   const counters: Record<string, Record<string, number>> = {};
@@ -38,7 +38,7 @@ function meshOf(names: readonly string[], lacks: readonly string[] = []) {
   const all = async ({ name }: { name: string }, _scope: object, keep: (pod: object) => unknown) =>
     name === "pods" ? [...statuses.keys()].map(podOf).map(keep) : [];
   const watch = new CallerWatch({
-    scenario: drill(),
+    scenario,
     plan: { faults: [{ targets: [], meshNamespaces: ["shop"] }] },
     inventory: {},
     world: { environment: { kubernetes: {} }, kubernetes: async () => ({ connection, all }) },
@@ -101,6 +101,13 @@ describe("watching real callers", () => {
         { reason: "forbidden", names: ["shop"], detail: `get pods/${lacks[0]}` },
       ]);
     });
+
+  it("says that connections which wait for Linkerd's discovery go uncounted", async () => {
+    const faults = [{ id: "down", kind: "deployment-scale", at: "0s", select: { mesh: "discovery" } }];
+    const { begin, end } = meshOf(["a"], [], drill({ faults }));
+    await begin();
+    assert.deepEqual((await end()).unread, [{ reason: "discovery", names: ["shop"] }]);
+  });
 
   it("reads 100 proxies of a large mesh, of every workload, and says how many it left out", async () => {
     const { begin, end } = meshOf([...Array.from({ length: 120 }, (_, n) => `big-${n}`), "small-1"]);
