@@ -69,6 +69,7 @@ describe("Linkerd's policies", () => {
 
       await one.inject(await one.plan(spec));
       const helper = one.kubernetes.all("jobs")[0].spec.template;
+      assert.deepEqual(helper.spec.containers[0].ports, [{ containerPort: 8000 }]);
       helper.metadata.namespace = "shop";
       const [relayed, direct] = [one.answersOf(helper, 8000), one.answersOf()];
       assert.deepEqual(relayed.slice(0, 2), direct.slice(0, 2));

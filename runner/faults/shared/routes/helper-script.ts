@@ -54,7 +54,8 @@ const send = (url, waitMs) => new Promise((resolve) => {
     .on("error", (error) => end(signal.aborted ? "timeout" : error.code));
 });
 const hasNoServer = async ({ url, metricsUrl, port }) => {
-  await send(url, settings.waitMs);
+  // The first request to an idle port gets the default policy in any case.
+  await Promise.all([0, 2000].map((ms) => sleep(ms).then(() => send(url, settings.waitMs))));
   const metrics = await fetch(metricsUrl, { signal: AbortSignal.timeout(settings.waitMs) }).then((answer) => answer.text()).catch(() => "");
   const series = (metrics.match(/^inbound_http_authz_.*/gm) ?? []).filter((one) => one.includes('target_port="' + port + '"'));
   return series.length > 0 && series.every((one) => one.includes('srv_kind="default"'));

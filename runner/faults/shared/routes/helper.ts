@@ -141,6 +141,8 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
   // Somebody else's route doesn't go with the Job, and would be left without its backend.
   const mayExpire = relays.length === 0 || record.routes.every(({ uid }) => uid === undefined);
   const pod = scriptPodSpec("helper", script, settings);
+  // Linkerd looks up the policy of an undeclared port on its first request, and answers 404 meanwhile.
+  pod.containers[0]!.ports = ports.map((one) => ({ containerPort: one.port }));
   // It never runs: declaring it is what opens the path.
   if (plan.probePath !== undefined)
     pod.containers[0]!.livenessProbe = {

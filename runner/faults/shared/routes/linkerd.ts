@@ -87,12 +87,12 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     unverified,
     objections: [...new Set(objections)],
     remedies: retryRemedies(record, annotated, world.environment),
-    warnings:
-      unverified.length > 0
-        ? [
-            `these credentials may not list Linkerd's Servers, so nothing is injected if the helper pod meets one; see firedrill permissions`,
-          ]
-        : [],
+    warnings: [
+      unverified.length > 0 &&
+        "these credentials may not list Linkerd's Servers, so nothing is injected if the helper pod meets one; see firedrill permissions",
+      helper.hasCircuitBreaker === true &&
+        `expect requests that wait for 3 s or more: the circuit breaker of Service ${service.name} will cut off the failing backend, like a bad canary, and Linkerd queues requests for it before it retries them`,
+    ].filter((one) => one !== false),
   };
 }
 

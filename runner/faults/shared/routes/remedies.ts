@@ -44,7 +44,7 @@ export function retryRemedies(
     change:
       delayMs === undefined
         ? "retries after a 5xx, if its requests are safe to repeat"
-        : "retries with a timeout for each attempt, if its requests are safe to repeat and normally take less",
+        : "retries with a timeout for each attempt, if its requests are safe to repeat and take far less even under load: otherwise the retries overload it",
     command: commands.join(" && "),
   };
   return (["failed-requests", "slow-requests", "not-ready"] as const).map((symptom) => ({ symptom, ...remedy }));
