@@ -3,9 +3,10 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { all } from "../e2e/sample.ts";
 import { createNamespace, images, newUser, until, useCluster, type Namespace, type User } from "./cluster/index.ts";
+import { isRealLinkerd } from "./mesh/linkerd.ts";
 import { installMesh, meshedClient, waitForZtunnel, type MeshedClient } from "./mesh/index.ts";
 
-const routeTypes = "httproutes.policy.linkerd.io,httproutes.gateway.networking.k8s.io,virtualservices";
+const routeTypes = "httproutes.policy.linkerd.io,httproutes.gateway.networking.k8s.io";
 const [errors, slow] = ["mesh-request-errors", "mesh-slow-requests"];
 const withFallback = `http.createServer(({ url }, answer) => url === "/healthz" ? answer.end() : http
   .get("http://web/", { signal: AbortSignal.timeout(500) }, (response) => response.resume() && answer.end())
@@ -23,7 +24,7 @@ async function platform(kind: Parameters<typeof installMesh>[0], caller?: keyof 
   await installMesh(kind, { namespaces: [shop.name], strict: !isAmbient });
   const pod = isAmbient ? { initContainers: [waitForZtunnel] } : {};
   await Promise.all([
-    shop.deploy("web", { replicas: 1, pod }),
+    shop.deploy("web", { replicas: 1, pod, container: { resources: { requests: { cpu: "100m" } } } }),
     caller && shop.deploy("front", { replicas: 1, pod, ...callers[caller] }),
   ]);
   const user = newUser();
@@ -51,8 +52,9 @@ async function harmSeenBy(client: MeshedClient, sinceMs?: number, untilMs = Infi
   };
 }
 
-function nothingLeft(shop: Namespace) {
-  const left = () => shop.kubectl("get", `jobs,pods,services,${routeTypes}`, "--output=name");
+function nothingLeft(shop: Namespace, kind = "linkerd") {
+  const types = kind === "linkerd" ? routeTypes : `${routeTypes},virtualservices`;
+  const left = () => shop.kubectl("get", `jobs,pods,services,${types}`, "--output=name");
   return until("firedrill's objects to be gone", async () => !(await left()).includes("firedrill"));
 }
 
@@ -79,13 +81,14 @@ describe("failing and slow requests in a mesh", function () {
   const cases = [
     ["linkerd", slow, "sound"],
     ["istio", errors, "flawed"],
-    ["linkerd", slow, "flawed"],
     ["linkerd", errors, "sound"],
     ["istio", slow, "flawed"],
     ["istio-ambient", errors, "flawed"],
     ["istio-ambient", slow, "sound"],
   ] as const;
-  for (const [kind, drill, caller] of all ? cases : cases.slice(0, 2))
+  // A stand-in would replace real Linkerd's resource definitions.
+  const possible = cases.filter(([kind]) => kind === "linkerd" || !isRealLinkerd);
+  for (const [kind, drill, caller] of all ? possible : possible.slice(0, 2))
     it(`${drill} ${caller === "sound" ? "holds" : "breaks"} on ${kind} with a ${caller} caller`, async () => {
       const { shop, user, client } = await platform(kind, caller);
       // So short a run needs more room for chance.
@@ -105,10 +108,45 @@ describe("failing and slow requests in a mesh", function () {
         assert.ok((drill === slow ? harm.slow : harm.failed) > 5, JSON.stringify(harm));
         assert.deepEqual(brokenSlos(user), [drill === slow ? "the caller stays fast" : "the caller keeps answering"]);
       }
-      await nothingLeft(shop);
+      await nothingLeft(shop, kind);
     });
 
   if (!all) return;
+
+  for (const drill of [errors, slow]) {
+    it(`${drill} names the retries with which it then holds`, async () => {
+      const { shop, user, client } = await platform("linkerd", "flawed");
+      const args = run(
+        drill,
+        "caller=front",
+        "for=15s",
+        "at-least=50%",
+        ...(drill === slow ? ["delay=5s", "caller-p99=4900ms"] : []),
+      );
+      const harmOf = async (code: number) => {
+        const sinceMs = Date.now();
+        await user.expectExit(code, ...args);
+        const harm = await harmSeenBy(client, sinceMs);
+        return harm.failed + harm.slow;
+      };
+      assert.ok((await harmOf(1)) > 10);
+      assert.deepEqual(brokenSlos(user), [drill === slow ? "the caller stays fast" : "the caller keeps answering"]);
+      await user.shell(user.report().verdict.remedies![0]!.command!);
+      // One request in 625 is hit four times.
+      assert.ok((await harmOf(0)) < 5);
+    });
+
+    it(`${drill} is undone by the watchdog after SIGKILL`, async () => {
+      const { shop, user, client } = await platform("linkerd");
+      const killed = user.start(...run(drill, "for=5m", ...(drill === slow ? ["delay=5s"] : [])));
+      await until("the fault", async () => (await harmSeenBy(client))[drill === slow ? "slow" : "failed"] > 5);
+      killed.child.kill("SIGKILL");
+      await nothingLeft(shop);
+      const sinceMs = Date.now();
+      await until("fifty more answers", async () => (await client.seen(sinceMs)).answers.length >= 50);
+      assert.deepEqual(await harmSeenBy(client, sinceMs), { failed: 0, slow: 0 });
+    });
+  }
 
   it("needs only a workload's name, and breaks once a neighbour's readiness depends on it", async () => {
     const { shop, user, client } = await platform("linkerd");
