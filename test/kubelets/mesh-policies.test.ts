@@ -106,17 +106,21 @@ describe("drills under Linkerd's policies", function () {
       ]);
       assert.match(await allow(user, slow), /delayed requests would get 403/);
 
-      const run = user.expectExit(0, "run", "--yes", ...slow);
+      await user.expectExit(0, "run", "--yes", ...slow);
+
+      // A run of its own, as a caller that gets 403 rules out held.
+      const run = user.start("run", "--yes", ...drill("mesh-slow-requests", "for=5m", "rate=5/s"));
       const isDelayed = async () =>
         /^firedrill-\w{16} /m.test(await shop.kubectl("get", "httproutes.policy.linkerd.io")) &&
         (await client.seen(Date.now() - 5_000)).answers.some(({ tookMs }) => tookMs >= 2_000);
-      await Promise.race([run, until("delayed requests", isDelayed, 300_000)]);
+      await until("delayed requests", isDelayed, 300_000);
       const statuses = await denied(await addressOf(shop), [
         ...Array<string>(40).fill("/cart"),
         ...Array<string>(15).fill("/healthz"),
       ]);
       assert.match(statuses.join(), /^(403,){40}(200,?){15}$/);
-      await run;
+      run.child.kill("SIGINT");
+      await run.ended;
       assert.equal((await client.seen()).failed, 0);
     });
 

@@ -125,7 +125,7 @@ describe("failing and slow requests in a mesh", function () {
       );
       const harmOf = async (code: number) => {
         const sinceMs = Date.now();
-        await user.expectExit(code, ...args);
+        await user.expectExit(code, ...args, "--no-undo-early");
         const harm = await harmSeenBy(client, sinceMs);
         return harm.failed + harm.slow;
       };
