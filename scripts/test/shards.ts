@@ -102,8 +102,13 @@ const hostsExamples = inFolder("hosts", "examples");
 
 const podDrills = inFolder("kubelets", "pod-drills");
 const meshDrills = inFolder("kubelets", "mesh-drills");
+const meshProduction = inFolder("kubelets", "mesh-production");
+const meshRoutes = inFolder("kubelets", "routes");
+const meshCallers = inFolder("kubelets", "mesh-callers mesh-policies");
+const meshKilled = inFolder("kubelets", "mesh-killed");
+const meshes = [meshDrills, meshProduction, meshRoutes, meshCallers, meshKilled];
 const dependencies = inFolder("kubelets", "dependency-failure lost-proxy");
-const traffic = inFolder("kubelets", "mesh-stand-in routes services shared-observers");
+const traffic = inFolder("kubelets", "mesh-stand-in services shared-observers");
 const surveyCauses = inFolder("kubelets", "survey-causes");
 const surveyNamespaces = inFolder("kubelets", "survey-namespaces");
 const survey = inFolder("kubelets", "survey-cells survey-command");
@@ -240,13 +245,12 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka", kafkaEvents)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
-    restOf("kubelets", inCi, podDrills, meshDrills, dependencies, traffic, users, ...surveys),
+    restOf("kubelets", inCi, podDrills, dependencies, traffic, users, ...meshes, ...surveys),
   ),
   "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
   "kubelets-cut-off": oneStep("pods that lose a dependency or their proxy", dependencies),
-  "kubelets-traffic": oneStep("Services, routes and observers", traffic),
-  "kubelets-linkerd": meshShard("linkerd"),
+  "kubelets-traffic": oneStep("Services and observers", traffic),
   "kubelets-istio": meshShard("istio"),
   "kubelets-ambient": meshShard("istio-ambient"),
   "kubelets-survey": oneStep("the survey's command and its cells", survey),
@@ -255,6 +259,11 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-sound": someTests("surveys of sound workloads that look suspicious", surveyNamespaces, "accuses none"),
   "kubelets-shop": someTests("a survey of a shop with 8 weaknesses", surveyNamespaces, "weaknesses of the shop"),
   "kubelets-ferries": someTests("the same of a ferry company", surveyNamespaces, "weaknesses of the ferries"),
+  "mesh-drills": someTests("the mesh drills and their remedies, on Linkerd or its stand-in", meshDrills, "on linkerd,"),
+  "mesh-production": oneStep("those drills and the survey, as production runs that mesh", meshProduction),
+  "mesh-routes": oneStep("failing and slow requests, in that mesh", meshRoutes),
+  "mesh-callers": oneStep("real callers and authorization policies, in that mesh", meshCallers),
+  "mesh-killed": oneStep("SIGKILL in each drill, in that mesh", meshKilled),
 };
 
 /** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out `unit`, a part of `quick`. */
