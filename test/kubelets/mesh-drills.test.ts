@@ -171,7 +171,7 @@ const rows: Row[] = [
     check(seen, { verdict }) {
       assert.deepEqual(restarted(seen), ["linkerd-proxy"]);
       assert.match(verdict.headline, /the platform restarted it by itself within/);
-      assert.ok(verdict.basis.code === "held" && verdict.basis.withinMs! < 90_000);
+      assert.ok(verdict.basis?.code === "held" && verdict.basis.withinMs! < 90_000);
     },
   },
   {

@@ -67,7 +67,7 @@ export function meshWitness(shop: Namespace, client: MeshedClient): Witness<Witn
 
 /** The drill's limits, applied to what the witness saw. Of the report, only those and the run's times are used. */
 function violations({ run, scenario }: JudgedRun, seen: Witnessed): string[] {
-  const [faultMs, endMs] = [Date.parse(run.firstFaultAt!), Date.parse(run.endedAt!)];
+  const [faultMs, endMs] = [Date.parse(run.firstFaultAt!), Date.parse(run.endedAt)];
   const { sent, failed } = summarise(
     seen.requests.answers.filter(({ atMs }) => atMs < endMs),
     faultMs,
