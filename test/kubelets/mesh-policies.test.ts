@@ -140,7 +140,7 @@ describe("drills under Linkerd's policies", function () {
     await shop.apply(...onlyFront.toReversed());
     await client.served();
     const sinceMs = Date.now();
-    await user.expectExit(4, "run", "--yes", ...slow);
+    await user.expectExit(5, "run", "--yes", ...slow);
     assert.match(user.report().verdict.headline, /may not list Servers/);
     await user.expectExit(4, "run", "--yes", ...slow, "--set", "path=/cart");
     assert.match(user.report().verdict.headline, /within [\d.]+ s,.*an authorization policy of the mesh/);
