@@ -57,7 +57,8 @@ function machineScript({ name, daemons }: Machine): string {
     ),
     "mount --make-rshared /",
     "set +e",
-    ...daemons.map((command) => `while :; do '${command.join("' '")}'; sleep 1; done >>${command[0]}.log 2>&1 &`),
+    // With nice, starting a container takes less from those that run, which have control groups of their own.
+    ...daemons.map((command) => `while :; do nice '${command.join("' '")}'; sleep 1; done >>${command[0]}.log 2>&1 &`),
   ]);
 }
 

@@ -32,8 +32,8 @@ export async function meshedClient(
   const address = `${spec!.clusterIP}:${port ?? spec!.ports![0]!.port}`;
   const url = grpc ? `grpc://${address}/grpc.health.v1.Health/Check` : `http://${address}${path}`;
   const command = commandOf("client-program", url, String(perSecond), String(timeoutMs));
-  // As much as an observer: a pod without a request is the first to starve on a busy node.
-  const resources = { requests: { cpu: "50m" } };
+  // A pod without a request is the first to starve on a busy node.
+  const resources = { requests: { cpu: "200m" } };
   const {
     metadata: { name },
   } = await api<{ metadata: { name: string } }>(`${base}/pods`, "POST", {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { V1DeploymentList, V1ReplicaSetList } from "@kubernetes/client-node";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { RunsFolder } from "../../e2e/firedrill.ts";
-import { afterTest } from "../../scratch.ts";
+import { afterTest, textAt } from "../../scratch.ts";
 import { compareWithWitness } from "../../witness/witnessed.ts";
 import {
   api,
@@ -52,6 +52,9 @@ export interface Drill {
   readonly set?: Readonly<Record<string, string>>;
   readonly flags?: readonly string[];
 }
+
+/** With less, they starve while a control plane starts on the same two cores. */
+const resources = { requests: { cpu: "300m" } };
 
 export const argsOf = ({ drill, set }: Drill): string[] => [
   drill,
@@ -114,6 +117,7 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
   const nodeSelectorTerms = [{ matchExpressions: [{ key: topologyKey, operator: "NotIn", values: ["node-c"] }] }];
   const [deployment, service] = workload("web", {
     ...options.workload,
+    container: { resources, ...options.workload?.container },
     pod: {
       affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
       topologySpreadConstraints: [
@@ -138,6 +142,8 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
     meshedClient(shop, "web", { perSecond: 10, timeoutMs: 5000, grpc, pod }),
     user.expectExit(0, "init", "--namespace", shop.name),
   ]);
+  const file = "environments/default.yaml";
+  user.write(file, textAt(user.folder, file).replace("observers: {}", `observers: ${JSON.stringify({ resources })}`));
   return { shop, mesh, user, client };
 }
 
