@@ -2,7 +2,7 @@ import type { JudgedConsistency } from "../consistency/index.ts";
 import { faultTraits, isOwnedBy, keptByFinalizer, shortName, type Bar, type Target } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import type { Cause } from "./facts/slo.ts";
-import { faultBar } from "./history.ts";
+import { faultBar } from "./fault-times.ts";
 import type { Outage, RecoveryFacts, SloFacts } from "./judged-run.ts";
 import { wasRefused, waitIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
 import { outagesIn } from "./slo/finding.ts";

@@ -1,6 +1,6 @@
 import { isOwnedBy, type Bar, type Target } from "../core/index.ts";
 import type { Doubt } from "./facts/run.ts";
-import { faultBar, hitBar } from "./history.ts";
+import { faultBar, hitBar } from "./fault-times.ts";
 import type { EffectFacts } from "./judged-run.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 

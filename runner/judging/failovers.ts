@@ -3,7 +3,7 @@ import { shortName, type Target } from "../core/index.ts";
 import { portOfLookup } from "../environment/index.ts";
 import type { Doubt } from "./facts/run.ts";
 import type { FailoverFacts } from "./facts/targets.ts";
-import { faultBar } from "./history.ts";
+import { faultBar } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import { holderChanges, type HolderChange } from "./lanes.ts";
 import type { FaultHistory, History } from "./run-history.ts";

@@ -1,7 +1,7 @@
 import type { WellAgain } from "../core/index.ts";
 import { effectOf } from "./effect.ts";
 import type { Doubt } from "./facts/run.ts";
-import { faultBar } from "./history.ts";
+import { faultBar } from "./fault-times.ts";
 import type { FaultFacts, ResponsesFacts } from "./judged-run.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";

@@ -1,7 +1,7 @@
 import type { Bar, Target } from "../core/index.ts";
 import { hasOwnHealthCheck, type Absence } from "../journal/index.ts";
 import type { TargetFacts } from "./facts/targets.ts";
-import { hitBar } from "./history.ts";
+import { hitBar } from "./fault-times.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 import { undoBeganMs } from "./until-undo.ts";
 import { wayBackOf, type TimedWayBack } from "./waterfall/way-back.ts";

@@ -1,5 +1,5 @@
 import { limitsOutages, needsFailover } from "../core/index.ts";
-import { faultBar } from "./history.ts";
+import { faultBar } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { isCertain, windowOf, type Window } from "./slo/finding.ts";

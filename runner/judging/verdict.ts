@@ -4,7 +4,7 @@ import type { CallersFacts } from "./facts/callers.ts";
 import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { missedFailovers } from "./failovers.ts";
-import { faultBar, hitBar } from "./history.ts";
+import { faultBar, hitBar } from "./fault-times.ts";
 import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
 import { withoutGone } from "./observers.ts";

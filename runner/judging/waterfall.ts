@@ -1,5 +1,5 @@
 import { managedKinds, type Bar, type Target } from "../core/index.ts";
-import { faultBar, hitBar } from "./history.ts";
+import { faultBar, hitBar } from "./fault-times.ts";
 import type { RecoveryFacts, StepFacts } from "./judged-run.ts";
 import type { FaultHistory } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";

@@ -4,7 +4,7 @@ import { fatesOfEvents } from "./events.ts";
 import type { SloBasis } from "./facts/slo.ts";
 import type { WriteFacts, WriteList } from "./facts/writes.ts";
 import { lostStretches, tally, type Fates } from "./fates.ts";
-import { faultBar } from "./history.ts";
+import { faultBar } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import { isMeasured, type EventHistory, type FaultHistory, type History } from "./run-history.ts";
 import { gapIn, toleratedMs, type SloInput, type Window } from "./slo/finding.ts";

@@ -1,7 +1,7 @@
 /** Which failures of a Service's callers a drill asks for, and how many others it tolerates. */
 import type { Slo } from "../../../scenarios/schema.ts";
 import { faultTraits } from "../../core/index.ts";
-import { faultBar, partsOf } from "../history.ts";
+import { faultBar, partsOf } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
 import { isMeasured, type History, type ProbeHistory } from "../run-history.ts";
 import type { Window } from "../slo/finding.ts";

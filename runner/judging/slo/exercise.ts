@@ -1,6 +1,6 @@
 /** `exercises`: requests that never use a dependency succeed without it, and prove nothing by that. */
 import { failedIn, spacingOf, type RequestWindow } from "../../platform/index.ts";
-import { faultBar } from "../history.ts";
+import { faultBar } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
 import type { History, ProbeHistory } from "../run-history.ts";
 import { latenciesIn, type Latencies } from "../traffic/latencies.ts";

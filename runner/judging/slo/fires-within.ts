@@ -1,4 +1,4 @@
-import { faultBar, partsOf } from "../history.ts";
+import { faultBar, partsOf } from "../fault-times.ts";
 import {
   atMost,
   gapIn,

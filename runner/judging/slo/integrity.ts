@@ -2,7 +2,7 @@ import { shortName } from "../../core/index.ts";
 import { fatesOfEvents, firstArrivals, orderOf } from "../events.ts";
 import { timeLost, type Fates } from "../fates.ts";
 import type { Measure, SloBasis } from "../facts/slo.ts";
-import { hitBar } from "../history.ts";
+import { hitBar } from "../fault-times.ts";
 import { fatesOfStoredEvents, fatesOfWrites } from "../writes.ts";
 import { atMost, notMeasured, timeOf, undecided, unheardOf, usedOf, type Finding, type SloInput } from "./finding.ts";
 

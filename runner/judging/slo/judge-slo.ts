@@ -2,7 +2,7 @@ import { sloForms, type Slo, type SloForm } from "../../../scenarios/schema.ts";
 import { faultTraits, type Bar, type Expectation, type Target } from "../../core/index.ts";
 import { concerns } from "../causes.ts";
 import type { SloBasis, Surprise } from "../facts/slo.ts";
-import { faultBar } from "../history.ts";
+import { faultBar } from "../fault-times.ts";
 import type { RecoveryFacts, SloFacts } from "../judged-run.ts";
 import { isMeasured, type FaultHistory, type History, type ProbeHistory } from "../run-history.ts";
 import { judgeAlways, judgeAvailability, judgeErrorBudget, judgeNever, judgeWall } from "./availability.ts";

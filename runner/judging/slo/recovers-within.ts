@@ -1,5 +1,5 @@
 import type { Bar } from "../../core/index.ts";
-import { faultBar, partsOf } from "../history.ts";
+import { faultBar, partsOf } from "../fault-times.ts";
 import type { Stall } from "../observations.ts";
 import type { FaultHistory } from "../run-history.ts";
 import {

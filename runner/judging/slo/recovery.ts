@@ -1,5 +1,5 @@
 import type { Bar } from "../../core/index.ts";
-import { faultBar, recoveryEndMs } from "../history.ts";
+import { faultBar, recoveryEndMs } from "../fault-times.ts";
 import type { Observation, ObservationRange, Stall } from "../observations.ts";
 import { outagesBetween } from "../outages.ts";
 import type { FaultHistory, ProbeHistory, StreamHistory } from "../run-history.ts";

@@ -1,6 +1,6 @@
 import { isDaemon, shortName, type Bar, type Target } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
-import { hitBar, recoveryEndMs } from "../history.ts";
+import { hitBar, recoveryEndMs } from "../fault-times.ts";
 import { outagesBetween } from "../outages.ts";
 import type { FaultHistory } from "../run-history.ts";
 import {

@@ -1,7 +1,7 @@
 import type { Bar, Target } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
 import type { Remark } from "../facts/run.ts";
-import { faultBar } from "../history.ts";
+import { faultBar } from "../fault-times.ts";
 import type { Outage } from "../judged-run.ts";
 import type { FaultHistory, StreamHistory } from "../run-history.ts";
 import { undoBeganMs } from "../until-undo.ts";

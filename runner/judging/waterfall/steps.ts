@@ -1,7 +1,7 @@
 import { shortName, type Bar, type Target } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
 import type { Remark } from "../facts/run.ts";
-import { hitBar } from "../history.ts";
+import { hitBar } from "../fault-times.ts";
 import type { RecoveryFacts, StepFacts } from "../judged-run.ts";
 import type { History } from "../run-history.ts";
 

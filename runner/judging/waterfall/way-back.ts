@@ -1,6 +1,6 @@
 import type { Bar, Target } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
-import { hitBar } from "../history.ts";
+import { hitBar } from "../fault-times.ts";
 import type { FaultHistory } from "../run-history.ts";
 import {
   electionSteps,

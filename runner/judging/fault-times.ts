@@ -1,0 +1,29 @@
+import type { Bar, Target } from "../core/index.ts";
+import type { FaultHistory } from "./run-history.ts";
+
+/**
+ * When a fault began to take effect: during its first destructive call or, if none is recorded, between its intent and
+ * the end of its injection.
+ */
+export function faultBar(fault: FaultHistory): Bar {
+  const hits = [...fault.hits.values()];
+  if (hits.length > 0) return hits.reduce((a, b) => (b.max < a.max ? b : a));
+  return { min: fault.intentMs, max: fault.injectedMs ?? fault.failedMs ?? fault.intentMs };
+}
+
+export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
+  return fault.hits.get(id) ?? faultBar(fault);
+}
+
+/** The fault with this id in the drill, or the parts of a rolling one, which are called `<id>/<target>`. */
+export function partsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
+  return faults.filter((fault) => fault.id === id || fault.id.startsWith(`${id}/`));
+}
+
+/** When the search for a fault's recovery ends: the next part of a rolling fault causes its own outages. */
+export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
+  const [whole, part] = fault.id.split("/");
+  const next =
+    part === undefined ? undefined : partsOf(whole!, faults).find(({ intentMs }) => intentMs > fault.intentMs);
+  return next?.intentMs ?? endMs;
+}
