@@ -74,7 +74,15 @@ async function measure(system: keyof typeof systems, address: string): Promise<v
       maxRatio: 1.6,
     },
     ...(system === "kafka"
-      ? [{ what: "… within a quarter of a core", measured: cpuPercent, unit: "%", limit: 25 }]
+      ? [
+          {
+            what: "… of one core",
+            measured: cpuPercent,
+            unit: "% of a core",
+            beside: { what: "one core", measured: 100 },
+            maxRatio: 0.25,
+          },
+        ]
       : []),
     await memoryFigure("… memory", megabytes, maxMemory),
     {

@@ -113,7 +113,7 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
       const { service = "", clusterIp } = routeOf(spec as ProbeSpec) ?? {};
       if (clusterIp === undefined) return traffic;
       // traffic.hosts allows a Service by its name.
-      const name = serviceHost(parseService(service)!);
+      const name = serviceHost(parseService(service));
       const byName = (host: string): string =>
         host.startsWith(`${clusterIp}:`) ? host.replace(clusterIp, name) : host;
       return { ...traffic, hosts: traffic.hosts.map(byName) };

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { shortName, type Cluster, type Pod } from "../core/index.ts";
 import type { RoleLookup } from "../environment/index.ts";
-import { isAmong } from "./etcd/members.ts";
+import { isAmong } from "./etcd/index.ts";
 import type { EventLog } from "./events/index.ts";
 import type { DnsClient } from "./network.ts";
 

@@ -179,7 +179,7 @@ const rows: Row[] = [
     when: "callers keep the addresses of old pods",
     kinds: ["linkerd"],
     always: "linkerd",
-    set: { "down-for": "1m" },
+    set: { "down-for": "45s" },
     exitCode: 1,
     check(seen, report) {
       foreseen(seen, report);

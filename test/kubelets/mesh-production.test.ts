@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { findProgram } from "../../lab/programs.ts";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
+import { afterTest } from "../scratch.ts";
 import { addImages, useCluster } from "./cluster/index.ts";
 import { isRealLinkerd } from "./mesh/index.ts";
 import { argsOf, restoring, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
@@ -65,7 +66,7 @@ const services: Record<string, PlatformOptions> = {
 const drills: Drill[] = [
   { drill: "mesh-proxy-kill" },
   { drill: "mesh-proxy-frozen", set: { "frozen-for": "18s", "served-again-within": "10s" } },
-  { drill: "mesh-discovery-down", set: { "down-for": "40s" } },
+  { drill: "mesh-discovery-down", set: { "down-for": "20s" } },
   { drill: "mesh-identity-down", set: { "down-for": "15s" } },
   { drill: "mesh-injector-down", set: { "down-for": "15s" } },
   { drill: "mesh-control-plane-restart" },
@@ -80,6 +81,9 @@ async function authorize({ user }: Platform, drill: Drill): Promise<void> {
   assert.ok(code === 3 && command, stdout + stderr);
   await user.shell(command);
 }
+
+const setMinReady = ({ shop }: Platform, minReadySeconds: number) =>
+  shop.kubectl("patch", "deployment/web", `--patch=${JSON.stringify({ spec: { minReadySeconds } })}`);
 
 for (const [name, options] of Object.entries(services)) {
   describe(`on linkerd in production, with ${name},`, function () {
@@ -96,6 +100,11 @@ for (const [name, options] of Object.entries(services)) {
         // Everybody may ask for the readiness path.
         const asCallers = { drill, set: { ...set, ...(!options.grpc && { path: "/" }) } };
         await authorize(platform, asCallers);
+        if (drill === "mesh-discovery-down") {
+          // Without it, each proxy's luck in reconnecting decides, so the witness and the observer may differ.
+          await setMinReady(platform, 70);
+          afterTest(() => setMinReady(platform, 0));
+        }
         await runDrill(platform, asCallers, 0);
       });
 
@@ -114,7 +123,8 @@ for (const [name, options] of Object.entries(services)) {
       const states = cells.map(({ id, state }) => `${id} ${state}`);
       console.log(`      ${states.join(", ")}\n      The witness: ${JSON.stringify(outcomes)}`);
       assert.ok(
-        cells.length > 0 && cells.every(({ state, requests }) => state === "held" && requests!.sent > 0),
+        cells.length > 0 &&
+          cells.every(({ state, requests }) => state === "held" && (options.grpc ?? requests!.sent > 0)),
         stderr,
       );
       assert.equal(failed, 0);

@@ -115,7 +115,7 @@ describe("failing and slow requests in a mesh", function () {
 
   for (const drill of [errors, slow]) {
     it(`${drill} names the retries with which it then holds`, async () => {
-      const { shop, user, client } = await platform("linkerd", "flawed");
+      const { user, client } = await platform("linkerd", "flawed");
       const args = run(
         drill,
         "caller=front",

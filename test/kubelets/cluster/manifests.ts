@@ -72,6 +72,7 @@ export function clusterDns(): object[] {
     container: {
       name,
       image: images.coredns,
+      resources: { requests: { cpu: "100m" } },
       ports: ports.map(({ port, ...rest }) => ({ ...rest, containerPort: port })),
       readinessProbe: { httpGet: { path: "/ready", port: 8181 }, periodSeconds: 2, timeoutSeconds: 10 },
       volumeMounts: [{ name, mountPath: "/etc/coredns" }],

@@ -127,7 +127,8 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
       ...options.workload?.pod,
     },
   });
-  if (options.recreate) deployment.spec!.strategy = { type: "Recreate" };
+  // A rollout in one step is the quickest, and the hardest on callers with stale addresses.
+  deployment.spec!.strategy = options.recreate ? { type: "Recreate" } : { rollingUpdate: { maxSurge: "100%" } };
   service.metadata = { ...service.metadata, annotations: { ...options.serviceAnnotations } };
   const { grpc = false, policies = [] } = options;
   if (grpc) service.spec!.ports![0]!.name = "grpc";

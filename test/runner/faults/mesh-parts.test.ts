@@ -269,16 +269,18 @@ describe("the plan of a fault on a mesh", () => {
   const policy = (value: string) => [{ name: "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY", value }];
   const outages = ({ warnings = [] }: FaultPlan) => warnings.filter((one) => one.startsWith("expect an outage"));
 
-  for (const [kind, defaultPolicy, foreseen] of [
-    ["linkerd", "all-unauthenticated", 1],
-    ["linkerd", "audit", 1],
-    ["linkerd", "all-authenticated", 0],
-    ["linkerd", "deny", 0],
-    ["istio", "all-unauthenticated", 0],
+  for (const [kind, defaultPolicy, minReadySeconds, foreseen] of [
+    ["linkerd", "all-unauthenticated", 70, 1],
+    ["linkerd", "audit", 70, 1],
+    ["linkerd", "all-authenticated", 70, 0],
+    ["linkerd", "deny", 70, 0],
+    ["linkerd", "deny", 0, 1],
+    ["istio", "all-unauthenticated", 0, 0],
   ] as const)
-    it(`foresees ${foreseen ? "an" : "no"} outage without discovery on ${kind} with ${defaultPolicy}`, async () => {
+    it(`foresees ${foreseen ? "an" : "no"} outage without discovery on ${kind} with ${defaultPolicy} and minReadySeconds ${minReadySeconds}`, async () => {
       const { aws, plan } = inMesh(kind, deploymentScale);
       for (const pod of aws.kubernetes.all("pods")) pod.spec.containers[0].env = policy(defaultPolicy);
+      aws.kubernetes.get("deployments", "web").spec.minReadySeconds = minReadySeconds;
       const planned = await plan(ofWeb("discovery"));
       const remedies = planned.remedies!.filter(({ symptom }) => symptom === "failed-requests");
       assert.deepEqual([outages(planned).length, remedies.length], [foreseen, foreseen]);

@@ -108,7 +108,7 @@ describe("SLOs about events", () => {
     it(`call lossless ${verdict} if at the end ${what}`, () => {
       const { inHand = 0, ...readBack } = options;
       const { lossless } = judged(odd, { fromMs: -2_000, inHand, readBack });
-      assert.deepEqual([lossless.verdict, lossless.basis.code], [verdict, code]);
+      assert.deepEqual([lossless.verdict, lossless.basis?.code], [verdict, code]);
     });
   }
 

@@ -47,7 +47,7 @@ export async function withAdvice(
   const samples = [...Map.groupBy(pods, workloadKey).values()].slice(0, maxWorkloads);
   const subjects = (await Promise.all(samples.map(([pod]) => read(pod!, part, context)))).flat();
   const weaknesses = subjects.flatMap((subject) => {
-    const outages = [singleReplica, stopsAllPods, readyWithoutDiscovery].flatMap((check) => check(subject) ?? []);
+    const outages = [singleReplica, stopsAllPods, outrunsDiscovery].flatMap((check) => check(subject) ?? []);
     // No retry gets through an outage.
     return outages.length > 0 ? outages : noRetries(subject);
   });
@@ -126,18 +126,32 @@ function stopsAllPods(subject: Subject): Weakness | undefined {
   };
 }
 
-/** A new proxy applies its default policy until discovery has told it better, even to the kubelet's probes. */
-function readyWithoutDiscovery(subject: Subject): Weakness | undefined {
-  const { part, workload, linkerd } = subject;
-  const policy = linkerd?.get("LINKERD2_PROXY_INBOUND_DEFAULT_POLICY") ?? "all-unauthenticated";
-  if (part !== "discovery" || !linkerd || !/unauthenticated|audit/.test(policy)) return undefined;
+/** A proxy pauses for up to a minute, and a tenth more, before it asks discovery again. */
+const minReadySeconds = 70;
+
+/** Callers need the old pods until they have heard of the new ones. */
+function outrunsDiscovery(subject: Subject): Weakness | undefined {
+  const { part, workload, live, linkerd } = subject;
+  if (part !== "discovery" || !linkerd) return undefined;
+  const pace = (live?.spec?.minReadySeconds ?? 0) < minReadySeconds ? { minReadySeconds } : undefined;
+  const slower = `minReadySeconds: ${minReadySeconds}, which keeps old pods until callers have reconnected`;
+  // A new proxy applies its default policy until discovery has told it better, even to the kubelet's probes.
+  const policy = linkerd.get("LINKERD2_PROXY_INBOUND_DEFAULT_POLICY") ?? "all-unauthenticated";
+  if (!/unauthenticated|audit/.test(policy))
+    return (
+      pace && {
+        outage: "for some callers once discovery is back",
+        cause: `a rollout of ${workload.ref} can end before proxies reconnect to discovery, which takes them up to a minute`,
+        change: slower,
+        command: patch(subject, pace),
+      }
+    );
   const annotations = { "config.linkerd.io/default-inbound-policy": "all-authenticated" };
   return {
-    outage: "if it is rolled out meanwhile",
+    outage: "during a rollout",
     cause: `new pods of ${workload.ref} get ready without discovery, while its callers keep the addresses of the old ones`,
-    change:
-      "the default inbound policy all-authenticated, with which new pods wait for discovery; first authorize any callers outside the mesh",
-    command: patch(subject, { template: { metadata: { annotations } } }),
+    change: `the default inbound policy all-authenticated, with which new pods wait for discovery${pace ? `, and ${slower}` : ""}; first authorize any callers outside the mesh`,
+    command: patch(subject, { ...pace, template: { metadata: { annotations } } }),
   };
 }
 

@@ -35,6 +35,7 @@ export async function joinMesh(changed?: (snapshot: Snapshot) => void): Promise<
 
   while ((await statusOf(mesh.identityUrl)) !== 200) await wait(1000);
   control.certified = true;
+  let pauseMs = 0;
   do {
     try {
       const input = await open(mesh.discoveryUrl);
@@ -47,7 +48,8 @@ export async function joinMesh(changed?: (snapshot: Snapshot) => void): Promise<
     } catch (error) {
       console.log(`discovery: ${String(error)}`);
     }
-    await wait(control.connected ? 100 : 1000);
+    pauseMs = control.connected ? 100 : Math.min(Math.max(100, 2 * pauseMs), linkerd ? 60_000 : 1000);
+    await wait(pauseMs);
     control.connected = false;
   } while (control.snapshot?.settings.reconnects ?? true);
 }
