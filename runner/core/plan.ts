@@ -67,6 +67,8 @@ export interface FaultPlan {
   readonly hitsZone?: true;
   /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
   readonly objections: readonly string[];
+  /** How else its share of the requests may fail on this platform, besides the trait `failsRequests`. */
+  readonly alsoFailsRequests?: readonly string[];
   /** The outages that it foresees. Like `remedies`, they are not part of the approval. */
   readonly warnings?: readonly string[];
   readonly remedies?: readonly Remedy[];

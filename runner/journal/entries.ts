@@ -80,6 +80,7 @@ export const planSchema = passedOn<Plan>({
       when: text,
       targets: list(z.looseObject({ name: text, id: text, zone: text })),
       alsoHit: list(text).optional(),
+      alsoFailsRequests: list(text).optional(),
       remedies: list(remedySchema).optional(),
     }),
   ),

@@ -68,11 +68,15 @@ function tallyOf({ ok, failed }: Pick<Tally, "failed"> & { readonly ok: number }
 function unansweredIn(rows: readonly { ok: number; pending: number; fromMs: number; toMs: number }[]): number[] {
   const rises = rows.map(() => 0);
   const inFlightAt: number[] = [];
-  for (let at = rows.length - 1, answeredLater = 0; at >= 0; at--) {
+  let answeredLater = 0;
+  for (let at = rows.length - 1; at >= 0; at--) {
     inFlightAt.push(answeredLater);
     rises[at] = Math.max(0, rows[at]!.pending - answeredLater);
     answeredLater = Math.max(0, answeredLater - rows[at]!.pending);
   }
+  // A proxy prints its counters one by one, so a reading may have an answer without its request. The next makes up for it.
+  const first = rises.findIndex((rise) => rise > 0);
+  if (answeredLater > 0 && first > 0 && rows[first - 1]!.pending < 0) rises[first]! -= 1;
   const ignoreUpTo = (max: number, from: number, to?: number): void => {
     if (sum(rises.slice(from, to)) <= max) rises.fill(0, from, to);
   };

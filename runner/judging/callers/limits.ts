@@ -29,12 +29,18 @@ export function isSubject(service: string, { callers, probes }: History): boolea
   return isHit || probes.some(({ destination }) => askedService(destination) === service);
 }
 
-export function injectedInto(service: string, { faults, started }: History): Injected[] {
+export function injectedInto(service: string, { faults, started, plan }: History): Injected[] {
   return faults.flatMap((fault) => {
     const kinds = faultTraits(fault.kind, started).failsRequests;
     const { namespace, service: name, percent } = fault.undoRecord ?? {};
     if (!kinds || [namespace, name].join("/") !== service) return [];
-    return { kinds, share: Number(percent) / 100, fromMs: faultBar(fault).min, toMs: fault.undone?.atMs ?? Infinity };
+    const more = plan?.faults.find(({ id }) => id === fault.id)?.alsoFailsRequests ?? [];
+    return {
+      kinds: [...new Set([...kinds, ...more])],
+      share: Number(percent) / 100,
+      fromMs: faultBar(fault).min,
+      toMs: fault.undone?.atMs ?? Infinity,
+    };
   });
 }
 

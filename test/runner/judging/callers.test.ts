@@ -62,6 +62,7 @@ describe("a run whose probes saw nothing, with a real caller", () => {
     ["broken", "gives up on requests that nothing delays", between(0, 30, { pending: 2 })],
     ["inconclusive", "gives up on a single request", between(8, 10, { pending: 1 }), strict],
     ["held", "waits, and gets its answers", (at) => ({ pending: { 10: 10, 20: -10 }[at] ?? 0 }), strict],
+    ["held", "is read between a request and its answer", (at) => ({ pending: { 10: -1, 12: 1 }[at] ?? 0 }), strict],
     ["held", "has requests in flight at the end", between(58, 60, { pending: 3 }), strict],
     ["held", "fails within the SLO", between(0, 2, { 502: 10 })],
     ["inconclusive", "fails just beyond the SLO", between(0, 4, { 502: 9 })],

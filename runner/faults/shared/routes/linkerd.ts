@@ -1,5 +1,5 @@
 // What Linkerd's policies, retries and circuit breakers mean for the helper pod. Only reads.
-import { listed } from "../../../core/index.ts";
+import { callFailures, listed } from "../../../core/index.ts";
 import type { FoundService } from "../../../kinds/index.ts";
 import {
   accountObjects,
@@ -63,11 +63,16 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     }
 
   const answersErrors = record.delayMs === undefined && [...annotated.values()].some(retriesErrors);
-  const hasCircuitBreaker = [...annotated.values()].some((one) => "balancer.linkerd.io/failure-accrual" in one);
+  const keys = [...annotated.values()].flatMap((one) => Object.keys(one));
+  // To a circuit breaker, a delay that runs into a timeout is a failure of the helper.
+  const timesOut =
+    record.delayMs !== undefined &&
+    keys.some((key) => /^(timeout\.linkerd\.io\/|retry\.linkerd\.io\/timeout)/.test(key));
+  const hasCircuitBreaker = (answersErrors || timesOut) && keys.includes("balancer.linkerd.io/failure-accrual");
   const helper: HelperPlan = {
     ...subject.helper,
     ...(answersErrors && { answersErrors }),
-    ...(answersErrors && hasCircuitBreaker && { hasCircuitBreaker }),
+    ...(hasCircuitBreaker && { hasCircuitBreaker }),
     ...defaultAccess(relays.map(({ upstream }) => upstream)),
   };
   const pod = { metadata: { namespace, ...helperMarks(record, helper) } };
@@ -86,12 +91,15 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     helper,
     unverified,
     objections: [...new Set(objections)],
+    ...(hasCircuitBreaker && {
+      alsoFailsRequests: [callFailures.noResponse, callFailures.timeout, callFailures.proxyError],
+    }),
     remedies: retryRemedies(record, annotated, world.environment),
     warnings: [
       unverified.length > 0 &&
         "these credentials may not list Linkerd's Servers, so nothing is injected if the helper pod meets one; see firedrill permissions",
-      helper.hasCircuitBreaker === true &&
-        `expect requests that wait for 3 s or more: the circuit breaker of Service ${service.name} will cut off the failing backend, like a bad canary, and Linkerd queues requests for it before it retries them`,
+      hasCircuitBreaker &&
+        `expect requests that wait for 3 s or more: the circuit breaker of Service ${service.name} will cut off the helper pod, like a bad canary, and Linkerd queues requests for it before it retries them`,
     ].filter((one) => one !== false),
   };
 }
