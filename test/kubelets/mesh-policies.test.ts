@@ -184,7 +184,17 @@ describe("drills under Linkerd's policies", function () {
     await shop.apply(...onlyFront);
     await shop.deploy("web");
     const user = await userOf(shop);
-    const survey = ["survey", "--yes", "--only", "evicted", "--set", "web.path=/cart", "--json"];
+    const survey = [
+      "survey",
+      "--yes",
+      "--only",
+      "evicted",
+      "--set",
+      "web.path=/cart",
+      "--set",
+      "web.rate=10/s",
+      "--json",
+    ];
     const [, log] = /doesn't allow GET \/cart.*run the command in ([^\s;"]+)/.exec(
       (await user.expectExit(3, ...survey)).stdout,
     )!;

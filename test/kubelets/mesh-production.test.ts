@@ -117,7 +117,10 @@ for (const [name, options] of Object.entries(services)) {
       const { user, client } = platform;
       await authorize(platform, drills[0]!);
       const sinceMs = Date.now();
-      const { stdout, stderr } = await restoring(platform, () => user.firedrill("survey", "--yes", "--json"));
+      // Two cores don't carry the default rate through these proxies during a rollout.
+      const { stdout, stderr } = await restoring(platform, () =>
+        user.firedrill("survey", "--set=web.rate=10/s", "--yes", "--json"),
+      );
       const { cells } = JSON.parse(stdout) as SurveyResult;
       const { outcomes, failed } = await client.seen(sinceMs);
       const states = cells.map(({ id, state }) => `${id} ${state}`);

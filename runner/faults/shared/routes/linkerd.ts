@@ -92,7 +92,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     unverified,
     objections: [...new Set(objections)],
     ...(hasCircuitBreaker && {
-      alsoFailsRequests: [callFailures.noResponse, callFailures.timeout, callFailures.proxyError],
+      alsoFailsRequests: [callFailures.noResponse, callFailures.timeout, "503", "504"],
     }),
     remedies: retryRemedies(record, annotated, world.environment),
     warnings: [
