@@ -59,6 +59,20 @@ describe("a disk that is slow or fails for one process", () => {
     assert.deepEqual(user.tracers(), []);
   });
 
+  it("is undone even if strace hangs", async () => {
+    const begun = await slowDown();
+    // A tracer that never resumes it keeps every signal but SIGKILL from it.
+    const holder = spawn("strace", ["-o", "/dev/null", "-p", String(user.tracers()[0])]);
+    try {
+      await once(holder.stderr, "data");
+      holder.kill("SIGSTOP");
+      await slow.undo(begun);
+      assert.deepEqual(user.tracers(), []);
+    } finally {
+      holder.kill("SIGKILL");
+    }
+  });
+
   it("can delay only writes to files", async () => {
     await slowDown({ calls: ["write"] });
     const { write, fsync } = await user.ask();

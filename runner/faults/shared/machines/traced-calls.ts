@@ -106,6 +106,13 @@ while sleep 1 && [ -e restore.sh ]; do
   : > calls
   if has_changed; then
     kill "$strace" 2>/dev/null
+    # It can hang while it detaches from a process whose threads are exiting.
+    tries=0
+    while is_alive "$strace"; do
+      tries=$((tries + 1))
+      if [ "$tries" = 30 ]; then kill -KILL "$strace"; fi
+      nap
+    done
     wait "$strace"
     attach
   fi
@@ -140,16 +147,18 @@ while read -r pid since comm; do
 done < processes`,
     restore: `${library}
 if [ -e keeper ]; then
-  kill -- "-$(cat keeper)" 2>/dev/null
+  kill -TERM "-$(cat keeper)" 2>/dev/null
   tries=0
   for pid in $(cut -d ' ' -f 1 processes); do
     while is_ours "$pid"; do
       tries=$((tries + 1))
-      if [ "$tries" = 30 ]; then kill -9 -- "-$(cat keeper)"; fi
+      if [ "$tries" = 30 ]; then kill -KILL "-$(cat keeper)"; fi
       if [ "$tries" = 60 ]; then echo "strace does not detach from $pid"; exit 1; fi
       nap
     done
   done
+  # It may still hang on to a process that has been replaced.
+  kill -KILL "-$(cat keeper)" 2>/dev/null
 fi
 echo "strace has detached from $(cut -d ' ' -f 3 processes 2>/dev/null | sort -u | tr '\\n' ' ')"`,
     seen: `${library}
