@@ -49,12 +49,20 @@ async function measure(system: keyof typeof systems, address: string): Promise<v
   );
   const sent: number[] = [];
   const latencies: number[] = [];
+  const acknowledged: number[] = [];
+  const delivered = new Set<number>();
   const entries = [...readJournal(run).entries].filter((entry) => entry.type === "events");
   for (const { published } of entries)
-    for (let index = 0; index < published.length; index += 3) sent[published[index]!] = published[index + 1]!;
+    for (let index = 0; index < published.length; index += 3) {
+      sent[published[index]!] = published[index + 1]!;
+      // Brokers that have just started may time out, and owe nothing for those events.
+      if (published[index + 2]! >= 0) acknowledged.push(published[index]!);
+    }
   for (const { arrived } of entries)
-    for (let index = 0; index < arrived.length; index += 2)
+    for (let index = 0; index < arrived.length; index += 2) {
+      delivered.add(arrived[index]!);
       latencies.push(arrived[index + 1]! - sent[arrived[index]!]!);
+    }
   latencies.sort(ascending);
 
   const args = [address, `${perSecond}`, `${settleSeconds + seconds + 1}`];
@@ -94,9 +102,9 @@ async function measure(system: keyof typeof systems, address: string): Promise<v
     },
     {
       what: "… arrived",
-      measured: (100 * latencies.length) / sent.length,
+      measured: (100 * acknowledged.filter((n) => delivered.has(n)).length) / acknowledged.length,
       limit: 100,
-      unit: "% of events",
+      unit: "% of acknowledged events",
       atLeast: true,
     },
   ]);
