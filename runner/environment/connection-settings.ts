@@ -151,6 +151,12 @@ const kafkaSchema = z.strictObject({
   brokers: addresses("broker-0.example.com:9092")
     .describe("The addresses of some brokers, as a list or separated by commas")
     .register(keys, { is: "address", proxy: "never" }),
+  requestTimeout: positiveDuration
+    .optional()
+    .describe(
+      "Your producers' `request.timeout.ms`: how long firedrill stays with a leader that doesn't answer; 30s by default",
+    )
+    .register(keys, { is: "plain" }),
   tls,
   sasl: z
     .strictObject({

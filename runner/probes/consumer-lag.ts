@@ -49,7 +49,10 @@ export default defineProbe<{
     ...groups.map((name) => ({ resource: "group", name, operation: "Describe", topic }) as const),
   ],
   defaults: { everyMs: 500, timeoutMs: 2000 },
-  traits: { wording: { failed: "consumers were behind", still: "consumers were still behind" }, provesEffect: true },
+  traits: {
+    wording: { failed: "consumers were behind", still: "consumers were still behind", stalled: "consumers stalled" },
+    provesEffect: true,
+  },
 
   async preflight({ topic, groups, stalledAfter = defaultStalledAfterMs }, { world }) {
     const log = await world.events();

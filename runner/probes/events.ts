@@ -101,8 +101,13 @@ export default defineProbe<Spec>({
     check(spec, name, world);
     const { topic, readFrom = topic, text, keys, rate: perSecond, overdueAfter, lostAfter } = spec;
     const { partitions } = await describeTopics(spec, name, log);
+    const noted = new Set<string>();
+    const onStaleLeader = (note: string): void => {
+      if (!noted.has(note)) context.note(note);
+      noted.add(note);
+    };
     const flow = new EventFlow({
-      log,
+      log: { publish: (event, done) => log.publish({ ...event, onStaleLeader }, done), inHand: () => log.inHand() },
       topic,
       text,
       keys: Math.max(keys, partitions),

@@ -33,8 +33,7 @@ describe("drills on Kafka's brokers", () => {
   beforeEach(() => kafka.createTopic("drills.events"));
 
   it("broker-frozen freezes a partition's leader, and names the next one", async () => {
-    const set = ["frozen-for=30s", "back-within=28s"];
-    const { verdict } = await runWitnessed(kafka, newUser(kafka, { roleLookups }), 0, "broker-frozen", { set });
+    const { verdict } = await runWitnessed(kafka, newUser(kafka, { roleLookups }), 0, "broker-frozen");
     const { partitions } = await kafka.state();
     const { leader } = partitions.find(({ topic, partition }) => topic === "drills.events" && partition === 1)!;
     assert.match(verdict.headline, new RegExp(`topic-leader moved from m2 to ${leader}`));
@@ -48,6 +47,29 @@ describe("drills on Kafka's brokers", () => {
     const set = ["role=controller"];
     const { verdict } = await runWitnessed(kafka, newUser(kafka, { roleLookups }), 0, "broker-cut-off", { set });
     assert.match(verdict.headline, new RegExp(`controller moved from ${before} to m`));
+  });
+
+  it("is held up by a replaced leader for as long as Apache's producer with its defaults", async () => {
+    let output = "";
+    const produce =
+      "VerifiableProducer --topic drills.events --acks -1 --throughput 6 --max-messages 330 --repeating-keys 6";
+    const { slos, stdout } = await runWitnessed(kafka, newUser(kafka, { roleLookups }), 0, "broker-cut-off", {
+      during: async () => {
+        output = await kafka.tool(produce);
+      },
+    });
+    const acks = [...output.matchAll(/"timestamp":(\d+),"name":"producer_send_success".*"partition":1\b/g)].map(
+      ([, ms]) => Number(ms),
+    );
+    const gapMs = Math.max(...acks.slice(1).map((ms, at) => ms - acks[at]!));
+    const { min, max } = slos[0]!.times![0]!.length;
+    if (process.env["FIREDRILL_TEST_SHOW"]) console.log({ min, max, gapMs });
+    // It may be lucky, and refresh its metadata early. The probe may not.
+    assert.ok(
+      min > 25_000 && gapMs > 5_000 && max > gapMs - 2_000,
+      `firedrill: ${min} to ${max} ms, Apache: ${gapMs} ms`,
+    );
+    assert.match(stdout, /broker 2 was replaced as a leader of drills.events/);
   });
 
   it("restarts one broker after another with a command, without reach", async () => {

@@ -6,6 +6,7 @@ import { addresses, brokers, members, newUser, nodeId, password, runWitnessed, u
 
 const topic = "drills.events";
 const on = (name: string) => ({ select: { names: [name] }, process: { port: 9092 } });
+const likeWitness = { events: { kafka: { brokers, requestTimeout: "2s" }, topics: [topic] } };
 const lossless = { name: "no event is lost", probe: "events", lossless: true };
 const noDuplicates = { name: "no event is doubled", probe: "events", duplicates: 0 };
 const outage = (longestOutage: string) => ({ name: "events flow", probe: "events", longestOutage });
@@ -52,7 +53,7 @@ describe("the events probe, on three Kafka brokers", () => {
   ] as const)
     it(`loses nothing, and follows the new leader, when the first listed broker ${what}`, async () => {
       await kafka.createTopic(topic);
-      const user = newUser(kafka);
+      const user = newUser(kafka, likeWitness);
       const ordered = { name: "events keep their order", probe: "events", ordered: true };
       const run = await runWitnessed(kafka, user, 0, drill([fault], [outage("30s"), lossless, noDuplicates, ordered]));
       expectSameOutage(run);
@@ -94,7 +95,7 @@ describe("the events probe, on three Kafka brokers", () => {
       { kind: "service-stop", for: "10s", ...on("m3") },
       { kind: "process-pause", after: "fault-0", at: "8s", for: "45s", ...on("m2") },
     ];
-    const user = newUser(kafka);
+    const user = newUser(kafka, likeWitness);
     const run = await runWitnessed(kafka, user, 1, drill(faults, [lossless, noDuplicates]));
     expectExactLoss(run, user.runs.journal());
     assert.equal(run.slos[1]!.verdict, "held");

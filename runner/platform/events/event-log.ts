@@ -9,6 +9,8 @@ export interface PublishedEvent {
   readonly partition?: number;
   /** How long the brokers may take to acknowledge it. */
   readonly timeoutMs?: number;
+  /** Receives the explanation if it times out at a leader that has been replaced. */
+  readonly onStaleLeader?: (text: string) => void;
 }
 
 /** No argument if the event was acknowledged. Otherwise it may still have been stored. */

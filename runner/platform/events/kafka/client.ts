@@ -68,7 +68,7 @@ export async function connectKafka(
   }
 
   return {
-    publish: createProducer(cluster),
+    publish: createProducer(cluster, settings.requestTimeout),
     describe,
     async read(topic, arrived) {
       await describe(topic);
