@@ -61,16 +61,10 @@ describe("a disk that is slow or fails for one process", () => {
 
   it("is undone even if strace hangs", async () => {
     const begun = await slowDown();
-    // A tracer that never resumes it keeps every signal but SIGKILL from it.
-    const holder = spawn("strace", ["-o", "/dev/null", "-p", String(user.tracers()[0])]);
-    try {
-      await once(holder.stderr, "data");
-      holder.kill("SIGSTOP");
-      await slow.undo(begun);
-      assert.deepEqual(user.tracers(), []);
-    } finally {
-      holder.kill("SIGKILL");
-    }
+    for (const tracer of user.tracers()) process.kill(tracer, "SIGSTOP");
+    await slow.undo(begun);
+    assert.deepEqual(user.tracers(), []);
+    assert.ok(!isSlow((await user.ask()).fsync));
   });
 
   it("can delay only writes to files", async () => {
