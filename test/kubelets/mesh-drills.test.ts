@@ -156,12 +156,12 @@ const rows: Row[] = [
     ...frozen,
     when: "Linkerd doesn't retry",
     kinds: ["linkerd"],
-    set: { "frozen-for": "15s", "served-again-within": "2s", path: "/" },
+    set: { "frozen-for": "15s", "served-again-within": "3s", path: "/" },
     // Its balancer avoids a pod that hangs at once, unless the others are slow too.
     workload: { readinessProbe: false, args: ["--answer-ms=500"] },
     exitCode: 1,
     check: lostRequests,
-    remedy: { names: /retries and circuit breaking/ },
+    remedy: { names: /retries/ },
   },
   {
     drill: frozen.drill,

@@ -26,7 +26,6 @@ const policies = [
 ];
 const resilience = {
   "retry.linkerd.io/limit": "3",
-  "retry.linkerd.io/timeout": "1s",
   "balancer.linkerd.io/failure-accrual": "consecutive",
 };
 const http = { policies, serviceAnnotations: { ...resilience, "retry.linkerd.io/http": "5xx" } };
@@ -65,7 +64,7 @@ const services: Record<string, PlatformOptions> = {
 
 const drills: Drill[] = [
   { drill: "mesh-proxy-kill" },
-  { drill: "mesh-proxy-frozen", set: { "frozen-for": "18s", "served-again-within": "10s" } },
+  { drill: "mesh-proxy-frozen", set: { "frozen-for": "20s", "served-again-within": "15s" } },
   { drill: "mesh-discovery-down", set: { "down-for": "20s" } },
   { drill: "mesh-identity-down", set: { "down-for": "15s" } },
   { drill: "mesh-injector-down", set: { "down-for": "15s" } },

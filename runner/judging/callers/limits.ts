@@ -38,7 +38,8 @@ export function injectedInto(service: string, { faults, started, plan }: History
     return {
       kinds: [...new Set([...kinds, ...more])],
       share: Number(percent) / 100,
-      fromMs: faultBar(fault).min,
+      // A request that was given up is dated as early as it can have been sent.
+      fromMs: fault.intentMs,
       toMs: fault.undone?.atMs ?? Infinity,
     };
   });

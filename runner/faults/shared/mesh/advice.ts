@@ -36,6 +36,8 @@ interface Weakness extends Omit<Remedy, "symptom"> {
 }
 
 const maxWorkloads = 3;
+/** Beside it, no timeout is advised: under load the two eject every pod, and keep them out. */
+export const circuitBreakerAnnotation = "balancer.linkerd.io/failure-accrual";
 
 /** @param pods those that the drill is about */
 export async function withAdvice(
@@ -155,21 +157,19 @@ function outrunsDiscovery(subject: Subject): Weakness | undefined {
   };
 }
 
-function noRetries({ services, pod, linkerd, kubectl: command }: Subject): Weakness[] {
+function noRetries({ part, services, pod, linkerd, kubectl: command }: Subject): Weakness[] {
   return (linkerd ? services : []).flatMap((service) => {
     const { name = "", annotations = {} } = service.metadata ?? {};
     const ports = servicePortsOf(service, pod).filter(({ isAuxiliary }) => !isAuxiliary);
     const missing = Object.entries({
       "retry.linkerd.io/http": "5xx",
       "retry.linkerd.io/limit": "3",
-      "retry.linkerd.io/timeout": "1s",
-      "balancer.linkerd.io/failure-accrual": "consecutive",
+      ...(part === "proxy" && !(circuitBreakerAnnotation in annotations) && { "retry.linkerd.io/timeout": "2s" }),
     }).filter(([key]) => !(key in annotations));
     if (missing.length === 0 || ports.every(({ protocol }) => protocol === "tcp" || protocol === "https")) return [];
     return {
       cause: `Linkerd doesn't try another pod of Service ${name} when one fails or hangs`,
-      change:
-        "retries and circuit breaking, if its requests are safe to repeat and normally take less than the timeout",
+      change: "retries, if its requests are safe to repeat; any timeout has to be well above what they take under load",
       command: command("annotate", `service/${name}`, ...missing.map((pair) => pair.join("="))),
     };
   });

@@ -22,6 +22,7 @@ import {
 import type { PodPort } from "./helper-script.ts";
 import { backendLabels, helperMarks, type HelperPlan } from "./helper.ts";
 import type { RouteRecord } from "./record.ts";
+import { circuitBreakerAnnotation } from "../mesh/advice.ts";
 import { retriesErrors, retryRemedies, type Annotated } from "./remedies.ts";
 import { firstSlowPort } from "./rules.ts";
 
@@ -68,7 +69,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
   const timesOut =
     record.delayMs !== undefined &&
     keys.some((key) => /^(timeout\.linkerd\.io\/|retry\.linkerd\.io\/timeout)/.test(key));
-  const hasCircuitBreaker = (answersErrors || timesOut) && keys.includes("balancer.linkerd.io/failure-accrual");
+  const hasCircuitBreaker = (answersErrors || timesOut) && keys.includes(circuitBreakerAnnotation);
   const helper: HelperPlan = {
     ...subject.helper,
     ...(answersErrors && { answersErrors }),

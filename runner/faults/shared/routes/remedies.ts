@@ -2,6 +2,7 @@
 import type { Labels, Remedy } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { kubectl } from "../../../undoing/index.ts";
+import { circuitBreakerAnnotation } from "../mesh/advice.ts";
 import type { RouteRecord } from "./record.ts";
 
 /** The annotations of a Service and of its routes, by the name that kubectl takes, the Service's first. */
@@ -23,6 +24,7 @@ export function retryRemedies(
   annotated: Annotated,
   environment: Environment,
 ): Remedy[] {
+  if (delayMs !== undefined && [...annotated.values()].some((own) => circuitBreakerAnnotation in own)) return [];
   // A route with any retry setting of its own inherits none from the Service.
   const deciding = [...annotated].filter(
     ([, own], index) => index === 0 || Object.keys(own).some((key) => key.startsWith(prefix)),
