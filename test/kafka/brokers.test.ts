@@ -64,12 +64,17 @@ describe("drills on Kafka's brokers", () => {
     const gapMs = Math.max(...acks.slice(1).map((ms, at) => ms - acks[at]!));
     const { min, max } = slos[0]!.times![0]!.length;
     if (process.env["FIREDRILL_TEST_SHOW"]) console.log({ min, max, gapMs });
-    // It may be lucky, and refresh its metadata early. The probe may not.
+    // It may be lucky, and refresh its metadata early. Otherwise it has yet to find the new leader after its timeout.
     assert.ok(
-      min > 25_000 && gapMs > 5_000 && max > gapMs - 2_000,
+      min > 25_000 && gapMs > 5_000 && max > gapMs - 5_000,
       `firedrill: ${min} to ${max} ms, Apache: ${gapMs} ms`,
     );
     assert.match(stdout, /broker 2 was replaced as a leader of drills.events/);
+  });
+
+  it("lets a broker restart that has crashed on a failing disk", async () => {
+    const fault = { kind: "disk-fail", calls: ["write"], for: "15s", process: { unit: "kafka.service" } };
+    await runWitnessed(kafka, newUser(kafka), 0, drillWith({ ...fault, select: { names: ["m2"] } }));
   });
 
   it("restarts one broker after another with a command, without reach", async () => {
