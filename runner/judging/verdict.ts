@@ -64,8 +64,9 @@ export function verdictOf(
       ),
     ].find(({ length }) => length > 0) ?? [];
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
+  const neverInjected = history.rules >= 4 && all.length > 0 && all.every(({ failedMs }) => failedMs !== null);
   // Rejected requests may also show in other probes, such as an error rate.
-  const canBreak = logins.length === 0 && (noEffect.length === 0 || history.faults.some(tookHold));
+  const canBreak = logins.length === 0 && !neverInjected && (noEffect.length === 0 || history.faults.some(tookHold));
   const bySlos = complete || (worst === "broken" && canBreak) ? worst : "inconclusive";
   const byCallers = callers?.calls[0]?.verdict ?? "held";
   const callersDecide =

@@ -247,7 +247,7 @@ export function isNodeOf(
   { uid, instanceId, name }: Pick<WatchedNode, "uid" | "instanceId" | "name">,
 ): boolean {
   if (kind !== "node" && kind !== "instance") return false;
-  return uid === id || instanceId === id || (kind === "instance" && name === node);
+  return uid === id || instanceId === id || (kind === "instance" && (name === node || name === id));
 }
 
 type AnyPod = Pick<Pod, "namespace" | "workload" | "uid" | "node">;

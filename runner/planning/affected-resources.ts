@@ -12,7 +12,7 @@ import {
   type Workload,
 } from "../core/index.ts";
 import { inCluster, type Environment } from "../environment/index.ts";
-import { isOwnPod, machinesIn } from "../kinds/index.ts";
+import { isNodeOf, isOwnPod, machinesIn } from "../kinds/index.ts";
 import { membersByPod, type OwnPlace } from "../platform/index.ts";
 import { indexPods } from "../targets/index.ts";
 
@@ -107,10 +107,10 @@ export function affectedBy(
     }
   });
   // A node that doesn't name its machine could be any of them.
-  const isSeen = ({ id, node }: Target): boolean =>
+  const isSeen = (target: Target): boolean =>
     kubernetes !== undefined &&
     (kubernetes.nodes.every(({ instanceId }) => instanceId !== undefined) ||
-      kubernetes.nodes.some(({ instanceId, name }) => instanceId === id || name === node));
+      kubernetes.nodes.some((node) => isNodeOf(target, node)));
   const machines = [...all.values()].filter((target) =>
     target.kind === "eks-cluster"
       ? !kubernetes || kubernetes.namespaced
@@ -131,8 +131,7 @@ function machineThings(target: Target, inventory: Inventory): AffectedResource[]
     ...(instance ? [instance.name, shortName(instance.name)] : [target.host ?? target.name]),
   ];
   const group = instance?.group ?? target.group;
-  const nodes =
-    kubernetes?.nodes.filter(({ instanceId, name }) => instanceId === target.id || name === target.node) ?? [];
+  const nodes = kubernetes?.nodes.filter((node) => isNodeOf(target, node)) ?? [];
   return [
     {
       kind: "instance",

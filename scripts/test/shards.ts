@@ -77,7 +77,10 @@ const servers = inFolder(
 );
 const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */
-const sampledTables = inFolder("e2e", "etcd-consistency etcd-probes fuzz least-rights store store-contention");
+const sampledTables = inFolder(
+  "e2e",
+  "cut-short etcd-consistency etcd-probes fuzz least-rights store store-contention",
+);
 const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
 
 /** Too slow for `quick`; CI runs them in `safety`. */

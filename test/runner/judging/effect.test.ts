@@ -41,6 +41,17 @@ function seen(index: number, took = true): Omit<EntryBodies["fault.effect"], "fa
 
 const spared = [instance(1).id, instance(2).id];
 
+describe("a verdict of broken", () => {
+  it("needs a fault that was injected", () => {
+    const journal = new JournalBuilder(drill(), { rules: 4 });
+    journal.intent(0, "one", { targets: [instance(1)] });
+    journal.add(9_000, "fault.failed", { fault: "one", error: "requests fail even without the fault" });
+    journal.observe("writes", [...answers(-5_800, 100), ...answers(100, 10_000, "b")]).end(9_000, 10_000);
+    const { verdict, slos } = judge(journal.entries);
+    assert.deepEqual([slos[0]!.verdict, verdict.value], ["broken", "inconclusive"]);
+  });
+});
+
 describe("a verdict of held", () => {
   it("stands when the fault took effect on every target, and says when", () => {
     const { verdict, faults } = judged({}, [seen(1), seen(2)], true);

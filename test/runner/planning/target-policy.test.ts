@@ -343,6 +343,13 @@ describe("an environment's target policy", () => {
     it(`refuses ${what}`, () => assert.match(refusals(fault, everything, see).join("\n"), says));
   }
 
+  it("knows the pods of a machine that goes by its node's name", () => {
+    const fault = faultOn([{ kind: "instance", id: "node-1", name: "node-1", zone: "", roles: [] }]);
+    const said = refusals(fault, { deny: { namespaces: ["shop"] } }, withoutMachines).join("\n");
+    assert.match(said, /web-1/);
+    assert.doesNotMatch(said, /pods running there are unknown/);
+  });
+
   it("reads Kubernetes only if pods matter", () => {
     const asks = (rules: object): boolean => asksForPods(sampleEnvironment({ kubernetes, ...rules }));
     assert.deepEqual(
