@@ -47,7 +47,7 @@ export function callersInHeadline({ callers, verdict }: RunFacts): string[] {
   if (verdict.value !== "held" || judged.length === 0) return [];
   const failed = judged.reduce((all, one) => all + failuresIn(one), 0);
   const sent = judged.reduce((all, one) => all + one.sent, 0);
-  const of = `Of ${count(sent, "call")} from ${count(new Set(judged.map(({ pod }) => pod)).size, "real caller")}`;
+  const of = `Of ${count(sent, "counted call")} from ${count(new Set(judged.map(({ pod }) => pod)).size, "real caller")}`;
   return [failed === 0 ? `${of}, none failed.` : `${of}, ${failed} failed, which the drill tolerates.`];
 }
 

@@ -67,7 +67,7 @@ export function verdictOf(
   const neverInjected = history.rules >= 4 && all.length > 0 && all.every(({ failedMs }) => failedMs !== null);
   // Rejected requests may also show in other probes, such as an error rate.
   const canBreak = logins.length === 0 && !neverInjected && (noEffect.length === 0 || history.faults.some(tookHold));
-  const bySlos = complete || (worst === "broken" && canBreak) ? worst : "inconclusive";
+  const bySlos = (complete && !neverInjected) || (worst === "broken" && canBreak) ? worst : "inconclusive";
   const byCallers = callers?.calls[0]?.verdict ?? "held";
   const callersDecide =
     bySlos === "held" ? byCallers !== "held" : bySlos !== "broken" && byCallers === "broken" && canBreak;

@@ -182,7 +182,7 @@ export class Proxies {
     const all = [...this.#unread];
     for (const { uid, namespace, name, mesh, isEnding } of this.#pods) {
       // A connection to a Service that its proxy has forgotten hangs in front of every counter.
-      if (mesh === "linkerd" && this.#scope.hitsDiscovery) all.push({ reason: "discovery", name: namespace });
+      if (mesh === "linkerd" && this.#scope.mayBlockDiscovery) all.push({ reason: "discovery", name: namespace });
       const { missed, error = missed } = this.#followed.get(uid)!;
       if (error instanceof MetricsForbidden) all.push({ reason: "forbidden", name: namespace, detail: error.right });
       else if (error !== undefined && !isEnding)

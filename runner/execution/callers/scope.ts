@@ -19,10 +19,11 @@ export interface Scope {
   readonly probed: readonly string[];
   /** Where they are, and where callers are looked for first. */
   readonly namespaces: readonly string[];
-  readonly hitsDiscovery: boolean;
+  readonly mayBlockDiscovery: boolean;
   matters(service: string): boolean;
 }
 
+const componentLabel = "linkerd.io/control-plane-component";
 const namespaceOf = (service: string): string => service.split("/")[0]!;
 
 /** Undefined if the run neither hits nor probes anything in a mesh. */
@@ -61,7 +62,10 @@ export async function scopeOf({ scenario, plan, inventory, world, clock }: Scope
   return {
     hit: [...hit, ...[...unknown].map((namespace) => `${namespace}/*`)],
     probed,
-    hitsDiscovery: scenario.faults.some(({ select }) => select?.mesh === "discovery"),
+    mayBlockDiscovery:
+      scenario.faults.some(({ select }) => select?.mesh === "discovery") ||
+      hitPods.some(({ labels }) => labels[componentLabel] === "destination") ||
+      plan.faults.some(mayCutNetwork),
     namespaces: [...namespaces],
     matters: (service) => hitsMesh || hit.has(service) || probed.includes(service) || whole.has(namespaceOf(service)),
   };
@@ -69,7 +73,12 @@ export async function scopeOf({ scenario, plan, inventory, world, clock }: Scope
 
 /** Linkerd's own pods have proxies too. */
 export function isControlPlane(labels: Pod["labels"] = {}): boolean {
-  return "linkerd.io/control-plane-component" in labels;
+  return componentLabel in labels;
+}
+
+/** Any lasting fault on a machine or a whole pod may. */
+function mayCutNetwork({ undo, targets }: Plan["faults"][number]): boolean {
+  return Boolean(undo) && targets.some(({ kind, container }) => kind !== "workload" && container === undefined);
 }
 
 function covers({ kind, name, id, namespace, workload, node }: Target, pod: Pod): boolean {

@@ -10,7 +10,7 @@ import { simulatedClock } from "../simulated-clock.ts";
 const never = new AbortController().signal;
 
 /** Pods whose proxies count ten more calls with their current status each time they are read. */
-function meshOf(names: readonly string[], lacks: readonly string[] = [], scenario = drill()) {
+function meshOf(names: readonly string[], lacks: readonly string[] = [], scenario = drill(), planned = {}) {
   const clock = simulatedClock(1_000);
   const statuses = new Map<string, number | "frozen" | "denies">(names.map((name) => [name, 200]));
   const counters: Record<string, Record<string, number>> = {};
@@ -39,7 +39,7 @@ function meshOf(names: readonly string[], lacks: readonly string[] = [], scenari
     name === "pods" ? [...statuses.keys()].map(podOf).map(keep) : [];
   const watch = new CallerWatch({
     scenario,
-    plan: { faults: [{ targets: [], meshNamespaces: ["shop"] }] },
+    plan: { faults: [{ targets: [], meshNamespaces: ["shop"], ...planned }] },
     inventory: {},
     world: { environment: { kubernetes: {} }, kubernetes: async () => ({ connection, all }) },
     journal: {
@@ -105,6 +105,12 @@ describe("watching real callers", () => {
   it("says that connections which wait for Linkerd's discovery go uncounted", async () => {
     const faults = [{ id: "down", kind: "deployment-scale", at: "0s", select: { mesh: "discovery" } }];
     const { begin, end } = meshOf(["a"], [], drill({ faults }));
+    await begin();
+    assert.deepEqual((await end()).unread, [{ reason: "discovery", names: ["shop"] }]);
+  });
+
+  it("says so too if a pod may be cut off from discovery", async () => {
+    const { begin, end } = meshOf(["a"], [], drill(), { undo: {}, targets: [{ kind: "pod", id: "a" }] });
     await begin();
     assert.deepEqual((await end()).unread, [{ reason: "discovery", names: ["shop"] }]);
   });

@@ -301,6 +301,6 @@ describe("the plan of a fault on a mesh", () => {
       spec: { selector: { app: "web" }, ports: [{ port: 80 }] },
     });
     const { remedies } = await plan(ofWeb("identity"));
-    assert.match(remedies![0]!.command!, / -n shop annotate service\/web retry.linkerd.io\/limit=3 /);
+    assert.match(remedies![0]!.command!, / -n shop annotate service\/web retry.linkerd.io\/limit=3$/);
   });
 });
