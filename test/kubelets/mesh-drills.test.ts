@@ -154,14 +154,27 @@ const rows: Row[] = [
   },
   {
     ...frozen,
-    when: "Linkerd doesn't retry",
+    when: "the application has no readiness probe",
     kinds: ["linkerd"],
-    set: { "frozen-for": "15s", "served-again-within": "3s", path: "/" },
+    set: { "frozen-for": "15s", "served-again-within": "7s", path: "/" },
     // Its balancer avoids a pod that hangs at once, unless the others are slow too.
     workload: { readinessProbe: false, args: ["--answer-ms=500"] },
     exitCode: 1,
     check: lostRequests,
-    remedy: { names: /retries/ },
+    remedy: {
+      names: /readiness probe .* periodSeconds: 1/,
+      apply({ shop }) {
+        const containers = [
+          { name: "app", readinessProbe: { httpGet: { path: "/healthz", port: 8080 }, periodSeconds: 1 } },
+        ];
+        return shop.kubectl(
+          "patch",
+          "deployment/web",
+          "-p",
+          JSON.stringify({ spec: { template: { spec: { containers } } } }),
+        );
+      },
+    },
   },
   {
     drill: frozen.drill,

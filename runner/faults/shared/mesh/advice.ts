@@ -36,8 +36,6 @@ interface Weakness extends Omit<Remedy, "symptom"> {
 }
 
 const maxWorkloads = 3;
-/** Beside it, no timeout is advised: under load the two eject every pod, and keep them out. */
-export const circuitBreakerAnnotation = "balancer.linkerd.io/failure-accrual";
 
 /** @param pods those that the drill is about */
 export async function withAdvice(
@@ -51,7 +49,8 @@ export async function withAdvice(
   const weaknesses = subjects.flatMap((subject) => {
     const outages = [singleReplica, stopsAllPods, outrunsDiscovery].flatMap((check) => check(subject) ?? []);
     // No retry gets through an outage.
-    return outages.length > 0 ? outages : noRetries(subject);
+    if (outages.length > 0) return outages;
+    return part === "proxy" && plan.undo ? slowReadiness(subject) : noRetries(subject);
   });
   return {
     ...plan,
@@ -157,19 +156,34 @@ function outrunsDiscovery(subject: Subject): Weakness | undefined {
   };
 }
 
-function noRetries({ part, services, pod, linkerd, kubectl: command }: Subject): Weakness[] {
+/** On Linkerd, the application's HTTP and gRPC probes pass through the proxy, so they notice when it hangs. */
+function slowReadiness({ workload, pod, linkerd }: Subject): Weakness[] {
+  const isQuick = pod?.spec?.containers.some(({ readinessProbe = {} }) => {
+    const { httpGet, grpc, periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 } = readinessProbe;
+    return (httpGet ?? grpc) !== undefined && Math.max(periodSeconds, timeoutSeconds) * failureThreshold <= 3;
+  });
+  if (!linkerd || isQuick) return [];
+  return [
+    {
+      cause: `a pod of ${workload.ref} stays ready for too long while its proxy hangs`,
+      change:
+        "an HTTP or gRPC readiness probe on the application with periodSeconds: 1, if it reliably answers within a second",
+    },
+  ];
+}
+
+function noRetries({ services, pod, linkerd, kubectl: command }: Subject): Weakness[] {
   return (linkerd ? services : []).flatMap((service) => {
     const { name = "", annotations = {} } = service.metadata ?? {};
     const ports = servicePortsOf(service, pod).filter(({ isAuxiliary }) => !isAuxiliary);
     const missing = Object.entries({
       "retry.linkerd.io/http": "5xx",
       "retry.linkerd.io/limit": "3",
-      ...(part === "proxy" && !(circuitBreakerAnnotation in annotations) && { "retry.linkerd.io/timeout": "2s" }),
     }).filter(([key]) => !(key in annotations));
     if (missing.length === 0 || ports.every(({ protocol }) => protocol === "tcp" || protocol === "https")) return [];
     return {
-      cause: `Linkerd doesn't try another pod of Service ${name} when one fails or hangs`,
-      change: "retries, if its requests are safe to repeat; any timeout has to be well above what they take under load",
+      cause: `Linkerd doesn't try another pod of Service ${name} when one fails`,
+      change: "retries, if its requests are safe to repeat",
       command: command("annotate", `service/${name}`, ...missing.map((pair) => pair.join("="))),
     };
   });

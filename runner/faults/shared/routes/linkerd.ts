@@ -22,8 +22,7 @@ import {
 import type { PodPort } from "./helper-script.ts";
 import { backendLabels, helperMarks, type HelperPlan } from "./helper.ts";
 import type { RouteRecord } from "./record.ts";
-import { circuitBreakerAnnotation } from "../mesh/advice.ts";
-import { retriesErrors, retryRemedies, type Annotated } from "./remedies.ts";
+import { circuitBreakerAnnotation, retriesErrors, retryRemedies, type Annotated } from "./remedies.ts";
 import { firstSlowPort } from "./rules.ts";
 
 interface Subject {

@@ -2,12 +2,13 @@
 import type { Labels, Remedy } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { kubectl } from "../../../undoing/index.ts";
-import { circuitBreakerAnnotation } from "../mesh/advice.ts";
 import type { RouteRecord } from "./record.ts";
 
 /** The annotations of a Service and of its routes, by the name that kubectl takes, the Service's first. */
 export type Annotated = ReadonlyMap<string, Labels>;
 
+/** Beside it, no timeout is advised: under load the two eject every pod, and keep them out. */
+export const circuitBreakerAnnotation = "balancer.linkerd.io/failure-accrual";
 const prefix = "retry.linkerd.io/";
 /** Of a fifth of the requests, fewer than two in a thousand are then hit every time. */
 const limit = 3;
