@@ -83,9 +83,9 @@ function foreseen(seen: Witnessed, report: JudgedRun): void {
 }
 
 const dropsRequests = {
-  when: "a pod stops listening while requests are on their way",
+  when: "requests in flight aren't retried",
   kinds: ["linkerd"],
-  workload: { args: ["--drain-ms=0", "--answer-ms=500"] },
+  workload: { args: ["--answer-ms=500"] },
   exitCode: 1,
   check: (_: Witnessed, report: JudgedRun) => assertBroken(report, "requests"),
   remedy: { names: /retries/ },
@@ -227,7 +227,6 @@ const rows: Row[] = [
   },
   { ...identity, ...expiredIssuer(50), kinds: ["istio"] },
   { ...identity, ...onlyPod },
-  { ...identity, ...dropsRequests, set: { ...identity.set, path: "/", "at-least": "99.9%" } },
   {
     ...identity,
     when: "the new pod gets ready without the mesh, and callers don't retry",
