@@ -101,10 +101,10 @@ async function measure(system: keyof typeof systems, address: string): Promise<v
       maxRatio: 6,
     },
     {
-      what: "… arrived",
+      what: "… arrived, of those acknowledged",
       measured: (100 * acknowledged.filter((n) => delivered.has(n)).length) / acknowledged.length,
       limit: 100,
-      unit: "% of acknowledged events",
+      unit: "% of events",
       atLeast: true,
     },
   ]);

@@ -216,7 +216,15 @@ const rows: Row[] = [
     exitCode: 1,
     check: lostRequests,
   },
-  { ...discovery, when: "the old pods go first", kinds: ["istio"], recreate: true, exitCode: 1, check: lostRequests },
+  {
+    ...discovery,
+    when: "the old pods go first",
+    kinds: ["istio"],
+    recreate: true,
+    exitCode: 1,
+    check: foreseen,
+    remedy: { names: /maxUnavailable: 0/ },
+  },
   {
     ...identity,
     when: "the new pod gets its certificate afterwards",
@@ -259,12 +267,9 @@ const rows: Row[] = [
   },
   {
     ...restart,
-    when: "the old pods go first",
-    kinds: ["linkerd"],
-    recreate: true,
-    exitCode: 1,
-    check: foreseen,
-    remedy: { names: /maxUnavailable: 0/ },
+    ...dropsRequests,
+    workload: { args: ["--drain-ms=0", "--answer-ms=500"] },
+    set: { path: "/", "at-least": "99.5%" },
   },
   {
     ...restart,
