@@ -24,7 +24,7 @@ interface Routed extends Pending {
 /** The default `request.timeout.ms` of Apache's producer and of librdkafka. */
 const defaultLeaderTimeoutMs = 30_000;
 /** At high rates, events share a request to their leader this often: CPU time goes by requests, not by events. */
-const batchEveryMs = 10;
+const batchEveryMs = 25;
 /** Well below the brokers' default `message.max.bytes`. */
 const maxBatchChars = 250_000;
 

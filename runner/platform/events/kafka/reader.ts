@@ -29,7 +29,7 @@ interface Cursor {
 const maxWaitMs = 250;
 const retryMs = 50;
 /** Keeps a busy topic from costing a request for each event. */
-const fetchEveryMs = 10;
+const fetchEveryMs = 25;
 const maxBytes = 1024 * 1024;
 
 /** Reads a tracked topic from its current end, like a consumer with `read_committed` that is in no group. */
