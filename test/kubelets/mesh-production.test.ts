@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { findProgram } from "../../lab/programs.ts";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
-import { afterTest } from "../scratch.ts";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { afterTest, textAt } from "../scratch.ts";
 import { addImages, useCluster } from "./cluster/index.ts";
 import { isRealLinkerd } from "./mesh/index.ts";
 import { argsOf, restoring, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
@@ -109,10 +110,13 @@ for (const [name, options] of Object.entries(services)) {
 
     for (const drill of options.grpc ? routeDrills : [])
       it(`${drill.drill} is refused, with what to do instead`, async () => {
-        assert.match((await platform.user.expectExit(3, "plan", ...argsOf(drill))).stderr, /gRPC/);
+        assert.match(
+          (await platform.user.expectExit(3, "plan", ...argsOf(drill))).stderr,
+          /speaks grpc.*dependency-loss/,
+        );
       });
 
-    it("the survey has no green cell in which the witness lost a request", async () => {
+    it("the survey holds, and the witness only loses requests to the frozen pod", async () => {
       const { user, client } = platform;
       await authorize(platform, drills[0]!);
       const sinceMs = Date.now();
@@ -120,8 +124,8 @@ for (const [name, options] of Object.entries(services)) {
       const { stdout, stderr } = await restoring(platform, () =>
         user.firedrill("survey", "--set=web.rate=10/s", "--yes", "--json"),
       );
-      const { cells } = JSON.parse(stdout) as SurveyResult;
-      const { outcomes, failed } = await client.seen(sinceMs);
+      const { cells, survey } = JSON.parse(stdout) as SurveyResult;
+      const { outcomes, answers } = await client.seen(sinceMs);
       const states = cells.map(({ id, state }) => `${id} ${state}`);
       console.log(`      ${states.join(", ")}\n      The witness: ${JSON.stringify(outcomes)}`);
       assert.ok(
@@ -129,7 +133,15 @@ for (const [name, options] of Object.entries(services)) {
           cells.every(({ state, requests }) => state === "held" && (options.grpc ?? requests!.sent > 0)),
         stderr,
       );
-      assert.equal(failed, 0);
+      const frozen = cells.find(({ id }) => id === "web/pod-frozen")!;
+      const { run } = JSON.parse(textAt(user.folder, "runs", survey, frozen.run!, "report.json")) as JudgedRun;
+      const others = answers.filter(
+        ({ atMs }) => atMs < Date.parse(run.firstFaultAt!) || atMs > Date.parse(run.endedAt),
+      );
+      assert.deepEqual(
+        others.filter(({ outcome }) => outcome !== "200"),
+        [],
+      );
     });
   });
 }
