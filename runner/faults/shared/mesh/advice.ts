@@ -3,6 +3,7 @@ import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import type { FaultPlan, Pod, Remedy, Workload } from "../../../core/index.ts";
 import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
 import {
+  defaultPolicyAnnotation,
   matchesSelector,
   meshFacts,
   resources,
@@ -147,7 +148,7 @@ function outrunsDiscovery(subject: Subject): Weakness | undefined {
         command: patch(subject, pace),
       }
     );
-  const annotations = { "config.linkerd.io/default-inbound-policy": "all-authenticated" };
+  const annotations = { [defaultPolicyAnnotation]: "all-authenticated" };
   return {
     outage: "during a rollout",
     cause: `new pods of ${workload.ref} get ready without discovery, while its callers keep the addresses of the old ones`,
