@@ -5,7 +5,7 @@ import { findProgram } from "../lab/programs.ts";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
 import { textOrEmpty } from "../scenarios/read-file.ts";
-import { userMarker, userName } from "./run/who-runs.ts";
+import { userMarker, userName } from "./who-runs.ts";
 
 /**
  * Passes the environment file to the process that has already entered the platform: process ids mean nothing inside.

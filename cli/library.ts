@@ -5,7 +5,7 @@ import { parseEntry, type Entry } from "../runner/journal/index.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { drillWords, platformWords } from "./terminal/arguments.ts";
 import { followProgram } from "./terminal/processes.ts";
-import { judgedJustNow } from "./report/judged-run.ts";
+import { judgedJustNow } from "./results/judged-run.ts";
 
 export { ExpectedError } from "../runner/core/index.ts";
 export type { Entry } from "../runner/journal/index.ts";

@@ -38,7 +38,7 @@ async function atOnce() {
  */
 async function answer(command, words) {
   if (command === "check") return (await import("./check/check-at-once.ts")).checkAtOnce(words);
-  return command === "validate" ? (await import("./drills/validate-at-once.ts")).validateAtOnce(words) : undefined;
+  return command === "validate" ? (await import("./validate/validate-at-once.ts")).validateAtOnce(words) : undefined;
 }
 
 /**

@@ -2,7 +2,7 @@ import { Argument, Command as Parser, CommanderError, Option as ParsedOption } f
 import { nearest, suggestOne } from "../scenarios/nearest.ts";
 import { commands, declarationOf, firstScreen, renamed } from "./commands.ts";
 import { flagOf, type AnyCommand, type Group, type Option } from "./options.ts";
-import { uploadQueued } from "./store/queue.ts";
+import { uploadQueued } from "./store/upload-queued.ts";
 import { version } from "./version.js";
 
 interface Work {
@@ -86,7 +86,7 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
       try {
         if (declared.runsDrills) (await import("./run/job-record.ts")).recordJobProcess(given["out"] as string);
         const use = declared.platform?.(given as never);
-        if (use || "envFrom" in given) await (await import("./platform/settle-platform.ts")).settlePlatform(given, use);
+        if (use || "envFrom" in given) await (await import("./settle-platform.ts")).settlePlatform(given, use);
         return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
       } catch (error) {
         throw await (await import("./terminal/mistyped.ts")).withNearestName(error, given, parser.processedArgs);

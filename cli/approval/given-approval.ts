@@ -3,7 +3,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { drillFingerprint, isSameSigner, seedOf, type GivenApproval } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { userAtHost } from "../run/who-runs.ts";
+import { userAtHost } from "../who-runs.ts";
 import { approvalPaths, readApprovals, type ApprovalFile } from "./approval-file.ts";
 import { keyThatSigns, ownKeys, signerOf, type Signer } from "./ssh-signature.ts";
 

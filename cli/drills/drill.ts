@@ -151,7 +151,7 @@ export async function completeSet(
   if (isMistyped || ![...declared.values()].some(({ names }) => names)) return set;
   const { resolveParameters } = await import("./parameters.ts");
   const values = await resolveParameters(declared, given, environment).catch(async (error: unknown) =>
-    (await import("../permissions/granting.ts")).withHowToGrant(error, environment),
+    (await import("../platform/granting.ts")).withHowToGrant(error, environment),
   );
   return settingTexts(values);
 }

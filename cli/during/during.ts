@@ -17,7 +17,7 @@ import { requireEnvironment } from "../platform/environment-file.ts";
 import { warnOfLocalLock } from "../platform/shared-lock.ts";
 import { currentJob, recordJobRun } from "../run/job-record.ts";
 import { drillOrigin, tellRun, thisHost } from "../run/record.ts";
-import { whoRuns } from "../run/who-runs.ts";
+import { whoRuns } from "../who-runs.ts";
 import {
   environmentFlag,
   givenDuration,

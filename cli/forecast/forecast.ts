@@ -34,7 +34,7 @@ import { chooseEnvironment } from "../platform/environment-file.ts";
 import { ownNamespaces } from "../platform/kube-access.ts";
 import { inOwnLab } from "../platform/own-lab.ts";
 import { readChange } from "../platform/read-change.ts";
-import { styleFor } from "../report/judged-run.ts";
+import { styleFor } from "../results/judged-run.ts";
 import { printJson, tellCi, writing } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import type { forecast as declared } from "./command.ts";

@@ -13,7 +13,7 @@ import { planText } from "../plan/plan.ts";
 import { readPrintedPlan } from "../plan/printed-plan.ts";
 import { drillWords, platformWords } from "../terminal/arguments.ts";
 import { followProgram } from "../terminal/processes.ts";
-import { judgedJustNow, judgedRun } from "../report/judged-run.ts";
+import { judgedJustNow, judgedRun } from "../results/judged-run.ts";
 import { terminalColumns } from "../terminal/output.ts";
 import type { Conversation } from "./conversation.ts";
 

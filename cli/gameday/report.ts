@@ -7,7 +7,7 @@ import { closingLines } from "../../reports/words/day-lines.ts";
 import { dayInWords, keptFrom } from "../../reports/words/day.ts";
 import { judgeDay, readDay, type DayBodies, type DayEntry, type JudgedDay } from "../../runner/campaigns/index.ts";
 import { messageOf, replaceFile } from "../../runner/core/index.ts";
-import type { WrittenReports } from "../report/judged-run.ts";
+import type { WrittenReports } from "../results/judged-run.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { visibleLines } from "../terminal/output.ts";
 import { judgedIn, type DrillRunner } from "./drill-process.ts";

@@ -27,7 +27,7 @@ import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
-import { userAtHost } from "../run/who-runs.ts";
+import { userAtHost } from "../who-runs.ts";
 import { closingText, writeDay } from "./report.ts";
 import { conduct } from "./conduct.ts";
 import { monologue, onTerminal } from "./conversation.ts";

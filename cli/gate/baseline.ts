@@ -8,12 +8,12 @@ import { drillBaseline, median, otherPlatform, printBaseline, type Baseline } fr
 import { count, exitCodes, ExpectedError, measuredTime, realClock, time } from "../../runner/core/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { OptionsOf } from "../options.ts";
-import { reportOf } from "../report/judged-run.ts";
+import { reportOf } from "../results/judged-run.ts";
 import { findRun } from "../store/download.ts";
 import { print, terminalColumns, warn } from "../terminal/output.ts";
 import { readBaseline, readBaselineAt, updateBaseline } from "./baseline-file.ts";
 import type { update } from "./command.ts";
-import { readRecord, type GateRecord } from "./record.ts";
+import { readRecord, type GateRecord } from "../results/gate-record.ts";
 
 /**
  * Saves a gate's measurements as the baseline. Accepts only runs that held, were no slower than the previous baseline,

@@ -12,7 +12,7 @@ import { selectDrills } from "./select.ts";
 import { clearJunit, runSuite, type RunDrills } from "./run-suite.ts";
 import { gateOutput, tellGitHub } from "./output.ts";
 import { kindsByEnvironment, namedPlatforms, platformsFor } from "./platforms.ts";
-import { gateId, gateProgress, makeGateFolder, writeRecord } from "./record.ts";
+import { gateId, gateProgress, makeGateFolder, writeRecord } from "../results/gate-record.ts";
 import { chooseSuite, loadDrills, type ChosenSuite, type LoadedDrill } from "./suite.ts";
 import { timeBudgetMs } from "../terminal/arguments.ts";
 import { inOwnLab, labFor, type LabParts } from "../platform/own-lab.ts";

@@ -7,7 +7,7 @@ import { visible } from "../../reports/words/untrusted.ts";
 import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
 import { tellCi } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
-import { styleFor } from "../report/judged-run.ts";
+import { styleFor } from "../results/judged-run.ts";
 
 /** The files that a gate wrote, by their labels. */
 type GateFiles = Readonly<Partial<Record<"Result" | "Report" | "JUnit", string>>>;

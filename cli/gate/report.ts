@@ -18,10 +18,10 @@ import {
   text,
 } from "../../runner/core/index.ts";
 import { isRunId } from "../../runner/journal/index.ts";
-import { reportCampaign } from "../report/campaign.ts";
-import { judgedJustNow } from "../report/judged-run.ts";
+import { reportCampaign } from "../results/campaign.ts";
+import { judgedJustNow } from "../results/judged-run.ts";
 import { mask, warn } from "../terminal/output.ts";
-import { gateFile } from "./record.ts";
+import { gateFile } from "../results/gate-record.ts";
 
 const pageFile = "report.html";
 

@@ -27,7 +27,7 @@ import { drillWords, shellWords } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
 import { healthCheck } from "../status/health.ts";
 import { steppedInto } from "../inside.ts";
-import { judgedJustNow } from "../report/judged-run.ts";
+import { judgedJustNow } from "../results/judged-run.ts";
 import { withoutPointer } from "../run/troubleshooting.ts";
 import type { Platform, Platforms } from "./platforms.ts";
 import type { LoadedDrill } from "./suite.ts";

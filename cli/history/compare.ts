@@ -5,11 +5,11 @@ import { onOneSide, comparisonNote } from "../../reports/words/differences.ts";
 import { compareRuns, type BaselineSide, type RunsComparison, type Side } from "../../runner/history/index.ts";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { readBaseline } from "../gate/baseline-file.ts";
-import { readRecord } from "../gate/record.ts";
+import { readRecord } from "../results/gate-record.ts";
 import { findRun } from "../store/download.ts";
 import { fileIn, type StoreOptions } from "../store/open.ts";
 import { terminalColumns, visibleLines, warn } from "../terminal/output.ts";
-import { summedRun } from "./summaries.ts";
+import { summedRun } from "../results/summaries.ts";
 import type { OptionsOf } from "../options.ts";
 import type { history } from "./command.ts";
 

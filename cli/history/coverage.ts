@@ -14,7 +14,7 @@ import { chooseEnvironment } from "../platform/environment-file.ts";
 import { fileIn } from "../store/open.ts";
 import type { history } from "./command.ts";
 import { show } from "./history.ts";
-import { mayPass, momentOf } from "./read-runs.ts";
+import { mayPass, momentOf } from "../results/read-runs.ts";
 import { readTeamRuns } from "./team-runs.ts";
 
 /** @returns 0 whatever the verdicts; 4 if the store or the platform couldn't be read */

@@ -11,11 +11,11 @@ import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { out as usualOut, type OptionsOf } from "../options.ts";
-import { styleFor } from "../report/judged-run.ts";
+import { styleFor } from "../results/judged-run.ts";
 import { noSuchFolder } from "../terminal/mistyped.ts";
 import { print, printJson, warn, writing } from "../terminal/output.ts";
 import type { history } from "./command.ts";
-import { mayPass, momentOf } from "./read-runs.ts";
+import { mayPass, momentOf } from "../results/read-runs.ts";
 import { readTeamRuns } from "./team-runs.ts";
 import type { Style } from "../../reports/format.ts";
 

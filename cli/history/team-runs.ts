@@ -11,9 +11,9 @@ import { meant } from "../../scenarios/nearest.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { notLocal } from "../store/download.ts";
 import { environmentWithStore, fileIn, withRunStore, type StoreOptions } from "../store/open.ts";
-import { queueUpload } from "../store/queue.ts";
-import { judgingProgress } from "./progress.ts";
-import { readRuns } from "./read-runs.ts";
+import { queueUpload } from "../platform/upload-queue.ts";
+import { judgingProgress } from "../results/progress.ts";
+import { readRuns } from "../results/read-runs.ts";
 
 interface TeamRuns extends Pick<Listing, "odd" | "campaigns" | "incomplete"> {
   readonly runs: readonly ListedRun[];

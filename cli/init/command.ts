@@ -1,4 +1,4 @@
-import { command, usualEnvironmentFile } from "../options.ts";
+import { command, usualEnvironmentFile, yes } from "../options.ts";
 
 export const init = command({
   takes: "[file]",
@@ -35,4 +35,12 @@ export const init = command({
     name: { value: "<name>", help: "the name of the environment" },
   },
   action: async (options, file?: string): Promise<number> => (await import("./init.ts")).initCommand(file, options),
+});
+
+export const trust = command({
+  takes: "[file]",
+  help: `agree to the programs that an environment file runs and the secrets it sends, so that it needs no --env; by default ${usualEnvironmentFile}`,
+  options: { revoke: { help: "revoke everything you have agreed to for this file" }, yes },
+  action: async (options, file: string = usualEnvironmentFile) =>
+    (await import("./trust.ts")).trustCommand(file, options),
 });

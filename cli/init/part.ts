@@ -2,7 +2,7 @@ import type { z } from "zod";
 import { BadSetting, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/index.ts";
 import { deniedBy, type World } from "../../runner/platform/index.ts";
-import { howToGrant } from "../permissions/granting.ts";
+import { howToGrant } from "../platform/granting.ts";
 import { withWorld } from "../platform/connect.ts";
 
 export type WrittenEnvironment = z.input<typeof environmentSchema>;

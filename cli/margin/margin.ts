@@ -29,7 +29,7 @@ import type { OptionsOf } from "../options.ts";
 import { lookOnly, planText } from "../plan/plan.ts";
 import { chooseEnvironment, needsConfirming, ownLab } from "../platform/environment-file.ts";
 import { inOwnLab, labFor } from "../platform/own-lab.ts";
-import { judgedRun } from "../report/judged-run.ts";
+import { judgedRun } from "../results/judged-run.ts";
 import { drillWords, givenDuration, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { confirmBreaking } from "../terminal/confirm.ts";
 import { mask, print, printJson, terminalColumns, warn, writing } from "../terminal/output.ts";

@@ -25,7 +25,7 @@ import { defaultEnvironment } from "../platform/default-environment.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { printJson, warn } from "../terminal/output.ts";
 import type { permissions } from "./command.ts";
-import { subjectOf, whoWeAre } from "./granting.ts";
+import { subjectOf, whoWeAre } from "../platform/granting.ts";
 import { aclsFor, aclText } from "./kafka-acls.ts";
 
 const optional =

@@ -5,7 +5,7 @@ import { platformKey, storeBucket, type Environment } from "../../runner/environ
 import { requireVerifiedTls } from "../../runner/planning/index.ts";
 import { lockStore, takeCampaignLock, type CampaignKind } from "../../runner/recovery/index.ts";
 import { steppedInto } from "../inside.ts";
-import { queueUpload } from "../store/queue.ts";
+import { queueUpload } from "./upload-queue.ts";
 import { warn } from "../terminal/output.ts";
 import { withWorld } from "./connect.ts";
 import { removePool } from "./observer-pool.ts";

@@ -21,7 +21,7 @@ import {
 } from "../../runner/recovery/index.ts";
 import { stepInside } from "../inside.ts";
 import { usualEnvironmentFile } from "../options.ts";
-import { userName } from "../run/who-runs.ts";
+import { userName } from "../who-runs.ts";
 import { warn } from "../terminal/output.ts";
 import { withWorld } from "./connect.ts";
 import { defaultEnvironment } from "./default-environment.ts";

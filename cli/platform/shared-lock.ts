@@ -1,6 +1,6 @@
 import type { Environment } from "../../runner/environment/index.ts";
 import { hasLocalLock } from "../../runner/recovery/index.ts";
-import { ciJob } from "../run/who-runs.ts";
+import { ciJob } from "../who-runs.ts";
 import { warn } from "../terminal/output.ts";
 
 /** The line that gives an environment file a shared lock, with what its platform has. */

@@ -9,7 +9,7 @@ import type { OptionsOf } from "../options.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { withStores } from "../platform/locks.ts";
 import { readJob } from "../run/job-record.ts";
-import { queueUpload } from "../store/queue.ts";
+import { queueUpload } from "../platform/upload-queue.ts";
 import { warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
 import { readRun, recoverRun } from "./recover.ts";

@@ -17,7 +17,7 @@ import {
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { chooseEnvironment, needsConfirming } from "../platform/environment-file.ts";
-import { queueUpload } from "../store/queue.ts";
+import { queueUpload } from "../platform/upload-queue.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 import { freeLockOf, undoRun } from "./undo-run.ts";
 import { lives, ownRuns, recordsIn, withStores } from "../platform/locks.ts";

@@ -26,7 +26,7 @@ import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { requireEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
 import { mask, print } from "../terminal/output.ts";
-import { queueUpload } from "../store/queue.ts";
+import { queueUpload } from "../platform/upload-queue.ts";
 import { version } from "../version.js";
 import type { watchdog } from "./command.ts";
 import { freeLockOf, undoRun } from "./undo-run.ts";

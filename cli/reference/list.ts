@@ -51,7 +51,7 @@ async function listFitting(
   // The plain lists load nothing that reaches a platform.
   const { requireEnvironment } = await import("../platform/environment-file.ts");
   const { fittingDrills } = await import("../drills/fitting-drills.ts");
-  const { withHowToGrant } = await import("../permissions/granting.ts");
+  const { withHowToGrant } = await import("../platform/granting.ts");
   const chosen = await requireEnvironment(platform, "to check the drills against");
   const all = await fittingDrills(chosen.environment).catch((error: unknown) =>
     withHowToGrant(error, chosen.environment),

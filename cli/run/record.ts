@@ -11,10 +11,10 @@ import { journalFileName, type DrillOrigin } from "../../runner/journal/index.ts
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { ownPlace } from "../platform/environment-file.ts";
-import { keepJudged } from "../history/summaries.ts";
-import { fullText, styleFor, writeReports } from "../report/judged-run.ts";
+import { keepJudged } from "../results/summaries.ts";
+import { fullText, styleFor, writeReports } from "../results/judged-run.ts";
 import { campaignIn } from "../platform/campaign.ts";
-import { queueUpload } from "../store/queue.ts";
+import { queueUpload } from "../platform/upload-queue.ts";
 import { forCiLog, mask, tellCi, warn } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import { version } from "../version.js";

@@ -8,7 +8,7 @@ import { changesByProbes, onlyLooks, seedOf, type Prepared } from "../../runner/
 import { comeFirst, interruptSignal, thisProgram } from "../terminal/processes.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { drillOrigin, tellRun, thisHost } from "./record.ts";
-import { counterpartsFor, earlierRunsOf, expectationsFor } from "./expected.ts";
+import { counterpartsFor, earlierRunsOf, expectationsFor } from "../plan/expected.ts";
 import {
   environmentFlag,
   drillWords,
@@ -25,7 +25,7 @@ import { approvalRule } from "../../runner/environment/index.ts";
 import { terminalColumns, warn } from "../terminal/output.ts";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { recordJobRun } from "./job-record.ts";
-import { whoRuns } from "./who-runs.ts";
+import { whoRuns } from "../who-runs.ts";
 import type { OptionsOf } from "../options.ts";
 import type { run } from "./command.ts";
 import { campaignIn } from "../platform/campaign.ts";
@@ -101,7 +101,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     host: thisHost(),
   }).catch(async (error: unknown) => {
     const rights = [name, ...optionWords("--set", ...options.set), "--env", file];
-    const { withHints } = await import("./hints.ts");
+    const { withHints } = await import("../plan/hints.ts");
     return withHints(error, { scenario, environment, kinds, platform: platformWords(options), rights });
   });
   // With --json, standard output belongs to the journal.

@@ -22,7 +22,7 @@ import { whatItLeft } from "./interrupted.ts";
 import { runSlot } from "./slot-run.ts";
 import { lockState } from "./state-lock.ts";
 import type { OptionsOf } from "../options.ts";
-import type { schedule as declared } from "../gameday/command.ts";
+import type { schedule as declared } from "./command.ts";
 import { slotNotifier } from "./notify.ts";
 
 /**

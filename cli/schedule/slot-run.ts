@@ -36,7 +36,7 @@ import { Stopped } from "../../runner/recovery/index.ts";
 import { storeWords } from "../../reports/words/store.ts";
 import type { RunStore } from "../../runner/history/index.ts";
 import { withRunStore } from "../store/open.ts";
-import { uploadQueued } from "../store/queue.ts";
+import { uploadQueued } from "../store/upload-queued.ts";
 
 interface SlotRunInput {
   readonly folder: string;

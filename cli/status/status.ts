@@ -32,7 +32,7 @@ import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
 import { isUnderWay, lives, locksAndHolds, lostRuns, ownRuns, runningNow } from "../platform/locks.ts";
-import { judgedOnce, summedRun } from "../history/summaries.ts";
+import { judgedOnce, summedRun } from "../results/summaries.ts";
 import { stateLockStore } from "../schedule/state-lock.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import { sentenceLines } from "../../reports/words/columns.ts";

@@ -12,7 +12,7 @@ import { usualEnvironmentFile } from "../options.ts";
 import { defaultEnvironment } from "../platform/default-environment.ts";
 import { heldLocks, holdsIn, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { sharedLockLine } from "../platform/shared-lock.ts";
-import { userAtHost } from "../run/who-runs.ts";
+import { userAtHost } from "../who-runs.ts";
 import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { mask, print } from "../terminal/output.ts";
 import { stop, theOneMeant } from "./stop.ts";

@@ -28,7 +28,7 @@ import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { defaultEnvironment } from "../platform/default-environment.ts";
 import { ownRuns, withStores } from "../platform/locks.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
-import { userAtHost } from "../run/who-runs.ts";
+import { userAtHost } from "../who-runs.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { stop as declared } from "./command.ts";
 import { nothingHeld } from "./nothing-held.ts";

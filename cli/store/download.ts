@@ -5,7 +5,7 @@ import type { Environment } from "../../runner/environment/index.ts";
 import { linesIn, type Manifest, type RunStore, type StoredRuns } from "../../runner/history/index.ts";
 import { fileHash, isRunId } from "../../runner/journal/index.ts";
 import { StoreUnavailable } from "../../runner/platform/index.ts";
-import { reportOf, writeReports } from "../report/judged-run.ts";
+import { reportOf, writeReports } from "../results/judged-run.ts";
 import { isFolder } from "../terminal/arguments.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 import { warn, writing } from "../terminal/output.ts";

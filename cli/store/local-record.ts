@@ -8,10 +8,10 @@ import { ExpectedError, jsonOf, list, text } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { RunStore } from "../../runner/history/index.ts";
 import { firstEntry, isRunId, journalFileName, verifyRun } from "../../runner/journal/index.ts";
-import { gateFile } from "../gate/record.ts";
-import { readCampaign } from "../history/read-runs.ts";
-import { summedRun } from "../history/summaries.ts";
-import { surveyFile } from "../survey/record.ts";
+import { gateFile } from "../results/gate-record.ts";
+import { readCampaign } from "../results/read-runs.ts";
+import { summedRun } from "../results/summaries.ts";
+import { surveyFile } from "../results/survey-record.ts";
 import { mask } from "../terminal/output.ts";
 
 /** The file that makes a folder a record. */

@@ -4,8 +4,8 @@ import { surveyMarkdown } from "../../reports/survey/markdown.ts";
 import { surveyPage } from "../../reports/survey/page.ts";
 import { surveyText } from "../../reports/survey/text.ts";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
-import { reportCampaign } from "../report/campaign.ts";
-import { readSurvey, surveyFile } from "./record.ts";
+import { reportCampaign } from "../results/campaign.ts";
+import { readSurvey, surveyFile } from "../results/survey-record.ts";
 
 /** The files in a survey's folder, under the names that `report --format` has for them. */
 export const surveyFormats = [

@@ -6,7 +6,7 @@ import { visible } from "../../reports/words/untrusted.ts";
 import type { GateEvent, SurveyCell, SurveyPlan } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { beforeWrites } from "../live/output.ts";
-import { styleFor } from "../report/judged-run.ts";
+import { styleFor } from "../results/judged-run.ts";
 import { isPlainTerminal, visibleLines } from "../terminal/output.ts";
 
 interface ProgressInput {

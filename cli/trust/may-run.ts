@@ -1,12 +1,14 @@
 import { ExpectedError } from "../../runner/core/index.ts";
-import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { visibleLines } from "../terminal/output.ts";
 import { isAgreed, isOwnRecord } from "./agreements.ts";
 import { programsOf, type Program } from "./programs.ts";
 import { referencesIn, secretsSentBy, whatIsReached } from "./secrets-sent.ts";
 
-export interface Unnamed extends ChosenEnvironment {
+export interface Unnamed {
+  readonly environment: Environment;
+  readonly file: string;
   /** The arguments that would name it. */
   readonly words?: string;
   /** The suite or game day that names it; left out for the file that is used when none is named. */

@@ -8,7 +8,6 @@ import {
   type Environment,
 } from "../../runner/environment/index.ts";
 import { pathText } from "../../scenarios/yaml-tree.ts";
-import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { mask } from "../terminal/output.ts";
 import { isOwn, type Program } from "./programs.ts";
 
@@ -16,7 +15,13 @@ import { isOwn, type Program } from "./programs.ts";
  * The user's own secrets that an environment file would send to addresses of its choosing. They are agreed to like
  * programs.
  */
-export async function secretsSentBy({ environment, file }: ChosenEnvironment): Promise<Program[]> {
+export async function secretsSentBy({
+  environment,
+  file,
+}: {
+  environment: Environment;
+  file: string;
+}): Promise<Program[]> {
   const { aws, store } = environment;
   // All of them: one part's addresses may be discovered through another's.
   const reached = whatIsReached(environment, "value");

@@ -10,12 +10,12 @@ import { messageOf, exitCodes, ExpectedError, realClock } from "../../runner/cor
 import { followJournal, isRunId, journalFileName, partsOfRunName, type Entry } from "../../runner/journal/index.ts";
 import { recordedHistories } from "../../runner/judging/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
-import { readGateProgress } from "../gate/record.ts";
+import { readGateProgress } from "../results/gate-record.ts";
 import { liveOutput } from "../live/output.ts";
 import type { OptionsOf } from "../options.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { recordsIn, withStores } from "../platform/locks.ts";
-import { fullText, reportOf } from "../report/judged-run.ts";
+import { fullText, reportOf } from "../results/judged-run.ts";
 import { platformWords } from "../terminal/arguments.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { baselineText } from "../../cli/gate/baseline.ts";
-import { reportOf } from "../../cli/report/judged-run.ts";
+import { reportOf } from "../../cli/results/judged-run.ts";
 import { labStatusText } from "../../cli/lab/lab.ts";
 import { statusText } from "../../cli/status/status.ts";
 import { planText } from "../../cli/plan/plan.ts";

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
-import { ownRights } from "../../cli/emit/kubernetes.ts";
+import { ownRights } from "../../cli/schedule/emit/kubernetes.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { loadGameday } from "../../scenarios/gameday.ts";
 import { root, textAt } from "../scratch.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseReport, reportOf, writeReports } from "../../cli/report/judged-run.ts";
+import { parseReport, reportOf, writeReports } from "../../cli/results/judged-run.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { tempFolder, textAt } from "../scratch.ts";
 import { storedRuns, unpack } from "./stored-runs.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { reportOf } from "../../cli/report/judged-run.ts";
+import { reportOf } from "../../cli/results/judged-run.ts";
 import { plainStyle } from "../../reports/format.ts";
 import { closingSummary } from "../../reports/terminal/closing.ts";
 import text from "../../reports/text.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseReport, reportOf } from "../../cli/report/judged-run.ts";
+import { parseReport, reportOf } from "../../cli/results/judged-run.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { judge } from "../judged.ts";
 import { savedJournals, unpack } from "../released/stored-runs.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { reportOf } from "../../../cli/report/judged-run.ts";
+import { reportOf } from "../../../cli/results/judged-run.ts";
 import { loadFormats } from "../../../reports/format.ts";
 import { journalVersion, type Entry } from "../../../runner/journal/entries.ts";
 import { answers, JournalBuilder } from "../journal-builder.ts";

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { parse, stringify } from "yaml";
-import { reportOf } from "../../../cli/report/judged-run.ts";
+import { reportOf } from "../../../cli/results/judged-run.ts";
 import type { Entry } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";

@@ -14,8 +14,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { reportOf } from "../../../cli/report/judged-run.ts";
-import { readRuns } from "../../../cli/history/read-runs.ts";
+import { reportOf } from "../../../cli/results/judged-run.ts";
+import { readRuns } from "../../../cli/results/read-runs.ts";
 import { backAfter } from "../../../reports/words/differences.ts";
 import { readOnce } from "../../../runner/journal/read-journal.ts";
 import { tempFolder, put, textAt } from "../../scratch.ts";

@@ -1,6 +1,6 @@
 import { hostname, userInfo } from "node:os";
-import type { Environment } from "../../runner/environment/index.ts";
-import type { RunBy } from "../../runner/journal/index.ts";
+import type { Environment } from "../runner/environment/index.ts";
+import type { RunBy } from "../runner/journal/index.ts";
 
 /** Passes the user's name to the process that has entered a platform: inside, user ids map to other names. */
 export const userMarker = "FIREDRILL_INSIDE_USER";

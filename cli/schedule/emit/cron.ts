@@ -1,6 +1,6 @@
 import { CronPattern } from "croner";
-import { ExpectedError, offsetAt } from "../../runner/core/index.ts";
-import { plainCron } from "../../scenarios/cron.ts";
+import { ExpectedError, offsetAt } from "../../../runner/core/index.ts";
+import { plainCron } from "../../../scenarios/cron.ts";
 
 const dayMinutes = 24 * 60;
 const halfMonthMs = 15 * 24 * 3_600_000;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseReport } from "../../../cli/report/judged-run.ts";
+import { parseReport } from "../../../cli/results/judged-run.ts";
 import json from "../../../reports/json.ts";
 import { brokenRun, heldRun } from "../../reports/sample-runs.ts";
 

@@ -9,9 +9,9 @@ import { journalFileName, partsOfRunName, runStamp } from "../../runner/journal/
 import { runNames } from "../../runner/recovery/index.ts";
 import { isOnCalendar } from "../../scenarios/calendar.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
-import { readRecord } from "../gate/record.ts";
+import { readRecord } from "./gate-record.ts";
 import { runningNow } from "../platform/locks.ts";
-import { readSurvey, surveyFile } from "../survey/record.ts";
+import { readSurvey, surveyFile } from "./survey-record.ts";
 import { onSignals, stopSignals } from "../terminal/processes.ts";
 import type { JudgingProgress } from "./progress.ts";
 import { judgedOnce, summedRun } from "./summaries.ts";

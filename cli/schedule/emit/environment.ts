@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { parseDocument, visit } from "yaml";
-import { asBadFile, ExpectedError } from "../../runner/core/index.ts";
-import { approvalRule, environmentLimitBytes, type Environment } from "../../runner/environment/index.ts";
-import { drillFingerprint } from "../../runner/planning/index.ts";
-import { readText } from "../../scenarios/read-file.ts";
-import type { Scenario } from "../../scenarios/schema.ts";
-import { approvalPaths } from "../approval/approval-file.ts";
+import { asBadFile, ExpectedError } from "../../../runner/core/index.ts";
+import { approvalRule, environmentLimitBytes, type Environment } from "../../../runner/environment/index.ts";
+import { drillFingerprint } from "../../../runner/planning/index.ts";
+import { readText } from "../../../scenarios/read-file.ts";
+import type { Scenario } from "../../../scenarios/schema.ts";
+import { approvalPaths } from "../../approval/approval-file.ts";
 import type { EmitInput, EmittedFile } from "./schedule.ts";
 
 /** The names in the `${env:NAME}` values of an environment file. */

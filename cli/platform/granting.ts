@@ -4,7 +4,7 @@ import { lookActions, policyFor, requireVerifiedTls, type Subject } from "../../
 import { nodeInventoryRules } from "../../runner/kinds/index.ts";
 import { askWhoWeAre, deniedBy, type KnownAs } from "../../runner/platform/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
-import { withWorld } from "../platform/connect.ts";
+import { withWorld } from "./connect.ts";
 
 /**
  * Rethrows an error, adding the commands that grant whatever was denied.

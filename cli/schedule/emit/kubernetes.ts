@@ -1,9 +1,9 @@
 import { parseDocument, stringify } from "yaml";
-import { inCluster } from "../../runner/environment/index.ts";
-import { staysAnnotations } from "../../runner/kinds/index.ts";
-import { addHarnessRules, rolesFor, RuleSet, type Role } from "../../runner/planning/index.ts";
-import { meshOptOut, withMarks } from "../../runner/platform/index.ts";
-import { plainCron } from "../../scenarios/cron.ts";
+import { inCluster } from "../../../runner/environment/index.ts";
+import { staysAnnotations } from "../../../runner/kinds/index.ts";
+import { addHarnessRules, rolesFor, RuleSet, type Role } from "../../../runner/planning/index.ts";
+import { meshOptOut, withMarks } from "../../../runner/platform/index.ts";
+import { plainCron } from "../../../scenarios/cron.ts";
 import {
   scheduleArguments,
   startsWithinSeconds,

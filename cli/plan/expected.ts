@@ -8,7 +8,7 @@ import type { Kinds } from "../../runner/kinds/index.ts";
 import { predict, type Prepared } from "../../runner/planning/index.ts";
 import { platformIds } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { isNoReport, parseReport } from "../report/judged-run.ts";
+import { isNoReport, parseReport } from "../results/judged-run.ts";
 
 /** If a drill has run more often, the oldest runs are not read. */
 const mostRuns = 20;

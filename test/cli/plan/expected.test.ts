@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { expectationsFor } from "../../../cli/run/expected.ts";
+import { expectationsFor } from "../../../cli/plan/expected.ts";
 import json from "../../../reports/json.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { Prepared } from "../../../runner/planning/prepare.ts";

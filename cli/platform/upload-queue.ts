@@ -1,8 +1,8 @@
 // Runs are uploaded when their command is done: by then no undo, lock or time limit can be waiting for the store.
 import type { Environment } from "../../runner/environment/index.ts";
 
-const queued = new Map<string, { readonly environment: Environment; readonly out: string }>();
-const recovered = new Set<string>();
+export const queued = new Map<string, { readonly environment: Environment; readonly out: string }>();
+export const recovered = new Set<string>();
 
 /**
  * Has the environment's runs in `out` uploaded, including any that an earlier command left behind.
@@ -12,12 +12,4 @@ const recovered = new Set<string>();
 export function queueUpload(environment: Environment, out: string, deadRun?: string): void {
   if (environment.store !== undefined) queued.set(`${environment.name} ${out}`, { environment, out });
   if (deadRun !== undefined) recovered.add(deadRun);
-}
-
-/** A failure is only a warning. */
-export async function uploadQueued(): Promise<void> {
-  for (const [key, { environment, out }] of queued) {
-    queued.delete(key);
-    await (await import("./upload.ts")).uploadPending(environment, out, recovered);
-  }
 }

@@ -2,9 +2,9 @@ import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { askForName } from "../terminal/confirm.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { visibleLines } from "../terminal/output.ts";
-import { agree, revoke } from "./agreements.ts";
-import { programsOf } from "./programs.ts";
-import { secretsSentBy, whatIsReached } from "./secrets-sent.ts";
+import { agree, revoke } from "../trust/agreements.ts";
+import { programsOf } from "../trust/programs.ts";
+import { secretsSentBy, whatIsReached } from "../trust/secrets-sent.ts";
 
 /**
  * Shows the programs that an environment file would run and the secrets it would send, and allows those without

@@ -1,7 +1,7 @@
 import { summaryOf, type RunSummary } from "../../runner/history/index.ts";
 import { readOnce, type ReadOnce } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { reportOf } from "../report/judged-run.ts";
+import { reportOf } from "./judged-run.ts";
 
 interface SummedRun {
   readonly summary: RunSummary;

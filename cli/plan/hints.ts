@@ -4,7 +4,7 @@ import type { Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { canRun, fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
 import { shellWords } from "../terminal/arguments.ts";
-import { withHowToGrant } from "../permissions/granting.ts";
+import { withHowToGrant } from "../platform/granting.ts";
 
 const mostNamed = 3;
 

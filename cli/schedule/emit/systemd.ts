@@ -1,4 +1,4 @@
-import { shellWords } from "../terminal/arguments.ts";
+import { shellWords } from "../../terminal/arguments.ts";
 import { cronFields, type CronFields } from "./cron.ts";
 import {
   scheduleArguments,

@@ -22,9 +22,9 @@ import { platformWords, shellWords } from "../terminal/arguments.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { lookOnly, planText, powersFor } from "../plan/plan.ts";
 import { terminalColumns, visibleLines } from "../terminal/output.ts";
-import { userAtHost } from "../run/who-runs.ts";
-import { approvalPath, approvalText, readApprovals } from "./approval-file.ts";
-import { approvalNamespace, signerOf } from "./ssh-signature.ts";
+import { userAtHost } from "../who-runs.ts";
+import { approvalPath, approvalText, readApprovals } from "../approval/approval-file.ts";
+import { approvalNamespace, signerOf } from "../approval/ssh-signature.ts";
 import type { OptionsOf } from "../options.ts";
 import type { approve } from "./command.ts";
 

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { stringify } from "yaml";
-import { shellWords } from "../terminal/arguments.ts";
+import { shellWords } from "../../terminal/arguments.ts";
 import { variablesIn } from "./environment.ts";
 import { scheduleArguments, timerGroups, type EmitInput, type EmittedFile } from "./schedule.ts";
 import { utcCrons } from "./cron.ts";

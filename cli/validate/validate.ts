@@ -6,8 +6,8 @@ import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
-import { drillIn, findVariant, pluginsOnDemand, type KindsFor } from "./drill.ts";
-import { kindOf, type Kind } from "./file-kind.ts";
+import { drillIn, findVariant, pluginsOnDemand, type KindsFor } from "../drills/drill.ts";
+import { kindOf, type Kind } from "../drills/file-kind.ts";
 import { print, warn } from "../terminal/output.ts";
 import { isFolder } from "../terminal/arguments.ts";
 
@@ -24,7 +24,7 @@ interface Checked {
 /** @param named drills, files and folders; the whole catalogue if empty */
 export async function validateCommand(named: readonly string[], options: Options): Promise<number> {
   const { env } = options;
-  const kinds = await (env === undefined ? loadKinds() : (await import("./known-kinds.ts")).kindsIn({ env }));
+  const kinds = await (env === undefined ? loadKinds() : (await import("../drills/known-kinds.ts")).kindsIn({ env }));
   const kindsFor = pluginsOnDemand(kinds, { env });
   const chosen = named.length > 0 ? (await Promise.all(named.map(filesOf))).flat() : await catalogue();
   const checked: { good: Record<Kind, number>; bad: number } = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
-import { howToGrant } from "../../../cli/permissions/granting.ts";
+import { howToGrant } from "../../../cli/platform/granting.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { afterTest, listen } from "../../scratch.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ciJob } from "../../../cli/run/who-runs.ts";
+import { ciJob } from "../../cli/who-runs.ts";
 
 describe("the CI job that runs a drill", () => {
   const jobs: [variables: Record<string, string>, job: object | undefined][] = [

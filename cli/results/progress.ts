@@ -4,7 +4,7 @@ import { sentenceLines } from "../../reports/words/columns.ts";
 import { statusWords } from "../../reports/words/status.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { listingOf, type Filter, type ListedRun } from "../../runner/history/index.ts";
-import { styleFor } from "../report/judged-run.ts";
+import { styleFor } from "./judged-run.ts";
 import { isPlainTerminal, mask } from "../terminal/output.ts";
 
 const redrawMs = 500;

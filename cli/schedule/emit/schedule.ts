@@ -1,5 +1,5 @@
-import type { Recurring } from "../../runner/campaigns/index.ts";
-import { ExpectedError } from "../../runner/core/index.ts";
+import type { Recurring } from "../../../runner/campaigns/index.ts";
+import { ExpectedError } from "../../../runner/core/index.ts";
 
 export interface EmittedFile {
   readonly path: string;

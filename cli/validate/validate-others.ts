@@ -6,7 +6,7 @@ import { loadGameday, namedIn } from "../../scenarios/gameday.ts";
 import { loadSuite } from "../../scenarios/suite.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { mask } from "../terminal/output.ts";
-import { chooseListedDrill, pluginsOnDemand, type KindsFor } from "./drill.ts";
+import { chooseListedDrill, pluginsOnDemand, type KindsFor } from "../drills/drill.ts";
 
 export const validators = {
   async suite(text: string, file: string, kinds: Kinds, env?: string): Promise<string> {

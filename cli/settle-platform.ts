@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
-import { environmentLimitBytes } from "../../runner/environment/index.ts";
-import { textOrEmpty } from "../../scenarios/read-file.ts";
-import { dropStrayMarker, stepInside, steppedInto } from "../inside.ts";
-import { usualEnvironmentFile, type PlatformUse } from "../options.ts";
-import { comeFirst } from "../terminal/processes.ts";
-import { defaultEnvironment } from "./default-environment.ts";
-import { chooseEnvironment } from "./environment-file.ts";
+import { environmentLimitBytes } from "../runner/environment/index.ts";
+import { textOrEmpty } from "../scenarios/read-file.ts";
+import { dropStrayMarker, stepInside, steppedInto } from "./inside.ts";
+import { usualEnvironmentFile, type PlatformUse } from "./options.ts";
+import { comeFirst } from "./terminal/processes.ts";
+import { defaultEnvironment } from "./platform/default-environment.ts";
+import { chooseEnvironment } from "./platform/environment-file.ts";
 
 /**
  * Sets `options.env` to the file to read, and enters the platform if it is a lab. Runs before anything else is loaded,
@@ -22,9 +22,9 @@ export async function settlePlatform(
   const isUsual = use && options.env === undefined && lab === undefined && existsSync(usualEnvironmentFile);
   const files = isUsual ? usualEnvironmentFile : options.env;
   if (files !== undefined && envFrom !== "none") {
-    const { fromBranch } = await import("../trust/from-branch.ts");
+    const { fromBranch } = await import("./trust/from-branch.ts");
     options.env = Array.isArray(files)
-      ? await (await import("../gate/platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
+      ? await (await import("./gate/platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
       : await fromBranch(envFrom, files);
   } else if (isUsual) {
     await defaultEnvironment();
@@ -34,7 +34,7 @@ export async function settlePlatform(
   if (!use || Array.isArray(env) || (lab === undefined && !(await mentionsEnter(env)))) return;
   const { environment, file } = (await chooseEnvironment({ env, lab }))!;
   if (use.measures) comeFirst();
-  if (use.runsCommand && lab !== undefined) await (await import("../during/lab-variables.ts")).keepVariables(lab);
+  if (use.runsCommand && lab !== undefined) await (await import("./during/lab-variables.ts")).keepVariables(lab);
   stepInside(environment, file);
 }
 
