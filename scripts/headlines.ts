@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { reportOf } from "../cli/report/judged-run.ts";
+import { reportOf } from "../cli/results/judged-run.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { loadKinds } from "../runner/kinds/index.ts";
 import { someTargets } from "../test/contracts/some-targets.ts";

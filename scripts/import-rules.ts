@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { findCycles, type Edge } from "./import-cycles.ts";
 import type { Import } from "./read-imports.ts";
 import type { Sentence } from "./read-sentences.ts";
 
@@ -61,6 +62,18 @@ export const ROOMS = [
 ];
 
 /**
+ * The layers of cli/, from the bottom up, with their parts: its folders and top-level files. A part that isn't listed
+ * belongs to a command.
+ */
+export const CLI_LAYERS = {
+  basics: ["terminal/", "commands.ts", "options.ts", "git.ts", "inside.ts", "who-runs.ts", "version.js"],
+  platform: ["trust/", "platform/"],
+  shared: ["drills/", "approval/", "results/", "store/", "live/"],
+  commands: [] as string[],
+  program: ["main.js", "program.ts", "settle-platform.ts", "library.ts"],
+};
+
+/**
  * The one place where each unit is put into words, and what the door of core calls them. Reports import the files: some
  * run in a browser.
  */
@@ -98,13 +111,13 @@ const HAS_SENTENCES = [
   // Before a run: what is wrong with the input, what would be hit, what would break, and whether that is allowed.
   /^runner\/(?:core|environment|planning|forecast)\/|^reports\/forecast\//,
   /^runner\/campaigns\/survey\/planning\//,
-  /^cli\/(?:approval|drills|forecast|permissions|plan|platform|trust)\//,
+  /^cli\/(?:approval|approve|drills|forecast|permissions|plan|platform|trust|validate)\//,
   // The state of the platform.
   /\/(?:hold|health)\.ts$/,
   // Commands that run nothing.
-  /^cli\/(?:emit|import|init|lab|reference)\//,
+  /^cli\/(?:schedule\/emit|import|init|lab|reference)\//,
   // Help, and what is wrong with a command line or a file.
-  /^cli\/(?:\w+|terminal\/.*|.*\/command|watch\/server)\.ts$|\/read-journal\.ts$/,
+  /^cli\/(?:[\w-]+|terminal\/.*|.*\/command|watch\/server)\.ts$|\/read-journal\.ts$/,
   // Prompts, and the styles and scripts of pages.
   /^cli\/gameday\/people\.ts$|^reports\/(?:page\/document|wall\/script|wall\/style)\.ts$/,
 ];
@@ -184,7 +197,7 @@ export function checkImports(files: SourceFile[], dependencies: string[], tools:
       if (message !== undefined) violations.push({ file: file.path, line: found.line, message });
     }
   }
-  return [...violations, ...findCycles(files)];
+  return [...violations, ...fileCycles(files), ...cliCycles(files)];
 }
 
 /** Any other sentence says why it is not about a run, in a comment above it. */
@@ -255,6 +268,7 @@ function judge(path: string, found: Import, dependencies: string[], tools: strin
     return `${wordless} may not import ${unit}: it yields facts, with codes and figures, and only reports/words makes sentences about a run`;
   if (from === "reports" && to !== from && !found.typeOnly)
     return `reports/ may only "import type" from ${target}: ${rule.why}`;
+  if (from === "cli" && to === "cli") return judgeLayers(path, target);
   if (from === "cli" && to === "lab") return judgeLab(target, found);
   return to === "runner" ? (judgeRooms(path, target) ?? judgeClients(path, target, found)) : undefined;
 }
@@ -277,6 +291,15 @@ function judgeLab(target: string, { typeOnly, dynamic }: Import): string | undef
   return typeOnly || dynamic
     ? undefined
     : `cli/ may load the lab only when it is needed, by "await import('…')": the harness starts without its code`;
+}
+
+function judgeLayers(path: string, target: string): string | undefined {
+  const names = Object.keys(CLI_LAYERS);
+  const layerOf = (file: string): string =>
+    Object.entries(CLI_LAYERS).find(([, parts]) => parts.includes(cliPartOf(file)))?.[0] ?? "commands";
+  const [from, to] = [layerOf(path), layerOf(target)];
+  if (names.indexOf(from) >= names.indexOf(to)) return undefined;
+  return `cli/${cliPartOf(path)} is in the layer "${from}", and may not import ${target} from the higher layer "${to}": move what both need down`;
 }
 
 /** Rooms are entered by their doors, and know only those below them. */
@@ -302,42 +325,28 @@ function judgePackage(path: string, specifier: string, dependencies: string[]): 
   return kept && !path.startsWith(kept.place) ? `only ${kept.place} may import "${name}": ${kept.why}` : undefined;
 }
 
-/**
- * Every cycle is reported once, at the file whose import closes it. Type imports count: two files that name each other
- * are one idea.
- */
-function findCycles(files: SourceFile[]): Violation[] {
-  const byPath = new Map(files.map((file) => [file.path, file]));
-  const done = new Set<string>();
-  const trail: string[] = [];
-  const violations: Violation[] = [];
+/** Type imports count: two files that name each other are one idea. */
+function fileCycles(files: SourceFile[]): Violation[] {
+  // A command's declaration loads the code that does the work, which takes the types of its options from it.
+  const edges = ownImports(files).filter(({ to }) => !/^cli\/[^/]+\/command\.ts$/.test(to));
+  return findCycles(edges, "files");
+}
 
-  const visit = (file: SourceFile): void => {
-    trail.push(file.path);
-    for (const found of file.imports) {
-      if (!found.specifier.startsWith(".")) continue;
-      const target = resolve(file.path, found.specifier);
-      // A command's declaration loads the code that does the work, which takes the types of its options from it.
-      if (/^cli\/[^/]+\/command\.ts$/.test(target)) continue;
-      const start = trail.indexOf(target);
-      const next = byPath.get(target);
-      if (start >= 0) {
-        const cycle = [...trail.slice(start), target].join(" → ");
-        violations.push({
-          file: file.path,
-          line: found.line,
-          message: `import cycle ${cycle}: these files can't be understood or tested apart; move what they share into a file of its own`,
-        });
-      } else if (next && !done.has(target)) {
-        visit(next);
-      }
-    }
-    trail.pop();
-    done.add(file.path);
-  };
+/** Type imports and `import()` count: loading a folder later doesn't make it independent. */
+function cliCycles(files: SourceFile[]): Violation[] {
+  const edges = ownImports(files)
+    .filter(({ from, to }) => topFolder(from) === "cli" && topFolder(to) === "cli")
+    .map((edge) => ({ ...edge, from: `cli/${cliPartOf(edge.from)}`, to: `cli/${cliPartOf(edge.to)}` }))
+    .filter(({ from, to }) => from !== to);
+  return findCycles(edges, "folders");
+}
 
-  for (const file of files) if (!done.has(file.path)) visit(file);
-  return violations;
+function ownImports(files: SourceFile[]): Edge[] {
+  return files.flatMap(({ path, imports }) =>
+    imports
+      .filter(({ specifier }) => specifier.startsWith("."))
+      .map(({ specifier, line }) => ({ from: path, to: resolve(path, specifier), file: path, line })),
+  );
 }
 
 function resolve(path: string, specifier: string): string {
@@ -350,4 +359,9 @@ function topFolder(path: string): string {
 
 function roomOf(path: string): string | undefined {
   return /^runner\/([^/]+)\//.exec(path)?.[1];
+}
+
+/** `run/` or `git.ts` */
+function cliPartOf(path: string): string {
+  return /^cli\/([^/]+\/?)/.exec(path)![1]!;
 }

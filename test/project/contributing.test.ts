@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ROOMS } from "../../scripts/import-rules.ts";
+import { CLI_LAYERS, ROOMS } from "../../scripts/import-rules.ts";
 import { root, put, textAt } from "../scratch.ts";
 import { checkoutWithExamples, guide } from "./guide-examples.ts";
 
@@ -16,8 +16,16 @@ describe("the guide in CONTRIBUTING.md", () => {
     assert.deepEqual(rows, doors);
   });
 
+  it("lists the layers of cli/ with the parts that the import check gives them", () => {
+    for (const [layer, parts] of Object.entries(CLI_LAYERS)) {
+      const [, row] = new RegExp(`^\\| ${layer} \\| (.*?) \\|`, "m").exec(guide)!;
+      const listed = [...row!.matchAll(/`(.*?)`/g)].map(([, part]) => part);
+      assert.deepEqual(listed, parts);
+    }
+  });
+
   it("names only files and folders that exist", () => {
-    const named = [...guide.matchAll(/`((?:runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(
+    const named = [...guide.matchAll(/`((?:cli|runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(
       ([, path]) => path!,
     );
     assert.ok(named.length > 20);

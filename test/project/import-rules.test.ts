@@ -257,6 +257,26 @@ describe("the import-direction check", () => {
     assert.match(violation ?? "nothing", /import cycle/);
   });
 
+  for (const back of [
+    `import { a } from '../gate/b.ts';`,
+    `import type { A } from '../gate/command.ts';`,
+    `await import('../gate/b.ts');`,
+  ]) {
+    it(`reports a cycle among the folders of cli/ whose files form none: ${back}`, () => {
+      const forth = { "cli/gate/a.ts": `import { b } from '../survey/b.ts';` };
+      assert.deepEqual(check(forth), []);
+      const [violation, ...more] = check({ ...forth, "cli/survey/a.ts": back });
+      assert.deepEqual(more, []);
+      assert.match(violation!, /^cli\/survey\/a\.ts:1 import cycle cli\/gate\/ → cli\/survey\/ → cli\/gate\//);
+    });
+  }
+
+  it("keeps the shared folders of cli/ from importing a command", () => {
+    assert.deepEqual(check({ "cli/gate/a.ts": `import { b } from '../store/b.ts';` }), []);
+    const [violation] = check({ "cli/store/a.ts": `await import('../gate/b.ts');` });
+    assert.match(violation!, /cli\/store\/ is in the layer "shared", and may not import cli\/gate\/b\.ts/);
+  });
+
   it("tells a type import from a value import of the same module", () => {
     const imports = readImports(
       `import type { A } from './a.ts';\nimport { a } from './a.ts';\nexport type B = import('./b.ts').B;\n`,
