@@ -10,7 +10,7 @@ writeHour(scratch);
 const journal = join(scratch, journalFileName);
 const judges = scratchFile(
   "judge.mjs",
-  `import { reportOf, writeReports } from ${JSON.stringify(join(root, "cli/report/judged-run.ts"))};
+  `import { reportOf, writeReports } from ${JSON.stringify(join(root, "cli/results/judged-run.ts"))};
   const { failures } = await writeReports(process.argv[2], (await reportOf(process.argv[2])).run);
   if (failures.length > 0) throw new Error(failures.join("; "));`,
 );

@@ -49,7 +49,7 @@ const of = await byTurns(
   {
     judge: timed(
       "judge",
-      `import { reportOf, writeReports } from ${JSON.stringify(join(root, "cli/report/judged-run.ts"))};`,
+      `import { reportOf, writeReports } from ${JSON.stringify(join(root, "cli/results/judged-run.ts"))};`,
       "const { run } = await reportOf(folder);",
       `const { failures } = await writeReports(folder, run);
       if (failures.length > 0 || run.writes[0].lost.count !== 14000) throw new Error(failures + run.verdict.headline);`,
