@@ -21,7 +21,8 @@ if (major < 22 || (major === 22 && minor < 19)) {
   process.exitCode = await runProgram(args);
   // Everything is done and written: a connection that hangs in a network that was cut must not keep this process alive
   // for minutes.
-  setTimeout(() => process.exit(), 2_000).unref();
+  const { exitNow } = await import("./terminal/exit.ts");
+  setTimeout(exitNow, 2_000).unref();
 }
 
 async function atOnce() {

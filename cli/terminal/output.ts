@@ -2,6 +2,7 @@ import type { Writable } from "node:stream";
 import { visible, visibleJson } from "../../reports/words/untrusted.ts";
 import { createMask, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { installation } from "../version.js";
+import { exitNow } from "./exit.ts";
 
 /** Everything that this process writes goes through this one mask. */
 export const mask = createMask();
@@ -128,7 +129,7 @@ export async function runGuarded(
   }
   surviveLostOutput(process.stdout, process.stderr);
   // Without this Node itself would print the error unmasked, and exit with a code that means a broken SLO.
-  process.on("uncaughtException", (error) => process.exit(reportDefect(error)));
+  process.on("uncaughtException", (error) => exitNow(reportDefect(error)));
   try {
     const code = await command().catch(reportExpected);
     await onExit?.(code);

@@ -257,7 +257,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "observers-left":
       return `not all observers could be removed${aside(note.why)}; they end by themselves at the run's deadline`;
     case "close-error":
-      return `a probe did not close cleanly: ${note.why}`;
+      return `${note.what ?? "a probe"} did not close cleanly: ${note.why}`;
     case "lock-unreadable":
       return `the lock can't be read (${note.where}): ${note.why}`;
     case "lock-readable":

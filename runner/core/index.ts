@@ -207,3 +207,10 @@ export { isBalanced, maxWeightOf, totalCapacity, zoneSkew, zoneSpread, type Zone
 export * from "./services.ts";
 export { remedySchema, type Remedy } from "./remedy.ts";
 export { callFailures } from "./call-outcomes.ts";
+export {
+  cleanupTimeoutMs,
+  defaultReleaseTimeoutMs,
+  Teardown,
+  type ReleaseFailure,
+  type TeardownStep,
+} from "./teardown.ts";

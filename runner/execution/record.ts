@@ -1,5 +1,5 @@
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
-import type { Clock, KindTraits } from "../core/index.ts";
+import { messageOf, type Clock, type KindTraits, type ReleaseFailure } from "../core/index.ts";
 import { wallsOf, type Environment } from "../environment/index.ts";
 import type { Ending, Journal, JournalWords, Outcome, RunNote } from "../journal/index.ts";
 import type { Kinds } from "../kinds/index.ts";
@@ -11,6 +11,10 @@ export interface Recording {
 
 export function noteFact({ journal, words }: Recording, fact: RunNote): void {
   journal.append("note", { text: words.note(fact), fact, ...(fact.code === "clock-set" && { clockSetMs: fact.byMs }) });
+}
+
+export function closeError({ what, error }: ReleaseFailure): RunNote {
+  return { code: "close-error", what, why: messageOf(error) };
 }
 
 /** Ends a run early: it is thrown, or is the reason of the signal that stops the run. */

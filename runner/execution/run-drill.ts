@@ -6,15 +6,16 @@ import {
   keepHeapSmall,
   realClock,
   Refused,
+  Teardown,
   type Counterpart,
   type Expectation,
   type Mask,
   type PlannedFault,
+  type TeardownStep,
 } from "../core/index.ts";
 import { maxFaultDurationMs, requireReadableNames, type Environment } from "../environment/index.ts";
 import {
   keepReceipt,
-  openJournal,
   previousReceipt,
   requireSigning,
   signEnd,
@@ -51,14 +52,11 @@ import {
   preloadExec,
 } from "../platform/index.ts";
 import {
-  copyTo,
   heartbeatMs,
   leftRuns,
   localLockOf,
   lockStore,
   nodesHitBy,
-  startWatchdog,
-  startWatchdogJob,
   takeLock,
   type Lock,
   type MarkFinding,
@@ -66,7 +64,8 @@ import {
   type Remark,
   type UntaggedFault,
 } from "../recovery/index.ts";
-import { noteFact } from "./record.ts";
+import { arm, type Armed } from "./arm.ts";
+import { closeError, noteFact } from "./record.ts";
 import { run, type Beyond } from "./run.ts";
 
 export interface DrillInput {
@@ -144,10 +143,16 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       `the name of this run, ${host.mask.text(id)}, has a secret of the environment in it; rename the drill, or change the secret`,
     );
   requireReadableNames(environment, host.mask);
-  const world = connect(environment, { run: id, clock: realClock, observerPool: input.observerPool, ...host });
+  const notes: Notes = { journal: undefined };
+  const note = (fact: RunNote): void =>
+    notes.journal
+      ? noteFact({ journal: notes.journal, words: host.journalWords }, fact)
+      : input.say(host.journalWords.note(fact));
+  const teardown = new Teardown(realClock, (failure) => note(closeError(failure)));
   try {
+    const world = connect(environment, { run: id, clock: realClock, observerPool: input.observerPool, ...host });
+    teardown.defer("the connections", () => world.close());
     const unverified = await requireVerifiedTls(world, host.variables);
-    let note = (fact: RunNote): void => input.say(host.journalWords.note(fact));
     const folder = resolve(input.out, id);
     // Lock before taking the inventory, so that the plan is not based on what another run has broken.
     const heard = environment.watchdog ? { renewEveryMs: heartbeatMs } : {};
@@ -159,57 +164,45 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       folder,
       clock: realClock,
       words: host.recoveryWords,
-      note: (fact) => note(fact),
+      note,
       campaign: input.campaign,
       timeoutMs: input.lockTimeoutMs,
       interrupt: input.interrupt,
       onWait: input.say,
       ...heard,
     });
-    const holding: Holding = {
-      world,
-      unverified,
-      lock,
-      isInStore: localLockOf(store) !== undefined,
-      folder,
-      isArmed: false,
-      leave: () => {},
-      noteIn: (journal) =>
-        (note = journal ? (fact) => noteFact({ journal, words: host.journalWords }, fact) : () => {}),
-    };
-    try {
-      return await runLocked(input, holding);
-    } finally {
-      if (holding.isArmed) {
-        await lock.leave();
-        holding.leave();
-      } else await lock.release();
-    }
+    const lockStep = teardown.defer("the lock", () => lock.release());
+    const isInStore = localLockOf(store) !== undefined;
+    return await runLocked(input, { teardown, world, unverified, lock, lockStep, isInStore, folder, notes });
   } finally {
-    await world.close();
+    notes.journal = undefined;
+    await teardown.unwind();
   }
 }
 
-interface Holding {
+/** Notes go into the journal while the run goes on, and to the user before and after. */
+interface Notes {
+  journal: Journal | undefined;
+}
+
+interface Locked {
+  /** Whatever the run acquires registers its release here. */
+  readonly teardown: Teardown;
   readonly world: World;
   readonly unverified: readonly UnverifiedLink[];
   readonly lock: Lock;
+  readonly lockStep: TeardownStep;
   /** A fault waits for a store, but not for a Lease, whose API an earlier fault may have taken down on purpose. */
   readonly isInStore: boolean;
   readonly folder: string;
-  /** Keeps the lock, whatever happens, from when the watchdog learns of a fault until it is verified as restored. */
-  isArmed: boolean;
-  /** Hands over to the watchdog whatever isn't undone. */
-  leave: () => void;
-  /** Redirects notes; undefined drops them. */
-  noteIn(journal: Journal | undefined): void;
+  readonly notes: Notes;
 }
 
-async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun> {
+async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> {
   const { scenario, environment, id, say, host } = input;
-  const { world, lock, folder } = holding;
+  const { teardown, world, lock, lockStep, folder, notes } = locked;
   const remark = (fact: Remark): void => say(host.recoveryWords.remark(fact));
-  const seen = await prepareSafely(input, holding);
+  const seen = await prepareSafely(input, locked);
   const prepared = {
     ...seen,
     ...(input.expect && { expects: await input.expect(seen) }),
@@ -233,15 +226,21 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
   const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, remark) : [];
-  const notifier = await notifierFor(environment, { ...host, record: (body) => journal.append("notification", body) });
+  const notifier = await notifierFor(environment, {
+    ...host,
+    record: (body) => armed.journal.append("notification", body),
+  });
   const told: Entry[] = [];
   const onEntry = (entry: Entry): void => {
     if (entry.type === "run.started" || entry.type === "notification") told.push(entry);
     input.onEntry(entry);
     notifier?.onEntry(entry);
   };
-  const { journal, lost, end, leave } = await arm({
+  const armed = await arm({
+    teardown,
     world,
+    lock,
+    lockStep,
     mask: host.mask,
     run: { id, drill: scenario.name },
     folder,
@@ -251,9 +250,8 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
     words: host.journalWords,
     say: remark,
   });
-  holding.isArmed = true;
-  holding.leave = leave;
-  holding.noteIn(journal);
+  const { journal, lost } = armed;
+  notes.journal = journal;
   const versions = { firedrill: host.version, node: process.versions.node };
   const approved = input.approved === undefined ? undefined : prepared.plan;
   const warnings = [...(prepared.warnings ?? []), ...(open === undefined ? [] : [open])];
@@ -266,22 +264,27 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
     previous,
     revisions,
     by,
+    teardown,
     world,
     journal,
     words: host.journalWords,
     clock: realClock,
     versions,
     approved,
-    renewLock: holding.isInStore ? lock.renew : undefined,
+    renewLock: locked.isInStore ? lock.renew : undefined,
     interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]),
+  }).catch((error: unknown) => {
+    // Nobody knows what is still broken.
+    armed.handOver();
+    throw error;
   });
   if (outcome === "not-undone") lock.failedToUndo();
-  // Dismiss the watchdog only if everything was verified as restored; otherwise it takes over when this run ends.
-  holding.isArmed = outcome === "not-undone" && watchdog !== undefined;
-  if (holding.isArmed) remark(lost.aborted ? { code: "nobody-takes-over", folder } : { code: "watchdog-takes-over" });
-  else await end();
-  holding.noteIn(undefined);
-  return conclude(input, journal, notifier, told);
+  if (outcome === "not-undone" && watchdog !== undefined) {
+    armed.handOver();
+    remark(lost.aborted ? { code: "nobody-takes-over", folder } : { code: "watchdog-takes-over" });
+  } else await armed.dismissWatchdog();
+  notes.journal = undefined;
+  return conclude(input, armed, notifier, told);
 }
 
 /** A fault that leaves no mark on the platform is described in the lock instead. */
@@ -300,7 +303,7 @@ function untaggedOf(
   return { fault, byHand: byHand!(undo, environment, { id, drill }).join("; "), planned: { drill, kind, maxMs, undo } };
 }
 
-async function prepareSafely(input: DrillInput, { world, unverified }: Holding): Promise<Prepared> {
+async function prepareSafely(input: DrillInput, { world, unverified }: Locked): Promise<Prepared> {
   const { scenario, kinds, environment, out, seed, allowProtected, approval } = input;
   await requireSigning(environment);
   const left = await leftRuns(out, environment);
@@ -338,7 +341,7 @@ function otherThanApproved({ approved, source, seed }: DrillInput, { planHash }:
 
 async function conclude(
   { environment, host, say }: DrillInput,
-  journal: Journal,
+  { journal, closeJournal }: Armed,
   notifier: Notifier | undefined,
   told: readonly Entry[],
 ): Promise<JudgedRun> {
@@ -348,52 +351,7 @@ async function conclude(
   const receipt = await keepReceipt(journal.folder, host.variables, say, environment);
   const [, sent] = await Promise.all([notifier?.conclude(judged, receipt), exportTelemetry(environment, judged, host)]);
   if (sent !== undefined) journal.append("notification", { to: "OpenTelemetry", about: "verdict", outcome: sent });
-  await journal.close();
+  await closeJournal();
   await signEnd(journal.folder, environment, say);
   return host.inWords(withNotifications(facts, told));
-}
-
-interface ArmInput {
-  readonly world: World;
-  readonly mask: Mask;
-  readonly run: { readonly id: string; readonly drill: string };
-  /** The run's folder, absolute. */
-  readonly folder: string;
-  /** The watchdog's command, without the run's folder; undefined if no watchdog is needed or wanted. */
-  readonly watchdog: readonly string[] | undefined;
-  readonly nodesHit: readonly string[];
-  onEntry(entry: Entry): void;
-  readonly words: JournalWords;
-  say(remark: Remark): void;
-}
-
-interface Armed {
-  readonly journal: Journal;
-  /** Aborted when the watchdog is gone and can't be replaced: the run has to end then. */
-  readonly lost: AbortSignal;
-  /** Nothing is left to undo. If this isn't called, the watchdog treats the end of this process as a crash. */
-  end(): Promise<void>;
-  /** Something could not be undone: the watchdog takes over. */
-  leave(): void;
-}
-
-/** Opens the journal and starts the watchdog, as a Job or a local process. If this throws, no fault may be injected. */
-async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntry, words, say }: ArmInput): Promise<Armed> {
-  const job = world.environment.watchdog?.job;
-  if (watchdog && job) {
-    const watching = await startWatchdogJob(job, run, { world, hit: nodesHit, say });
-    const copying = copyTo(watching.records);
-    const tell = (entry: Entry): void => [onEntry, copying.onEntry].forEach((listen) => listen(entry));
-    const journal = await openJournal({ folder, clock: realClock, mask, onEntry: tell });
-    return {
-      journal: copying.committing(journal),
-      lost: watching.lost,
-      end: () => watching.end(),
-      leave: () => watching.leave(),
-    };
-  }
-  const journal = await openJournal({ folder, clock: realClock, mask, onEntry });
-  if (!watchdog) return { journal, lost: new AbortController().signal, end: async () => {}, leave: () => {} };
-  const watched = startWatchdog(watchdog, folder, world.variables, (fact) => noteFact({ journal, words }, fact));
-  return { journal, lost: watched.lost, end: async () => watched.end(), leave: () => watched.leave() };
 }

@@ -2,6 +2,7 @@ import { expectsAlert } from "../../scenarios/alerts.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
+  cleanupTimeoutMs,
   messageOf,
   observersOf,
   rounded,
@@ -11,6 +12,7 @@ import {
   type Inventory,
   type Plan,
   type Target,
+  type Teardown,
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { Journal, JournalWords, Milestone, RunNote } from "../journal/index.ts";
@@ -49,6 +51,7 @@ export interface WatchingInput {
   readonly journal: Journal;
   readonly words: JournalWords;
   readonly clock: Clock;
+  readonly teardown: Teardown;
   readonly run: { readonly id: string; readonly drill: string };
   hit(): readonly Target[];
   /** If firedrill breaks nothing itself: what others may take down. */
@@ -72,18 +75,17 @@ export interface Watching {
   selfTest(signal: AbortSignal): Promise<void>;
   /** Stops asking, and lets the probes read back what they wrote. @throws the signal's reason */
   readBack(signal: AbortSignal): Promise<void>;
-  stop(): Promise<void>;
 }
 
 /**
- * Opens every probe and starts to ask. Observations and milestones go to the journal.
+ * Opens every probe and starts to ask. Observations and milestones go to the journal. The teardown stops it all,
+ * also if this throws.
  *
  * @throws ExpectedError when a probe can't work on this platform
  */
 export async function startWatching(input: WatchingInput): Promise<Watching> {
-  const { world, journal, clock, others, inventory } = input;
+  const { world, journal, clock, others, inventory, teardown } = input;
   const hit = others ? () => others.followed : input.hit;
-  const stoppers: (() => Promise<void>)[] = [];
   const streams: StreamState[] = [];
   const milestone = ({ notYet, seen, ...rest }: Milestone): void => {
     const told = { ...rest, notYet: notYet === null ? null : journal.runTime(notYet), seen: journal.runTime(seen) };
@@ -92,117 +94,108 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   };
   const note = (text: string): void => journal.append("note", { text });
   const tell = (fact: RunNote): void => noteFact(input, fact);
-  const stop = async (keep = 0): Promise<void> => {
-    while (stoppers.length > keep) await stoppers.pop()!();
-  };
   const logins = loginNotes(input);
-  stoppers.push(async () => logins.write());
-  try {
-    // A drill that doesn't use AWS makes no calls to it, and needs no permissions there.
-    const asksAws = rightsOf([input.scenario], input.kinds, { environment: world.environment }).iam.length > 0;
-    const focus = inventory && focusOf({ ...input, inventory }, others?.followed);
-    const platform: PlatformWatch | undefined =
-      !world.environment.aws || !(asksAws || others)
-        ? undefined
-        : await watchPlatform({ world, clock, hit, milestone, note: tell, focus, inventory }).catch(
-            (error: unknown) => {
-              if (asksAws) throw error;
-              // Nothing in the drill depends on it.
-              tell({ code: "not-watched", what: "machines", why: messageOf(error) });
-              return undefined;
-            },
-          );
-    if (platform) stoppers.push(() => platform.close());
-    if (platform && !others) stoppers.push(followCapacity(platform, input));
-    const kubernetes: ClusterWatch | undefined = world.environment.kubernetes
-      ? watchCluster({
-          api: async () => (await world.kubernetes()).connection,
-          namespaces: world.environment.kubernetes.namespaces,
-          clock,
-          note,
-        })
-      : undefined;
-    if (kubernetes) {
-      stoppers.push(() => kubernetes.close());
-      const planned = others?.followed ?? input.plan.faults.flatMap(({ targets }) => targets);
-      const unfollow = await followCluster({ cluster: kubernetes, clock, planned, hit, milestone, note: tell });
-      stoppers.push(async () => unfollow());
-    }
-    const asked = await askServices({ ...input, kubernetes, note: tell }, stoppers);
-    const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note }, stoppers);
-    if (inventory) stoppers.push(await followRoles({ ...input, inventory, kubernetes, milestone, note: tell }));
-    const stoppersOfOpened = stoppers.length;
-    if (input.plan.observers?.some((group) => group.in !== "here")) {
-      const observers = await (
-        await import("./observers/start.ts")
-      ).startObservers({ ...input, opened, logins }, stoppers);
-      streams.push(...observers);
-    } else if (input.observerPool?.namespaces().length) await (await world.observers()).pool!.reserve([], 0);
-    let [stalledMs, hasBegun] = [0, false];
-    const blind = recordBlindness(journal, (ms) => (stalledMs += ms));
-    stoppers.push(await startLoads({ ...input, blind }));
-    const ask = asker({ ...input, blind });
-    for (const one of opened) {
-      for (const stream of one.probe.streams)
-        if (lagOf(stream) > 0)
-          tell({
-            code: "lagging",
-            stream: stream.name,
-            delayMs: stream.delayMs ?? 0,
-            ...(stream.settleMs ? { waitMs: lagOf(stream) } : {}),
-          });
-      const observers = observersOf(one.name, input.plan);
-      const turn = observers.indexOf("here");
-      if (observers.length > 0 && turn < 0) continue;
-      const running = ask(one, turn < 0 ? undefined : { observer: "here", turn, of: observers.length });
-      streams.push(...running.states);
-      stoppers.push(running.stop);
-    }
-    if (world.environment.traffic ?? world.environment.prometheus)
-      stoppers.push(async () => logins.report("here", (await world.credentials()).problems()));
-    const begin = (): void => {
-      hasBegun = true;
-      logins.endBaseline();
-      for (const { probe } of opened) probe.endBaseline?.();
-      if (!asked.answers) return;
-      for (const one of asked.answers.begin()) journal.append("asked", one);
-      const unfollow = noteSilence(asked.answers, journal);
-      stoppers.push(async () => unfollow());
-    };
-    const untested = [...opened];
-    const selfTest = async (signal: AbortSignal): Promise<void> => {
-      for (const { probe } of untested.splice(0)) await probe.selfTest?.(signal);
-    };
-    const readBack = async (signal: AbortSignal): Promise<void> => {
-      if (!hasBegun || signal.aborted || !opened.some(({ probe }) => probe.readBack)) return;
-      await stop(stoppersOfOpened);
-      // One at a time, as each may use the environment's whole request rate.
-      for (const { probe } of opened) await probe.readBack?.(signal);
-    };
-    return { streams, stalledMs: () => stalledMs, begin, selfTest, readBack, stop };
-  } catch (error) {
-    await stop();
-    throw error;
+  teardown.defer("the notes on logins", () => logins.write());
+  // A drill that doesn't use AWS makes no calls to it, and needs no permissions there.
+  const asksAws = rightsOf([input.scenario], input.kinds, { environment: world.environment }).iam.length > 0;
+  const focus = inventory && focusOf({ ...input, inventory }, others?.followed);
+  const platform: PlatformWatch | undefined =
+    !world.environment.aws || !(asksAws || others)
+      ? undefined
+      : await watchPlatform({ world, clock, hit, milestone, note: tell, focus, inventory }).catch((error: unknown) => {
+          if (asksAws) throw error;
+          // Nothing in the drill depends on it.
+          tell({ code: "not-watched", what: "machines", why: messageOf(error) });
+          return undefined;
+        });
+  if (platform) teardown.defer("the watch of AWS", () => platform.close());
+  if (platform && !others) teardown.defer("the watch of groups", followCapacity(platform, input));
+  const kubernetes: ClusterWatch | undefined = world.environment.kubernetes
+    ? watchCluster({
+        api: async () => (await world.kubernetes()).connection,
+        namespaces: world.environment.kubernetes.namespaces,
+        clock,
+        note,
+      })
+    : undefined;
+  if (kubernetes) {
+    teardown.defer("the watch of Kubernetes", () => kubernetes.close());
+    const planned = others?.followed ?? input.plan.faults.flatMap(({ targets }) => targets);
+    const unfollow = await followCluster({ cluster: kubernetes, clock, planned, hit, milestone, note: tell });
+    teardown.defer("the watch of targets", unfollow);
   }
+  const asked = await askServices({ ...input, kubernetes, note: tell });
+  const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note });
+  if (inventory)
+    teardown.defer("the watch of roles", await followRoles({ ...input, inventory, kubernetes, milestone, note: tell }));
+  const stopAsking = teardown.mark();
+  if (input.plan.observers?.some((group) => group.in !== "here")) {
+    const observers = await (await import("./observers/start.ts")).startObservers({ ...input, opened, logins });
+    streams.push(...observers);
+  } else if (input.observerPool?.namespaces().length) await (await world.observers()).pool!.reserve([], 0);
+  let [stalledMs, hasBegun] = [0, false];
+  const blind = recordBlindness(journal, (ms) => (stalledMs += ms));
+  teardown.defer("the load", await startLoads({ ...input, blind }), cleanupTimeoutMs);
+  const ask = asker({ ...input, blind });
+  for (const one of opened) {
+    for (const stream of one.probe.streams)
+      if (lagOf(stream) > 0)
+        tell({
+          code: "lagging",
+          stream: stream.name,
+          delayMs: stream.delayMs ?? 0,
+          ...(stream.settleMs ? { waitMs: lagOf(stream) } : {}),
+        });
+    const observers = observersOf(one.name, input.plan);
+    const turn = observers.indexOf("here");
+    if (observers.length > 0 && turn < 0) continue;
+    const running = ask(one, turn < 0 ? undefined : { observer: "here", turn, of: observers.length });
+    streams.push(...running.states);
+    teardown.defer(`probe ${one.name}`, running.stop, cleanupTimeoutMs + one.timeoutMs);
+  }
+  if (world.environment.traffic ?? world.environment.prometheus)
+    teardown.defer("the logins", async () => logins.report("here", (await world.credentials()).problems()));
+  const begin = (): void => {
+    hasBegun = true;
+    logins.endBaseline();
+    for (const { probe } of opened) probe.endBaseline?.();
+    if (!asked.answers) return;
+    for (const one of asked.answers.begin()) journal.append("asked", one);
+    const unfollow = noteSilence(asked.answers, journal);
+    teardown.defer("the notes on silent pods", unfollow);
+  };
+  const untested = [...opened];
+  const selfTest = async (signal: AbortSignal): Promise<void> => {
+    for (const { probe } of untested.splice(0)) await probe.selfTest?.(signal);
+  };
+  const readBack = async (signal: AbortSignal): Promise<void> => {
+    if (!hasBegun || signal.aborted || !opened.some(({ probe }) => probe.readBack)) return;
+    const [failure] = await stopAsking();
+    if (failure) throw failure.error;
+    // One at a time, as each may use the environment's whole request rate.
+    for (const { probe } of opened) await probe.readBack?.(signal);
+  };
+  return { streams, stalledMs: () => stalledMs, begin, selfTest, readBack };
 }
 
 /**
  * Sources beyond Kubernetes' status: how old its reports are, and what pods answer themselves. Each is skipped where
  * unavailable.
  */
-async function askServices(
-  {
-    plan,
-    scenario,
-    kinds,
-    world,
-    clock,
-    others,
-    kubernetes,
-    note,
-  }: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(fact: RunNote): void },
-  stoppers: (() => Promise<void>)[],
-): Promise<{ heartbeats?: Heartbeats; answers?: PodAsker }> {
+async function askServices({
+  plan,
+  scenario,
+  kinds,
+  world,
+  clock,
+  teardown,
+  others,
+  kubernetes,
+  note,
+}: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(fact: RunNote): void }): Promise<{
+  heartbeats?: Heartbeats;
+  answers?: PodAsker;
+}> {
   const used = Object.values(scenario.probes).map(({ kind }) => kinds.probes[kind]);
   const cluster = used.some((kind) => kind?.checksPodsDirectly) ? kubernetes : undefined;
   if (!cluster && !used.some((kind) => kind?.checksTargetsDirectly)) return {};
@@ -214,7 +207,7 @@ async function askServices(
     ));
   if (mayListen === false) note({ code: "leases-denied", namespace: leasesOfNodes });
   const heartbeats = cluster && mayListen ? await followHeartbeats(cluster, clock) : undefined;
-  if (heartbeats) stoppers.push(async () => heartbeats.close());
+  if (heartbeats) teardown.defer("the watch of heartbeats", () => heartbeats.close());
   const planned = others ? [] : plan.faults.flatMap(({ targets }) => targets);
   const answers = new PodAsker({
     client: await world.pods(),
@@ -224,19 +217,19 @@ async function askServices(
     planned,
     note,
   });
-  stoppers.push(async () => answers.close());
+  teardown.defer("the checks of pods", () => answers.close());
   return { ...(heartbeats && { heartbeats }), answers };
 }
 
-async function openAll(
-  {
-    scenario,
-    plan,
-    kinds,
-    ...context
-  }: WatchingInput & Pick<ProbeContext, "platform" | "kubernetes" | "heartbeats" | "answers" | "milestone" | "note">,
-  stoppers: (() => Promise<void>)[],
-): Promise<OpenedProbe[]> {
+async function openAll({
+  scenario,
+  plan,
+  kinds,
+  ...context
+}: WatchingInput &
+  Pick<ProbeContext, "platform" | "kubernetes" | "heartbeats" | "answers" | "milestone" | "note">): Promise<
+  OpenedProbe[]
+> {
   const opened: OpenedProbe[] = [];
   const walls = wallsOf(context.world.environment).probes;
   const lostZones = followLostZones({ ...context, plan, kinds });
@@ -268,7 +261,11 @@ async function openAll(
       ...traces(context.journal, name, spec.kind),
     };
     const probe = await kind.open({ ...spec, ...withZones(spec, plan.zones) }, own);
-    stoppers.push(() => probe.close());
+    context.teardown.defer(
+      `probe ${name}`,
+      () => probe.close(),
+      cleanupTimeoutMs + timeoutMs + (probe.closeWaitMs ?? 0),
+    );
     opened.push({
       name,
       kind: spec.kind,

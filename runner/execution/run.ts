@@ -1,4 +1,4 @@
-import { messageOf, type Clock, type Plan } from "../core/index.ts";
+import { messageOf, type Clock, type Plan, type Teardown } from "../core/index.ts";
 import {
   recordChanges,
   type Ending,
@@ -15,7 +15,7 @@ import { checkAfterRecovery } from "./check-once.ts";
 import { watchSlos } from "./early-undo.ts";
 import { Injector, type InjectorInput } from "./inject.ts";
 import { ProxyCheck } from "./proxy-check.ts";
-import { noteFact, noteSleep, type Recording } from "./record.ts";
+import { noteFact, noteSleep } from "./record.ts";
 import { recordStart, type RunStart } from "./record-start.ts";
 import { observeOthers, takenByOthers } from "./taken-by-others.ts";
 import { followManaged, recordReturn } from "./return-watch.ts";
@@ -28,6 +28,8 @@ import { breaksNothing } from "../judging/index.ts";
 export interface RunInput extends RunStart {
   readonly journal: Journal;
   readonly clock: Clock;
+  /** What this adds to it is released before it returns; if it throws, that is up to the caller. */
+  readonly teardown: Teardown;
   /** The approved plan: nothing else may be broken. */
   readonly approved?: Plan | undefined;
   readonly interrupt: AbortSignal;
@@ -66,7 +68,8 @@ interface PhasesEnd extends End {
  * before this returns.
  */
 export async function run(input: RunInput): Promise<Outcome> {
-  const { journal, words, scenario, interrupt, beyond } = input;
+  const { journal, words, scenario, interrupt, beyond, teardown } = input;
+  const releaseAll = teardown.mark();
   const control = new RunControl(input);
   const { stopping, ending } = control;
   const failRun = (error: unknown): void => control.end("failed", quoting(error));
@@ -74,6 +77,10 @@ export async function run(input: RunInput): Promise<Outcome> {
   const onJournalFailed = (): void => failRun(journal.failed.reason);
   interrupt.addEventListener("abort", onInterrupt, { once: true });
   journal.failed.addEventListener("abort", onJournalFailed, { once: true });
+  teardown.defer("the listeners", () => {
+    interrupt.removeEventListener("abort", onInterrupt);
+    journal.failed.removeEventListener("abort", onJournalFailed);
+  });
   if (interrupt.aborted) onInterrupt();
   watchSlos({
     ...input,
@@ -111,7 +118,9 @@ export async function run(input: RunInput): Promise<Outcome> {
   });
   const others = takenByOthers({ ...input, inventory, records, environment: input.world.environment });
   const proxies = new ProxyCheck(input);
-  const endNotes = noteSleep(input);
+  teardown.defer("the clock's watch", noteSleep(input));
+  teardown.defer("the callers' watch", () => callers.stop());
+  const stopWatching = teardown.mark();
   let end: PhasesEnd;
   try {
     await callers.start(stopping);
@@ -156,15 +165,15 @@ export async function run(input: RunInput): Promise<Outcome> {
   // After a stop condition, a service that is still down gets no more requests.
   if (injector.leftBroken().length === 0 && (end.outcome !== "aborted" || end.recovery?.code === "recovered"))
     await watching?.readBack(ending).catch((error: unknown) => (end = control.reason() ?? endOf(error)));
-  await stopWatching(watching, input);
+  // A failure to close only gets a note. But a probe that is abandoned may not have recorded all that it saw.
+  const abandoned = (await stopWatching()).find(({ timedOut }) => timedOut);
+  if (abandoned && end.outcome === "finished") end = endOf(abandoned.error);
   if (injector.leftBroken().length === 0) await proxies.end();
   if (end.because.code === "recovered")
     await checkAfterRecovery(input, ending).catch((error: unknown) => (end = endOf(error)));
-  endNotes();
+  await releaseAll();
   const left = injector.leftBroken();
   if (left.length > 0) end = { outcome: "not-undone", because: { code: "not-undone", faults: left } };
-  interrupt.removeEventListener("abort", onInterrupt);
-  journal.failed.removeEventListener("abort", onJournalFailed);
   recordCalls(input);
   journal.append("run.ended", { outcome: end.outcome, reason: words.ending(end.because), because: end.because });
   return end.outcome;
@@ -257,15 +266,6 @@ async function recover(
   return isHealthy
     ? { code: "recovered", lost: troublesOf(streams.filter(({ isLost }) => isLost)) }
     : { code: "recovery-timeout", timeoutMs: timeoutMs(), troubles: troublesOf(streams), absent: records.absent() };
-}
-
-/** A failure to close only gets a note: the measurements are still valid. */
-async function stopWatching(watching: Watching | undefined, recording: Recording): Promise<void> {
-  try {
-    await watching?.stop();
-  } catch (error) {
-    noteFact(recording, { code: "close-error", why: messageOf(error) });
-  }
 }
 
 function recordCalls({ journal, world }: RunInput): void {

@@ -225,7 +225,10 @@ export const runNotes = [
   fact("observer-back", "An observer can be reached again", { name: text }),
   fact("observer-replaced", "An observer was started again; what it hadn't handed over is lost", { name: text }),
   fact("observers-left", "Observers couldn't be removed", { why: text }),
-  fact("close-error", "A probe didn't close cleanly", { why: text }),
+  fact("close-error", "Something wasn't released cleanly; without `what`, a probe", {
+    what: text.optional(),
+    why: text,
+  }),
   fact("lock-unreadable", "The lock can't be read", { where: text, why: text }),
   fact("lock-readable", "The lock can be read again", { where: text }),
   fact("lock-stays", "The lock couldn't be released, and expires", { where: text, why: text, withinMs: number }),

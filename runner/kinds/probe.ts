@@ -234,6 +234,8 @@ export interface OpenProbe {
   readBack?(signal: AbortSignal): Promise<void>;
   /** Called once, before the first fault. */
   readonly endBaseline?: (() => void) | undefined;
+  /** How long `close` may wait on purpose, as for late events. Its deadline allows for that. */
+  readonly closeWaitMs?: number;
   close(): Promise<void>;
 }
 

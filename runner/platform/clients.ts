@@ -238,7 +238,11 @@ export function connect(
      */
     onChange: changes.listen,
     async close(): Promise<void> {
-      for (const some of [firstClosers, closers]) await Promise.all(some.splice(0).map((close) => close()));
+      try {
+        await Promise.all(firstClosers.splice(0).map((close) => close()));
+      } finally {
+        await Promise.all(closers.splice(0).map((close) => close()));
+      }
     },
   };
 }

@@ -125,6 +125,7 @@ export default defineProbe<Spec>({
       streams: [{ name: `${name}/delivery`, check: async () => flow.delivery() }],
       requests: [{ name, sender: flow.sender, perSecond, answerOf: (window) => valueOfWindow(window, 0) }],
       readBack: (stop) => flow.readBack(reader, spec.readTimeout ?? defaultReadTimeoutMs, stop),
+      closeWaitMs: lostAfter,
       async close() {
         await flow.finish();
         await reader.stop();

@@ -5,6 +5,7 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 export interface Wire {
   readonly port: number;
   connections(): number;
+  openSockets(): number;
   cut(): void;
   /** Sends new connections to this port; null blocks them. */
   leadTo(port: number | null): void;
@@ -48,6 +49,7 @@ export async function openWire(port: number, host = "127.0.0.1"): Promise<Wire> 
   return {
     port: (server.address() as AddressInfo).port,
     connections: () => connections,
+    openSockets: () => sockets.size,
     cut,
     leadTo(next) {
       target = next;

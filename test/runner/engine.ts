@@ -4,6 +4,8 @@ import { journalWords } from "../../reports/words/endings.ts";
 import type { Beyond } from "../../runner/execution/index.ts";
 import { createMask, type Answer } from "../../runner/core/index.ts";
 import { openCredentials } from "../../runner/platform/credentials/client.ts";
+import { Teardown } from "../../runner/core/teardown.ts";
+import { closeError, noteFact } from "../../runner/execution/record.ts";
 import { run } from "../../runner/execution/run.ts";
 import { openJournal, parseJournal, type JournalSink } from "../../runner/journal/index.ts";
 import type { Entry, EntryType, Outcome } from "../../runner/journal/entries.ts";
@@ -180,6 +182,7 @@ export async function runDrill(
       journal,
       words: journalWords,
       clock,
+      teardown: new Teardown(clock, (failure) => noteFact({ journal, words: journalWords }, closeError(failure))),
       versions: { firedrill: "0", node: "0" },
       command: "firedrill run drill",
       interrupt: interrupt.signal,

@@ -2,6 +2,8 @@ import { basename } from "node:path";
 import { journalWords, recoveryWords } from "../../reports/words/endings.ts";
 import type { Inventory } from "../../runner/core/inventory.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
+import { Teardown } from "../../runner/core/teardown.ts";
+import { closeError, noteFact } from "../../runner/execution/record.ts";
 import { run } from "../../runner/execution/run.ts";
 import { openJournal } from "../../runner/journal/journal-file.ts";
 import { journalFileName } from "../../runner/journal/read-journal.ts";
@@ -225,6 +227,9 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
       journal,
       words: journalWords,
       clock: process.clock,
+      teardown: new Teardown(process.clock, (failure) =>
+        noteFact({ journal, words: journalWords }, closeError(failure)),
+      ),
       versions,
       command: `npm run simulate -- --seed ${seed}`,
       interrupt,

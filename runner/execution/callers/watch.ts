@@ -79,10 +79,14 @@ export class CallerWatch {
     return !this.#proxies?.callers || this.#ending.signal.aborted || this.#goodMs >= sinceMs;
   }
 
-  /** Takes the last reading, unless the run is interrupted, and records what couldn't be read. */
-  async end(interrupt: AbortSignal): Promise<void> {
+  async stop(): Promise<void> {
     this.#ending.abort(new Error("ended"));
     await this.#following;
+  }
+
+  /** Takes the last reading, unless the run is interrupted, and records what couldn't be read. */
+  async end(interrupt: AbortSignal): Promise<void> {
+    await this.stop();
     if (!this.#scope && this.#failure === undefined) return;
     if (this.#proxies && this.#faultMs !== undefined && !interrupt.aborted) {
       await this.#list(interrupt);

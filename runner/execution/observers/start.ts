@@ -1,7 +1,16 @@
 import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Scenario } from "../../../scenarios/schema.ts";
-import { fewAtOnce, messageOf, observersOf, type Clock, type ObserverGroup, type Plan } from "../../core/index.ts";
+import {
+  cleanupTimeoutMs,
+  fewAtOnce,
+  messageOf,
+  observersOf,
+  type Clock,
+  type ObserverGroup,
+  type Plan,
+  type Teardown,
+} from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { Journal, JournalWords, RunNote } from "../../journal/index.ts";
 import type { Kinds } from "../../kinds/index.ts";
@@ -25,6 +34,8 @@ export interface ObserversInput {
   readonly journal: Journal;
   readonly words: JournalWords;
   readonly clock: Clock;
+  /** Gets what ends them, before the first is started. */
+  readonly teardown: Teardown;
   readonly run: Orders["run"];
   /** The drill's probes, as opened here. */
   readonly opened: readonly OpenedProbe[];
@@ -42,10 +53,9 @@ const mostNotes = 20;
 /**
  * Starts the observers of a plan, and waits until each has begun to ask.
  *
- * @param stoppers gets what ends them, before the first is started
  * @throws Stop when one can't be started
  */
-export async function startObservers(input: ObserversInput, stoppers: (() => Promise<void>)[]): Promise<StreamState[]> {
+export async function startObservers(input: ObserversInput): Promise<StreamState[]> {
   const { scenario, plan, world, journal, clock, run, opened, stopping: signal = new AbortController().signal } = input;
   const groups = plan.observers!.filter((group) => group.in !== "here");
   const count = groups.reduce((sum, { names }) => sum + names.length, 0);
@@ -74,7 +84,7 @@ export async function startObservers(input: ObserversInput, stoppers: (() => Pro
   const { id: probe, kind } = observersLeftover;
   journal.append("probe.leaves", { probe, kind, says: "observers", undo: where });
   await journal.commit();
-  stoppers.push(async () => {
+  const remove = async (): Promise<void> => {
     await Promise.all(followed.map((one) => one.end()));
     merged.flush();
     try {
@@ -87,7 +97,8 @@ export async function startObservers(input: ObserversInput, stoppers: (() => Pro
       journal.append("probe.cleaned", { probe, verified: false, said: messageOf(error) });
       noteFact(input, { code: "observers-left", why: messageOf(error) });
     }
-  });
+  };
+  input.teardown.defer("the observers", remove, cleanupTimeoutMs);
 
   const turns = new Map(opened.map(({ name }) => [name, observersOf(name, plan)]));
   const followOne = (observer: string, line: ObserverLine, probes: readonly OpenedProbe[]): Followed => {
