@@ -96,7 +96,7 @@ export async function lostRuns(locks: readonly { store: LockStore; record: LockR
 }
 
 export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; hold: Hold }[]> {
-  const read = await Promise.all(stores.map(async (store) => ({ store, hold: await store.readHold() })));
+  const read = await Promise.all(stores.map(async (store) => ({ store, hold: await store.hold.read() })));
   return read.flatMap(({ store, hold }) => (hold ? [{ store, hold }] : []));
 }
 

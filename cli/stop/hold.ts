@@ -1,10 +1,14 @@
 import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import {
+  addHold,
   holdText,
   isCounterpart,
   isResponsive,
+  joined,
   localLockOf,
+  releaseHolds,
+  separate,
   type Hold,
   type LockStore,
 } from "../../runner/recovery/index.ts";
@@ -25,11 +29,10 @@ export async function holdCommand(reason: string, options: NamedPlatform): Promi
       return holdCommand(reason, { env: usualEnvironmentFile });
     const store = environment ? stores[0]! : await lockOfRun(stores);
     const stoppedHere = await stopHereIfDown(store);
-    const earlier = await store.readHold().catch(notOnHold);
     const own = { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };
-    const hold = joined([own, ...separate(earlier).filter(({ by }) => by !== own.by)]);
-    await store.setHold(hold).catch(notOnHold);
-    if (!(await store.readHold()))
+    const all = separate(await addHold(store.hold, own).catch(notOnHold));
+    const earlier = joined(all.filter(({ since }) => since !== own.since));
+    if (!all.some(({ since }) => since === own.since))
       throw new ExpectedError(
         `the hold can't be written next to ${store.where}; add this to the environment file: ${sharedLockLine(environment)}`,
       );
@@ -42,7 +45,8 @@ export async function holdCommand(reason: string, options: NamedPlatform): Promi
     if (!record) return stoppedHere ?? exitCodes.held;
     const exitCode = await stop({ store, record });
     // A run of an earlier version deletes its Lease, with all that is in it.
-    if (environment?.lock?.lease && !(await store.readHold())) await store.setHold(hold);
+    if (environment?.lock?.lease)
+      await store.hold.change((now) => now ?? joined(all.filter((one) => !one.isInherited)));
     return exitCode;
   });
 }
@@ -67,7 +71,7 @@ function howFarItHolds(store: LockStore, environment: Environment | undefined): 
     file === undefined
       ? "the hold only applies to this machine"
       : `the hold only applies to this machine, unless others share ${file}`;
-  return `${whom}; to hold CI and all other machines, give the environment file a shared lock: ${sharedLockLine(environment)}`;
+  return `${whom}; to hold CI and all other machines, give the environment file a shared lock, and repeat this command: ${sharedLockLine(environment)}`;
 }
 
 /** If no environment is named, uses that of the run that `firedrill stop` would stop. */
@@ -78,23 +82,13 @@ async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
   return theOneMeant(held, await ownRuns()).store;
 }
 
-function separate(hold: Hold | undefined): Hold[] {
-  if (!hold) return [];
-  const { earlier = [], ...newest } = hold;
-  return [newest, ...earlier];
-}
-
-function joined([newest, ...earlier]: readonly Hold[]): Hold | undefined {
-  return newest && { ...newest, ...(earlier.length > 0 && { earlier }) };
-}
-
 /** The end of one person's maintenance must not end another's incident. */
 async function releaseOne({ store, hold }: { readonly store: LockStore; readonly hold: Hold }): Promise<void> {
   const all = separate(hold);
-  const lifted = all.find(({ by }) => by === userAtHost()) ?? all[0]!;
-  const rest = joined(all.filter((one) => one !== lifted));
-  await store.setHold(rest);
-  print(`released: ${holdText(lifted)}`);
+  const own = all.filter(({ by }) => by === userAtHost());
+  const lifted = own.length > 0 ? own : all.slice(0, 1);
+  const rest = await releaseHolds(store.hold, lifted);
+  print(`released: ${holdText(joined(lifted)!)}`);
   if (rest) print(`still on hold: ${holdText(rest)}; each further --release lifts one`);
 }
 

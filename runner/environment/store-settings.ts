@@ -28,6 +28,17 @@ const bucketSchema = z.strictObject({
     .describe("An AWS CLI profile for the store alone")
     .register(keys, { is: "plain" }),
   credentials: awsSchema.shape.credentials.unwrap().optional().describe("An access key for the store alone"),
+  encryption: z
+    .enum(["AES256", "aws:kms", "aws:kms:dsse"])
+    .optional()
+    .describe("The server-side encryption that each write asks for, if the bucket's policy requires that")
+    .register(keys, { is: "plain" }),
+  kmsKeyId: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("The KMS key that each write names; `encryption` is then `aws:kms` by default")
+    .register(keys, { is: "plain" }),
 });
 
 export const storeSchema = z.union(
@@ -36,11 +47,14 @@ export const storeSchema = z.union(
     z.string().refine((text) => text.startsWith("/") || bucketUrl.test(text), {
       error: "give s3://bucket/prefix, or the absolute path of a shared folder",
     }),
-    bucketSchema,
+    bucketSchema.refine(({ encryption, kmsKeyId }) => encryption !== "AES256" || kmsKeyId === undefined, {
+      path: ["kmsKeyId"],
+      error: "AES256 uses no KMS key; remove this, or set encryption to aws:kms",
+    }),
   ],
   {
     error:
-      "give s3://bucket/prefix, the absolute path of a shared folder, or { url, region, endpoint, profile, credentials: { accessKeyId, secretAccessKey } }",
+      "give s3://bucket/prefix, the absolute path of a shared folder, or { url, region, endpoint, profile, credentials: { accessKeyId, secretAccessKey }, encryption, kmsKeyId }",
   },
 );
 

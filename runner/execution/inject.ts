@@ -58,7 +58,7 @@ export interface InjectorInput extends InjectionInput {
   whole(signal: AbortSignal): Promise<void>;
   notUndone(): void;
   /** Proves before each fault that no other machine has taken the lock; otherwise it aborts `stopping`. */
-  readonly renewLock?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly renewLock?: ((signal: AbortSignal, hasInjected: boolean) => Promise<void>) | undefined;
 }
 
 interface LeftBroken {
@@ -218,7 +218,7 @@ export class Injector {
     const { renewLock, scenario, clock } = this.#input;
     if (!renewLock || isResponse(spec, scenario)) return undefined;
     const askedMs = clock.now();
-    return (this.#renewal ??= renewLock(signal)
+    return (this.#renewal ??= renewLock(signal, this.#injections.length > 0)
       .then(() => ({ askedMs, answeredMs: clock.now() }))
       .finally(() => (this.#renewal = undefined)));
   }

@@ -54,7 +54,6 @@ import {
 import {
   heartbeatMs,
   leftRuns,
-  localLockOf,
   lockStore,
   nodesHitBy,
   takeLock,
@@ -172,8 +171,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       ...heard,
     });
     const lockStep = teardown.defer("the lock", () => lock.release());
-    const isInStore = localLockOf(store) !== undefined;
-    return await runLocked(input, { teardown, world, unverified, lock, lockStep, isInStore, folder, notes });
+    return await runLocked(input, { teardown, world, unverified, lock, lockStep, folder, notes });
   } finally {
     notes.journal = undefined;
     await teardown.unwind();
@@ -192,8 +190,6 @@ interface Locked {
   readonly unverified: readonly UnverifiedLink[];
   readonly lock: Lock;
   readonly lockStep: TeardownStep;
-  /** A fault waits for a store, but not for a Lease, whose API an earlier fault may have taken down on purpose. */
-  readonly isInStore: boolean;
   readonly folder: string;
   readonly notes: Notes;
 }
@@ -271,7 +267,7 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     clock: realClock,
     versions,
     approved,
-    renewLock: locked.isInStore ? lock.renew : undefined,
+    renewLock: lock.renew,
     interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]),
   }).catch((error: unknown) => {
     // Nobody knows what is still broken.

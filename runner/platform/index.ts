@@ -16,6 +16,7 @@ export * from "./machines/index.ts";
 export type * from "./monitoring/index.ts";
 export * from "./observers/index.ts";
 export * from "./store.ts";
+export { swapFile, unless } from "./swap-file.ts";
 export {
   includingManaged,
   listWithManaged,

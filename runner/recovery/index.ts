@@ -2,7 +2,9 @@
  * Cleaning up after a run that died: recovery from its journal, the sweep without one, the watchdog, and the lock
  * that keeps a second run out.
  */
-export { fileStore, lockName, locksOfMachine } from "./lock/file-store.ts";
+export { fileStore } from "./lock/file-store.ts";
+export { addHold, holdText, joined, releaseHolds, separate, type Hold } from "./lock/hold.ts";
+export { lockName, locksOfMachine } from "./lock/machine-store.ts";
 export { hasLocalLock, isCounterpart, localLockName, lockStore } from "./lock/lock-store.ts";
 export { checkLockAccess, lockKeys, objectLockStore } from "./lock/object-store.ts";
 export { freeDeadLock, isResponsive, localLockOf, takeCampaignLock, takeLock } from "./lock/shared-lock.ts";
@@ -15,9 +17,7 @@ export { idsOf, stopHolder, type StopResult } from "./lock/stop.ts";
 export {
   brokenBy,
   endsAt,
-  holdText,
   untaggedBy,
-  type Hold,
   type LockRecord,
   type LockStore,
   type UntaggedFault,

@@ -79,13 +79,13 @@ const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */
 const sampledTables = inFolder(
   "e2e",
-  "cut-short etcd-consistency etcd-probes fuzz least-rights store store-contention",
+  "cut-short etcd-consistency etcd-probes fuzz least-rights lock-lease lock-servers store",
 );
 const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
 
 /** Too slow for `quick`; CI runs them in `safety`. */
 const slowSimulations = inFolder("simulation", "catalogue matrix released-catalogue");
-const slowEndToEnd = inFolder("e2e", "hostile-pull-request schedule-processes store trust");
+const slowEndToEnd = inFolder("e2e", "hostile-pull-request lock-servers schedule-processes store trust");
 
 /** `faults` and `safety` run these whole. */
 const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/killed-run");
@@ -207,7 +207,11 @@ export const shards: Readonly<Record<string, Shard>> = {
   "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
   "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
   "e2e-clients": oneStep("each client's consistency, retries, timeouts and TLS, against real servers", clients, 2),
-  "e2e-tables": oneStep("every row of long tables, such as each release of etcd", [...sampledTables, ...tables], 2),
+  "e2e-tables": oneStep(
+    "every row of long tables, such as each release of etcd",
+    [...sampledTables, ...tables, ...testFiles("contracts/locks")],
+    2,
+  ),
   "tools-gawk": toolShard("gawk"),
   "tools-mawk": toolShard("mawk"),
   "tools-busybox": toolShard("busybox"),

@@ -101,7 +101,7 @@ describe("a store in a bucket", function () {
   it("is held by any tool that writes a reason", async () => {
     await fetch(objectUrl("small.hold"), { method: "PUT", body: "incident 42\n" });
     await assert.rejects(takeIn(lockOf({ store }), "run-1"), /on hold: incident 42/);
-    await lockOf({ store }).setHold(undefined);
+    await lockOf({ store }).hold.change(() => undefined);
     await (await takeIn(lockOf({ store }), "run-1")).release();
   });
 

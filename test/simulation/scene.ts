@@ -34,8 +34,7 @@ class SimulatedLock {
       where: "the lock",
       lookEveryMs: 1_000,
       read: async () => shown(),
-      readHold: async () => undefined,
-      setHold: async () => {},
+      hold: { read: async () => undefined, change: async () => undefined },
       change: async (decide) => {
         const before = shown();
         const next = decide(before);

@@ -9,7 +9,8 @@ export function storeStatements(environment: Environment): Statement[] {
   const store = storeBucket(environment);
   if (!store) return [];
   const bucket = `arn:${partitionOf(store.access.region ?? "us-east-1")}:s3:::${store.bucket}`;
-  const objects = [...Object.values(lockKeys(environment.name)), conditionCheckKey];
+  const { lock, hold } = lockKeys(environment.name);
+  const { kmsKeyId = "" } = store.access;
   const readAndWrite = (Sid: string, keys: readonly string[]): Statement => ({
     Sid,
     Effect: "Allow",
@@ -17,9 +18,23 @@ export function storeStatements(environment: Environment): Statement[] {
     Resource: keys.map((key) => `${bucket}/${store.prefix}${key}`),
   });
   return [
-    ...(environment.lock ? [] : [readAndWrite("StoreLock", objects)]),
+    environment.lock
+      ? // A hold may be left from when the lock was in the store.
+        { ...readAndWrite("StoreHold", [hold]), Action: ["s3:GetObject"] }
+      : readAndWrite("StoreLock", [lock, hold, conditionCheckKey]),
     readAndWrite("StoreRuns", [`${runsPrefix(environment.name)}*`]),
     // It lists the runs. Without it, S3 also answers 403 for an object that doesn't exist.
     { Sid: "StoreList", Effect: "Allow", Action: ["s3:ListBucket"], Resource: bucket },
+    // A policy can name a key only by its ARN.
+    ...(/^arn:.*:key\//.test(kmsKeyId)
+      ? [
+          {
+            Sid: "StoreKey",
+            Effect: "Allow" as const,
+            Action: ["kms:Decrypt", "kms:GenerateDataKey"],
+            Resource: kmsKeyId,
+          },
+        ]
+      : []),
   ];
 }

@@ -1,3 +1,4 @@
+import { getFips, hash } from "node:crypto";
 import { ExpectedError, messageOf } from "../../core/index.ts";
 import type { StoreBucket } from "../../environment/index.ts";
 import { codeOf, isDenied } from "./api.ts";
@@ -13,7 +14,11 @@ const checkBody = Buffer.from("firedrill checks with this object that the server
 
 /** A store in a bucket of S3, or of a compatible server that has conditional writes. */
 export async function s3Store(
-  { bucket: Bucket, prefix, access }: StoreBucket,
+  {
+    bucket: Bucket,
+    prefix,
+    access: { kmsKeyId, encryption = kmsKeyId ? "aws:kms" : undefined, ...access },
+  }: StoreBucket,
   hooks: AwsHooks,
 ): Promise<Omit<SharedStore, "where"> & { close(): void }> {
   const { variables } = hooks;
@@ -25,40 +30,51 @@ export async function s3Store(
   const apart = { link: async () => link, turn: async () => {}, changed: () => {}, throttled: () => {} };
   const { sdk, send, close } = await openS3(aws, { ...hooks, ...apart });
 
-  const put: Store["put"] = async (key, Body, ifVersion, signal) => {
-    const condition = ifVersion === undefined ? { IfNoneMatch: "*" } : { IfMatch: ifVersion };
+  const get: Store["get"] = async (key, signal) => {
     try {
-      await send(new sdk.PutObjectCommand({ Bucket, Key: prefix + key, Body, ...condition }), signal);
-      return true;
+      const found = await ignoring("NoSuchKey", send(new sdk.GetObjectCommand({ Bucket, Key: prefix + key }), signal));
+      return found && { body: Buffer.from(await found.Body!.transformToByteArray()), version: found.ETag! };
     } catch (error) {
-      if (conflicts.includes(codeOf(error))) return false;
-      throw explain(error, Bucket, "s3:PutObject");
+      throw explain(
+        error,
+        Bucket,
+        "s3:GetObject, and s3:ListBucket, without which S3 doesn't say that an object is missing",
+      );
     }
   };
-  /** Some servers accept the headers and write anyway, which would give the lock to everyone. */
+  /** @returns the code of the conflict, if there was one */
+  const write = async (key: string, Body: Buffer, ifVersion: string | undefined, signal: AbortSignal) => {
+    const headers = {
+      ...(ifVersion === undefined ? { IfNoneMatch: "*" } : { IfMatch: ifVersion }),
+      // Object Lock needs a checksum. Every server knows MD5, which Node lacks in FIPS mode.
+      ...(getFips() ? { ChecksumSHA256: hash("sha256", Body, "base64") } : { ContentMD5: hash("md5", Body, "base64") }),
+      ...(encryption && { ServerSideEncryption: encryption }),
+      ...(kmsKeyId && { SSEKMSKeyId: kmsKeyId }),
+    };
+    try {
+      await send(new sdk.PutObjectCommand({ Bucket, Key: prefix + key, Body, ...headers }), signal);
+      return undefined;
+    } catch (error) {
+      if (conflicts.includes(codeOf(error))) return codeOf(error);
+      const advice = `if the bucket's policy requires encryption, ${encryption ? "check" : "set"} store.encryption and store.kmsKeyId`;
+      throw explain(error, Bucket, "s3:PutObject", advice);
+    }
+  };
+  /** Some servers write whatever the headers say, which gives the lock to everyone. Others never let go of it. */
   const requireConditions = async (signal: AbortSignal): Promise<void> => {
-    const writes = (ifVersion?: string): Promise<boolean> => put(conditionCheckKey, checkBody, ifVersion, signal);
-    if ((await writes()) && (await writes())) throw noConditions("ignores If-None-Match");
-    if (await writes(`"${"0".repeat(32)}"`)) throw noConditions("ignores If-Match");
+    const conflict = (ifVersion?: string) => write(conditionCheckKey, checkBody, ifVersion, signal);
+    const version = async () => (await get(conditionCheckKey, signal))?.version;
+    if (!(await conflict()) && !(await conflict())) throw noConditions("ignores If-None-Match");
+    if (!(await conflict(`"${"0".repeat(32)}"`))) throw noConditions("ignores If-Match");
+    const current = await version();
+    // Under KMS, another process's check changes the version.
+    if (current && (await conflict(current)) === "PreconditionFailed" && (await version()) === current)
+      throw noConditions("rejects a correct If-Match");
   };
   let isChecked = false;
 
   return {
-    async get(key, signal) {
-      try {
-        const found = await ignoring(
-          "NoSuchKey",
-          send(new sdk.GetObjectCommand({ Bucket, Key: prefix + key }), signal),
-        );
-        return found && { body: Buffer.from(await found.Body!.transformToByteArray()), version: found.ETag! };
-      } catch (error) {
-        throw explain(
-          error,
-          Bucket,
-          "s3:GetObject, and s3:ListBucket, without which S3 doesn't say that an object is missing",
-        );
-      }
-    },
+    get,
     async list(folder, ContinuationToken, signal) {
       const Prefix = prefix + folder;
       try {
@@ -80,7 +96,7 @@ export async function s3Store(
         await requireConditions(signal);
         isChecked = true;
       }
-      return put(key, body, ifVersion, signal);
+      return (await write(key, body, ifVersion, signal)) === undefined;
     },
     close,
   };
@@ -90,14 +106,17 @@ function noConditions(how: string): ExpectedError {
   return new ExpectedError(`its server ${how}, so it can't keep a second run out; upgrade it, or use another store`);
 }
 
-function explain(error: unknown, bucket: string, rights: string): unknown {
+function explain(error: unknown, bucket: string, rights: string, advice?: string): unknown {
   const expected = (text: string): ExpectedError => new ExpectedError(text, undefined, { cause: error });
   if (codeOf(error) === "NoSuchBucket") return expected(`there is no bucket ${bucket}; check its name, or create it`);
   if (codeOf(error) === "NotImplemented") return noConditions(`lacks a feature (${messageOf(error)})`);
   const { statusCode } = (error as { $response?: { statusCode?: number } }).$response ?? {};
   if (!isDenied(error))
     return statusCode === undefined ? error : expected(`HTTP ${statusCode}: ${messageOf(error).split("\n")[0]}`);
-  return expected(
-    `${messageOf((error as Error).cause ?? error).replace(/\.$/, "")}; these credentials need ${rights}; see firedrill permissions --env <file>`,
-  );
+  const said = messageOf((error as Error).cause ?? error).replace(/\.$/, "");
+  // No grant overrides an explicit deny.
+  const grant = /explicit deny/.test(said)
+    ? "change the policy that denies it"
+    : `these credentials need ${rights}; see firedrill permissions --env <file>`;
+  return expected([said, ...(advice ? [advice, `otherwise ${grant}`] : [grant])].join("; "));
 }

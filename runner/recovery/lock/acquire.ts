@@ -4,6 +4,7 @@ import { ExpectedError, messageOf, Refused, type Clock } from "../../core/index.
 import type { Environment } from "../../environment/index.ts";
 import type { RunNote } from "../../journal/index.ts";
 import { defaultRenewalMs, Stopped, stoppedBy } from "./heartbeat.ts";
+import { requireNoHold } from "./hold.ts";
 import {
   isBetweenRuns,
   isLocal,
@@ -18,7 +19,7 @@ import {
   type ProcessIdentity,
 } from "./holder.ts";
 import { leftBy, whyNot, type RecoveryWords } from "./obstacle.ts";
-import { lastsMs, requireNoHold, type Holder, type LockRecord, type LockStore, type Waiter } from "./record.ts";
+import { lastsMs, type Holder, type LockRecord, type LockStore, type Waiter } from "./record.ts";
 
 export interface AcquireInput {
   readonly environment: Pick<Environment, "name">;
@@ -101,7 +102,7 @@ async function attempt(
   wasListed: boolean,
 ): Promise<Busy | undefined> {
   const { store, clock, run, words, environment } = input;
-  await requireNoHold(store);
+  await requireNoHold(store.hold);
   const seen = await store.read();
   const isExpired = seen !== undefined && isOver(seen, clock) && !isKeptFor(seen, input);
   const skew = isExpired ? await skewOf(seen, input) : undefined;
@@ -112,7 +113,8 @@ async function attempt(
   const harmless = isExpired && blocked === undefined ? seen : undefined;
 
   let busy: Busy | undefined;
-  await store.change((held, others) => {
+  await store.change((held) => {
+    const others = store.others?.();
     const isListed = held?.waiting?.some((one) => one.run === run) === true;
     if (wasListed && !isListed)
       throw new Stopped(`the wait for ${store.where} was cancelled by firedrill stop; nothing was touched`);

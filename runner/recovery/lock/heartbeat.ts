@@ -1,6 +1,7 @@
 import { exitCodes, ExpectedError, messageOf, type Clock } from "../../core/index.ts";
 import type { RunNote } from "../../journal/index.ts";
-import { holdText, lastsMs, type LockRecord, type LockStore } from "./record.ts";
+import { holdText } from "./hold.ts";
+import { lastsMs, type LockRecord, type LockStore } from "./record.ts";
 
 export const defaultRenewalMs = 10_000;
 
@@ -41,7 +42,7 @@ export function startHeartbeat(
       await beat();
     } finally {
       // A hold may well be readable while the lock is damaged, or its store refuses writes.
-      const hold = restoring || ended.signal.aborted ? undefined : await store.readHold();
+      const hold = restoring || ended.signal.aborted ? undefined : await store.hold.read();
       if (hold) ended.abort(new Stopped(`the environment was put on hold: ${holdText(hold)}`, hold.by));
     }
   };

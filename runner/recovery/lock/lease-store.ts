@@ -7,8 +7,9 @@ import {
   unlessGone,
   type KubernetesConnection,
 } from "../../platform/index.ts";
-import { compareAndSwap, type Versioned } from "./compare-and-swap.ts";
-import { holdIn, lockRecord, type Hold, type LockRecord, type LockStore } from "./record.ts";
+import { compareAndSwap } from "./compare-and-swap.ts";
+import { holdIn, type Hold } from "./hold.ts";
+import { lockRecord, type LockRecord, type LockStore } from "./record.ts";
 
 const lockAnnotation = "firedrill.dev/lock";
 const holdAnnotation = "firedrill.dev/hold";
@@ -72,38 +73,29 @@ export function leaseStore(
     };
     await request(before ? "update" : "create", body);
   };
-  const content: Versioned<Content, Lease | undefined> = {
-    where,
-    async read() {
-      const found = await get();
-      return {
-        value: { record: recordOf(found), hold: found?.metadata.annotations?.[holdAnnotation] },
-        version: found,
-      };
-    },
-    async write(next, before) {
-      try {
-        await put(next, before);
-        return true;
-      } catch (error) {
-        // Somebody else changed, created or deleted it first.
-        if (isConflict(error) || isGone(error)) return false;
-        throw error;
-      }
-    },
-  };
-  const change = (decide: (now: Content) => Content): Promise<Content> =>
-    compareAndSwap(content, (now) => {
-      const next = decide(now);
-      return next.record === now.record && next.hold === now.hold ? now : next;
+  /** Lock and hold are one object, so each is written with the other as it was read. */
+  const part = <Value>(valueOf: (found: Lease | undefined) => Value, changed: (value: Value) => Partial<Content>) =>
+    compareAndSwap<Value, Lease | undefined>({
+      where,
+      read: () => get().then((version) => ({ value: valueOf(version), version })),
+      async write(value, before) {
+        const content = { record: recordOf(before), hold: before?.metadata.annotations?.[holdAnnotation] };
+        try {
+          await put({ ...content, ...changed(value) }, before);
+          return true;
+        } catch (error) {
+          // Somebody else changed, created or deleted it first.
+          if (isConflict(error) || isGone(error)) return false;
+          throw error;
+        }
+      },
     });
   return {
     where,
     lookEveryMs: 1_000,
-    read: async () => recordOf(await get()),
-    change: async (decide) => (await change(({ record, hold }) => ({ record: decide(record), hold }))).record,
-    readHold: async () => holdOf(await get()),
-    setHold: async (hold) => void (await change(({ record }) => ({ record, hold: hold && JSON.stringify(hold) }))),
+    isOnPlatform: true,
+    ...part(recordOf, (record) => ({ record })),
+    hold: part(holdOf, (hold) => ({ hold: hold && JSON.stringify(hold) })),
   };
 }
 

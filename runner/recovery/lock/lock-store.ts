@@ -2,34 +2,33 @@ import { hash } from "node:crypto";
 import type { Clock } from "../../core/index.ts";
 import { platformKey, storeBucket, type Environment } from "../../environment/index.ts";
 import type { World } from "../../platform/index.ts";
-import { fileStore, lockName, machineStore } from "./file-store.ts";
+import { fileStore } from "./file-store.ts";
+import { allOf, onlyReleased } from "./hold.ts";
+import { withInheritedHolds } from "./inherited-holds.ts";
 import { leaseStore } from "./lease-store.ts";
+import { lockName, machineStore } from "./machine-store.ts";
 import { objectLockStore } from "./object-store.ts";
 import type { LockStore } from "./record.ts";
 import type { SharedLockStore } from "./shared-lock.ts";
 
+type Reach = Pick<World, "kubernetes" | "variables" | "stores">;
+
 /** Where the environment's lock is kept: where `lock` says, or else in its `store`, or else on this machine. */
-export function lockStore(
-  environment: Environment,
-  world: Pick<World, "kubernetes" | "variables" | "stores">,
-  clock: Clock,
-): LockStore | SharedLockStore {
+export function lockStore(environment: Environment, world: Reach, clock: Clock): LockStore | SharedLockStore {
+  const store = namedStore(environment, world, clock);
+  const where = hasLocalLock(environment) ? undefined : store.where;
+  return Object.assign(store, { hold: withInheritedHolds(store.hold, where, environment, world, clock) });
+}
+
+function namedStore(environment: Environment, world: Reach, clock: Clock): LockStore | SharedLockStore {
   const { lock, name } = environment;
   if (lock?.lease) return leaseStore(lock.lease, async () => (await world.kubernetes()).connection);
   if (lock?.file !== undefined) return fileStore(lock.file, clock);
   const local = machineStore(localLockName(environment), world.variables, clock);
   if (hasLocalLock(environment)) return local;
   const shared = objectLockStore((world.stores.lockHost ?? world.stores.shared)!, name, clock);
-  return {
-    ...shared,
-    local,
-    // `stop --hold` without `--env` only knows the local one.
-    readHold: async () => (await shared.readHold()) ?? local.readHold(),
-    async setHold(hold) {
-      await shared.setHold(hold);
-      if (!hold) await local.setHold(undefined);
-    },
-  };
+  // `stop --hold` without `--env` only knows the local one.
+  return { ...shared, local, hold: allOf(() => [shared.hold, onlyReleased(local.hold)]) };
 }
 
 /** Whether its lock is the default one, which no other machine sees. */

@@ -1,6 +1,7 @@
 import { ExpectedError, messageOf, Refused, withDeadline, type Clock } from "../../core/index.ts";
 import { acquire, holderFor, skewOf, type AcquireInput } from "./acquire.ts";
 import { defaultRenewalMs, startHeartbeat, Stopped, stoppedBy } from "./heartbeat.ts";
+import { requireNoHold } from "./hold.ts";
 import {
   holderPart,
   isAlive,
@@ -13,12 +14,14 @@ import {
   timestamp,
 } from "./holder.ts";
 import { whyNot, type RecoveryWords } from "./obstacle.ts";
-import { requireNoHold, type LockRecord, type LockStore, type UntaggedFault } from "./record.ts";
+import type { LockRecord, LockStore, UntaggedFault } from "./record.ts";
 
 /** How long a lock lasts after `leave`: longer than the pause between two attempts to undo. */
 const leftLastsMs = 3 * 60_000;
 /** A fault that came any later would make it a different drill. */
 const renewTimeoutMs = 10_000;
+/** The same, for an API that an earlier fault may have taken down. */
+const briefRenewalMs = 1_000;
 
 export interface Lock {
   /** Aborted when the run must end: somebody asked it to stop, set a hold, or took the lock. */
@@ -26,9 +29,10 @@ export interface Lock {
   /**
    * Renews it at once, and aborts `ended` if it was lost or a stop was requested.
    *
+   * @param hasInjected a fault came before, so a lock on the platform may be unreachable on purpose, which is no error
    * @throws Refused if the store is down; the signal's reason
    */
-  renew(signal: AbortSignal): Promise<void>;
+  renew(signal: AbortSignal, hasInjected?: boolean): Promise<void>;
   /**
    * From now on the run may leave something to undo: if it dies, nobody gets the lock until that is dealt with.
    *
@@ -73,7 +77,7 @@ export async function takeLock(input: LockInput): Promise<Lock> {
   const lock = keep(input, own);
   try {
     // Somebody may have set a hold in the meantime, and found no run to stop.
-    await requireNoHold(store);
+    await requireNoHold(store.hold);
   } catch (error) {
     await lock.release();
     throw error;
@@ -133,13 +137,15 @@ function keep(input: LockInput, own: LockRecord): Lock {
   });
   return {
     ended: ended.signal,
-    async renew(signal) {
-      const untilMs = clock.now() + renewTimeoutMs;
+    async renew(signal, hasInjected = false) {
+      const mayBeDown = hasInjected && store.isOnPlatform;
+      const untilMs = clock.now() + (mayBeDown ? briefRenewalMs : renewTimeoutMs);
       for (;;) {
         try {
           return heed(await withDeadline(clock, untilMs - clock.now(), store.where, renew, signal));
         } catch (error) {
           signal.throwIfAborted();
+          if (mayBeDown) return;
           if (clock.now() + store.lookEveryMs >= untilMs)
             throw new Refused([`the lock can't be renewed, so no further fault is injected: ${messageOf(error)}`]);
         }

@@ -3,10 +3,11 @@ import { z } from "zod";
 import { jsonOf, type Clock } from "../../core/index.ts";
 import { callStore, StoreUnavailable, type Store } from "../../platform/index.ts";
 import { compareAndSwap, type Versioned } from "./compare-and-swap.ts";
-import { holdIn, lockRecord, type Hold, type LockRecord, type LockStore } from "./record.ts";
+import { holdIn, type Hold } from "./hold.ts";
+import { lockRecord, type LockRecord, type LockStore } from "./record.ts";
 
 /** The first call also logs in, or fetches credentials. */
-const deadlineMs = 15_000;
+const defaultDeadlineMs = 15_000;
 const rememberedWrites = 16;
 
 /** It is never deleted: few servers can delete on a condition, and so nobody needs the right to. */
@@ -23,19 +24,12 @@ const released = '{"released":true}';
  * @param name the environment's name, which alone decides who shares the lock: two people's files for one platform
  *   differ in contexts, endpoints and the sections that they have
  */
-export function objectLockStore(store: Store, name: string, clock: Clock): LockStore {
+export function objectLockStore(store: Store, name: string, clock: Clock, deadlineMs?: number): LockStore {
   const keys = lockKeys(name);
-  const objects = withDeadlines(store, clock);
+  const objects = withDeadlines(store, clock, deadlineMs);
   const lock = lockAt(objects, keys.lock);
-  const hold = holdAt(objects, keys.hold);
-  return {
-    where: lock.where,
-    lookEveryMs: 1_000,
-    read: async () => (await lock.read()).value,
-    change: (decide) => compareAndSwap(lock, decide),
-    readHold: async () => (await hold.read()).value,
-    setHold: async (next) => void (await compareAndSwap(hold, () => next)),
-  };
+  const hold = compareAndSwap(holdAt(objects, keys.hold));
+  return { where: lock.where, lookEveryMs: 1_000, ...compareAndSwap(lock), hold };
 }
 
 export function lockKeys(name: string): { readonly lock: string; readonly hold: string } {
@@ -60,7 +54,7 @@ export async function checkLockAccess(store: Store, name: string, clock: Clock):
 
 type Objects = ReturnType<typeof withDeadlines>;
 
-function withDeadlines(store: Store, clock: Clock) {
+function withDeadlines(store: Store, clock: Clock, deadlineMs = defaultDeadlineMs) {
   const call = <T>(verb: "read" | "written", work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
     callStore(store, verb, { clock, deadlineMs }, work);
   return {

@@ -6,8 +6,9 @@ import { ExpectedError, readOwn, type Clock } from "../../core/index.ts";
 import { journalFileName } from "../../journal/index.ts";
 import type { MarkFinding } from "../marks.ts";
 import { leftRunIn, NotBegun, type LeftRun, type Remark } from "../recover.ts";
+import { whyOnHold } from "./hold.ts";
 import { isAlive, isBetweenRuns, isLocal, isOver } from "./holder.ts";
-import { endsAt, whyOnHold, type LockRecord, type LockStore } from "./record.ts";
+import { endsAt, type LockRecord, type LockStore } from "./record.ts";
 
 /** Another run that is in the way. `where`: the place of the lock that it holds. */
 export type Obstacle =
@@ -45,7 +46,7 @@ interface LockStanding {
  */
 export async function lockStanding(store: LockStore, clock: Clock, campaign?: string): Promise<LockStanding> {
   const held = await store.change((now) => now);
-  const onHold = await whyOnHold(store);
+  const onHold = await whyOnHold(store.hold);
   const free = { left: [], ...(onHold !== undefined && { onHold }) };
   if (!held || held.run === campaign) return free;
   return isOver(held, clock)

@@ -1,5 +1,6 @@
-import { jsonOf, Refused } from "../../core/index.ts";
 import { z } from "zod";
+import type { Shared } from "./compare-and-swap.ts";
+import type { HoldPlace } from "./hold.ts";
 
 const untaggedFault = z.object({
   fault: z.string(),
@@ -99,90 +100,21 @@ export interface OthersLock {
   readonly says: string;
 }
 
-const oneHold = z.object({
-  reason: z.string(),
-  /** Self-reported. */
-  by: z.string(),
-  /** UTC; omitted if unknown. */
-  since: z.string().optional(),
-});
-
-/** `earlier`: the holds that other people had set before this one, newest first. Each is released by itself. */
-const holdSchema = oneHold.extend({ earlier: z.array(oneHold).optional() });
-
-/** Somebody wants no drill to run in an environment, until they release it. */
-export type Hold = Readonly<z.output<typeof holdSchema>>;
-
-export interface LockStore {
+/** Where a lock is kept. Its record is undefined while nobody holds it, and what isn't our lock is left alone. */
+export interface LockStore extends Shared<LockRecord | undefined> {
   /** For people: `lock /tmp/x.lock`, `Lease ops/firedrill`. */
   readonly where: string;
   /** How often its holder checks for a request to stop, in milliseconds. */
   readonly lookEveryMs: number;
-  /**
-   * @returns undefined if nobody holds it. Anything that isn't our lock is left alone: a file fails at once, a Lease on
-   *   an attempt to take it
-   */
-  read(): Promise<LockRecord | undefined>;
+  /** It is behind an API that drills take down on purpose. */
+  readonly isOnPlatform?: true;
   /** Another user's lock; only for locks shared by all users of this machine. */
   others?(): OthersLock | undefined;
-  /**
-   * Atomically replaces the record with the result of `decide`, which may be called again after a concurrent change.
-   *
-   * @param decide gets the current record and any other user's lock. If it throws or returns the same record, nothing
-   *   changes; errors are passed on
-   * @returns the new record
-   * @throws ExpectedError when it can't be changed
-   */
-  change(
-    decide: (held: LockRecord | undefined, others?: OthersLock) => LockRecord | undefined,
-  ): Promise<LockRecord | undefined>;
-  /**
-   * A hold is stored with the lock, and stays in place when the lock is taken or released.
-   *
-   * @throws ExpectedError if it is unclear whether there is one
-   */
-  readHold(): Promise<Hold | undefined>;
-  /** @param hold undefined releases it */
-  setHold(hold: Hold | undefined): Promise<void>;
+  /** It stays in place when the lock is taken or released. */
+  readonly hold: HoldPlace;
 }
 
 /** When it expires unless it is renewed: milliseconds since 1970. */
 export function endsAt({ renewed, lastsMs }: LockRecord): number {
   return Date.parse(renewed) + lastsMs;
-}
-
-/**
- * Any text counts as a hold, so that one can be set without firedrill and a typo can't let a drill start.
- *
- * @param otherwise what is known about the author, if the text is just a reason
- */
-export function holdIn(text: string, otherwise: Omit<Hold, "reason">): Hold {
-  return (
-    holdSchema.safeParse(jsonOf(text)).data ?? { reason: text.trim().slice(0, 500) || "no reason given", ...otherwise }
-  );
-}
-
-/** Who holds it and why: `incident 42 (by ada@ops-1, since 2026-12-25T18:00:00.000Z)`. */
-export function holdText({ reason, by, since, earlier = [] }: Hold): string {
-  const own = `${reason} (by ${by}${since === undefined ? "" : `, since ${since}`})`;
-  return [own, ...earlier.map(holdText)].join(", and ");
-}
-
-/**
- * Why nothing may start because of a hold; undefined when there is none.
- *
- * @throws ExpectedError if the hold can't be read, which also blocks the start
- */
-export async function whyOnHold(store: LockStore): Promise<string | undefined> {
-  const hold = await store.readHold();
-  return (
-    // Not about a run: a hold.
-    hold && `the environment is on hold: ${holdText(hold)}; no drill starts until you run: firedrill stop --release`
-  );
-}
-
-/** @throws Refused when the environment is on hold; ExpectedError when that can't be read */
-export async function requireNoHold(store: LockStore): Promise<void> {
-  const why = await whyOnHold(store);
-  if (why !== undefined) throw new Refused([why]);
 }

@@ -132,7 +132,7 @@ function asOne(shared: Promise<Lock | undefined>, here: Lock, input: LockInput, 
   const { store, run, clock } = input;
   return {
     ended: here.ended,
-    renew: async (signal) => (await shared)?.renew(signal),
+    renew: async (signal) => void (await Promise.all([(await shared)?.renew(signal), here.renew(signal)])),
     async mayBreak(untagged) {
       await (await shared)?.mayBreak(untagged);
       await here.mayBreak(untagged);

@@ -1,18 +1,16 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { realClock } from "../../../runner/core/index.ts";
 import { folderStore } from "../../../runner/platform/folder-store.ts";
 import { objectLockStore } from "../../../runner/recovery/index.ts";
-import { put, tempFolder, textAt } from "../../scratch.ts";
-import { describeLocks, takeIn } from "../recovery/lock/any-store.ts";
+import { put, tempFolder } from "../../scratch.ts";
+import { takeIn } from "../recovery/lock/any-store.ts";
 
 const { signal } = new AbortController();
 const lockIn = (folder: string) => objectLockStore(folderStore(folder, realClock), "staging", realClock);
-
-describeLocks("in a store", async () => ({ store: { ...lockIn(tempFolder()), lookEveryMs: 100 } }));
 
 describe("a store in a folder", () => {
   it("is not created where the mount is missing", async () => {
@@ -25,26 +23,6 @@ describe("a store in a folder", () => {
     const folder = tempFolder();
     put(folder, "locks/staging.json", "{}");
     await assert.rejects(takeIn(lockIn(folder), "run-1"), /staging\.json is not a firedrill lock/);
-  });
-
-  it("gets past a writer that has stalled, which overwrites nothing when it wakes up", async () => {
-    const folder = tempFolder();
-    const path = put(folder, "key", "old");
-    const slow = folderStore(folder, realClock);
-    const { version } = (await slow.get("key", signal))!;
-    // Reading a pipe stalls it in the middle of its turn.
-    rmSync(path);
-    execFileSync("mkfifo", [path]);
-    const stalled = slow.put("key", Buffer.from("slow"), version, signal);
-    const pipe = await open(path, "w");
-    rmSync(path);
-    put(folder, "key", "old");
-    const quick = folderStore(`${folder}/.`, { ...realClock, now: () => realClock.now() * 100 });
-    assert.equal(await quick.put("key", Buffer.from("quick"), version, signal), true);
-    await pipe.writeFile("old");
-    await pipe.close();
-    assert.equal(await stalled, false);
-    assert.deepEqual([textAt(path), readdirSync(folder)], ["quick", ["key"]]);
   });
 
   it("doesn't block other files while it hangs", async () => {

@@ -115,8 +115,7 @@ describe("the marks of other runs", () => {
       lookEveryMs: 1_000,
       read: async () => held,
       change: async (decide) => (held = decide(held)),
-      readHold: async () => undefined,
-      setHold: async () => {},
+      hold: { read: async () => undefined, change: async () => undefined },
     };
     const scope = () => ({ world, kinds, clock, expiredOnly: true, note: (fact: SweepNote) => void notes.push(fact) });
     const lock = (through = store) =>

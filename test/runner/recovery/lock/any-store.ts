@@ -6,10 +6,12 @@ import { join } from "node:path";
 import { recoveryWords as words } from "../../../../reports/words/endings.ts";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import {
+  addHold,
   breakLock,
   brokenBy,
   freeDeadLock,
   lockStanding,
+  releaseHolds,
   stopHolder,
   takeCampaignLock,
   takeLock,
@@ -43,14 +45,13 @@ export function takeIn(store: LockStore, run: string, more?: More): Promise<Lock
   });
 }
 
-/** The tests that every lock store must pass. */
-export function describeLocks(
-  name: string,
-  open: () => Promise<{ store: LockStore; end?: () => Promise<void> }>,
-): void {
-  describe(`the lock of an environment, ${name}`, () => {
+/** A hold for a store that is only made for one test. */
+export const noHold: LockStore["hold"] = { read: async () => undefined, change: async () => undefined };
+
+/** The part of the contract in `any-lock.ts` that one process can show. */
+export function describeHolders(current: () => LockStore): void {
+  describe("among its holders", () => {
     let store: LockStore;
-    let end: (() => Promise<void>) | undefined;
     const notes: string[] = [];
     const take = (run: string, more?: More): Promise<Lock> =>
       takeIn(store, run, { note: (fact) => notes.push(words.remark(fact)), ...more });
@@ -69,16 +70,15 @@ export function describeLocks(
       await store.change(() => ({ ...whole, ...record }));
     };
     const longAgo = new Date(realClock.wall() - 61_000).toISOString();
-    beforeEach(async () => {
+    beforeEach(() => {
       notes.length = 0;
-      ({ store, end } = await open());
+      store = current();
     });
-    afterEach(() => end?.());
 
     it("on hold, stops the current run and blocks new ones, but never an undo", async () => {
       const hold = { reason: "incident 42", by: "ada@ops-1", since: "2026-12-01T10:00:00.000Z" };
       const lock = await take("run-1");
-      await store.setHold(hold);
+      await addHold(store.hold, hold);
       if (!lock.ended.aborted) await once(lock.ended, "abort");
       assert.equal(
         (lock.ended.reason as Error).message,
@@ -92,14 +92,14 @@ export function describeLocks(
       assert.match((await lockStanding(store, realClock)).onHold!, /incident 42/);
 
       await (await take("run-1", { restoring: true, undoing: true })).release();
-      assert.deepEqual([await store.read(), await store.readHold()], [undefined, hold]);
-      await store.setHold(undefined);
+      assert.deepEqual([await store.read(), await store.hold.read()], [undefined, hold]);
+      await releaseHolds(store.hold, [hold]);
       await (await take("run-2")).release();
     });
 
     it("is released if a hold is set just as it is taken", async () => {
       const change: LockStore["change"] = async (decide) => (
-        await store.setHold({ reason: "just now", by: "ada" }),
+        await addHold(store.hold, { reason: "just now", by: "ada" }),
         store.change(decide)
       );
       await assert.rejects(takeIn({ ...store, change }, "run-1"), /on hold: just now/);
@@ -107,7 +107,7 @@ export function describeLocks(
     });
 
     it("allows only an undo if the hold can't be read", async () => {
-      const blind = { ...store, readHold: () => Promise.reject(new Error("no answer")) };
+      const blind = { ...store, hold: { ...noHold, read: () => Promise.reject(new Error("no answer")) } };
       await assert.rejects(takeIn(blind, "run-1"), /no answer/);
       await (await takeIn(blind, "run-1", { restoring: true })).release();
     });
@@ -124,13 +124,6 @@ export function describeLocks(
       assert.equal(await store.read(), undefined);
       await (await take("run-2")).release();
       assert.deepEqual(notes, []);
-    });
-
-    it("goes to exactly one of many contenders", async () => {
-      const wishes = await Promise.allSettled(Array.from({ length: 8 }, (_, index) => take(`run-${index}`)));
-      const got = wishes.filter((wish) => wish.status === "fulfilled");
-      assert.equal(got.length, 1);
-      await got[0]!.value.release();
     });
 
     it("outlives a dead run, says how to recover it, and expires", async () => {
@@ -213,11 +206,12 @@ export function describeLocks(
     it("can be inspected without being taken", async () => {
       assert.deepEqual(await lockStanding(store, realClock), { left: [] });
       assert.equal(await store.read(), undefined);
-      await take("run-1");
+      const lock = await take("run-1");
       const { left, busy } = await lockStanding(store, realClock);
       assert.deepEqual(left, []);
       assert.match(words.obstacle(busy!), /run-1 .* one drill at a time .*end it with: firedrill stop$/);
       assert.equal((await store.read())!.run, "run-1");
+      await lock.release();
     });
 
     it("names the runs that broke something, during recovery too", async () => {
@@ -227,8 +221,9 @@ export function describeLocks(
       await lock.mayBreak();
       assert.deepEqual(await dead(), ["run-1"]);
       await lock.leave();
-      await take("run-2", { restoring: true, undoing: true });
+      const recovering = await take("run-2", { restoring: true, undoing: true });
       assert.deepEqual(await dead(), ["run-2", "run-1"]);
+      await recovering.release();
     });
 
     it("returns to the dead run that it was taken from, unless everything was undone", async () => {

@@ -12,6 +12,7 @@ import {
   type LockStore,
 } from "../../../../runner/recovery/index.ts";
 import { lockRecord } from "../../../../runner/recovery/lock/record.ts";
+import { noHold } from "./any-store.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 
 /** Machines that share a store, in simulated time. Each holder has a machine of its own, named after it. */
@@ -31,8 +32,7 @@ function team(latencyMs?: () => number) {
       lookEveryMs: 1_000,
       change,
       read: () => change((held) => held),
-      readHold: async () => undefined,
-      setHold: async () => {},
+      hold: noHold,
     };
   };
   type More = Partial<Parameters<typeof takeLock>[0]>;

@@ -3,10 +3,20 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { remarkInWords } from "../../../../reports/words/endings.ts";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
-import { fileStore, lockStore, type LockRecord, type LockStore } from "../../../../runner/recovery/index.ts";
+import {
+  addHold,
+  fileStore,
+  lockStanding,
+  lockStore,
+  releaseHolds,
+  type LockRecord,
+  type LockStore,
+} from "../../../../runner/recovery/index.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
-import { describeLocks, shifted, takeIn, until } from "./any-store.ts";
+import { noHold, takeIn, until } from "./any-store.ts";
+import { lockOf } from "./contenders.ts";
+import { simulatedClock } from "../../simulated-clock.ts";
 import { scratchFolder } from "../../scratch.ts";
 
 function memoryStore(): LockStore {
@@ -14,15 +24,12 @@ function memoryStore(): LockStore {
   return {
     where: "lock x",
     lookEveryMs: 5,
-    readHold: async () => undefined,
-    setHold: async () => {},
+    hold: noHold,
     read: async () => record,
     change: async (decide) => (record = decide(record)),
   };
 }
 const gone = (): Promise<never> => Promise.reject(new Error("gone"));
-
-describeLocks("in a file", async () => ({ store: fileStore(join(scratchFolder(), "lock"), realClock) }));
 
 describe("the lock of an environment", () => {
   it("is renewed while held, and not lost while it can't be read", async () => {
@@ -48,12 +55,27 @@ describe("the lock of an environment", () => {
     it(`ends its run on a hold, even while every ${broken} of the lock fails`, async () => {
       const store = memoryStore();
       const lock = await takeIn(store, "run-1", { renewEveryMs: 0 });
-      Object.assign(store, { [broken]: gone, readHold: async () => ({ reason: "incident 42", by: "ada" }) });
+      Object.assign(store, { [broken]: gone, hold: { read: async () => ({ reason: "incident 42", by: "ada" }) } });
       await until(() => lock.ended.aborted);
       await lock.release();
       assert.match(String(lock.ended.reason), /on hold: incident 42/);
     });
   }
+
+  for (const [place, fault, isRefused] of [
+    [{}, "first", true],
+    [{}, "second", true],
+    [{ isOnPlatform: true }, "first", true],
+    [{ isOnPlatform: true }, "second", false],
+  ] as const)
+    it(`${isRefused ? "refuses" : "allows"} a ${fault} fault if it can't be renewed ${"isOnPlatform" in place ? "on" : "off"} the platform`, async () => {
+      const clock = simulatedClock();
+      const store = { ...memoryStore(), ...place, lookEveryMs: 1_000 };
+      const lock = await takeIn(store, "run-1", { clock });
+      store.change = gone;
+      const renewing = clock.until(lock.renew(new AbortController().signal, fault === "second"));
+      await (isRefused ? assert.rejects(renewing, /can't be renewed, so no further fault .*gone/) : renewing);
+    });
 
   it("blocks other runs between undo attempts, but can be taken over for an undo", async () => {
     const store = memoryStore();
@@ -71,12 +93,10 @@ describe("the lock of an environment", () => {
     assert.equal(await store.read(), undefined);
   });
 
-  it("is taken over if a crash left it half-written or mid-update", async () => {
+  it("is taken over if a crash left it half-written", async () => {
     const path = join(scratchFolder(), "lock");
     await writeFile(path, '{"run":"de');
-    await writeFile(`${path}.changing`, "x");
-    const clock = shifted(6_000);
-    const lock = await takeIn(fileStore(path, clock), "run-2", { clock });
+    const lock = await takeIn(fileStore(path, realClock), "run-2");
     assert.equal((JSON.parse(await readFile(path, "utf8")) as LockRecord).run, "run-2");
     await lock.release();
   });
@@ -99,11 +119,23 @@ describe("the lock of an environment", () => {
   it("fails closed if it can't be created", async () => {
     const store = fileStore("/no/such/folder/lock", realClock);
     await assert.rejects(takeIn(store, "run-1"), /the lock .* can't be taken: ENOENT/);
+    await assert.rejects(lockStanding(store, realClock), /can't be taken/);
+  });
+
+  it("in a file honours, on any machine, a hold in the store that used to keep it, but doesn't need that store", async () => {
+    const [store, hold] = [scratchFolder(), { reason: "incident 42", by: "ada" }];
+    const lock = { file: join(scratchFolder(), "lock") };
+    await addHold(lockOf({ store }).hold, hold);
+    await assert.rejects(takeIn(lockOf({ store, lock }), "run-1"), /on hold: incident 42/);
+    await (await takeIn(lockOf({ store: join(store, "not mounted"), lock }), "run-1")).release();
+    await releaseHolds(lockOf({ store, lock }).hold, [hold]);
+    assert.equal(await lockOf({ store }).hold.read(), undefined);
   });
 
   it("is separate for each platform", () => {
     const [one, other] = ["a", "b"].map(
-      (name) => lockStore(sampleEnvironment({ name }), { variables: process.env } as World, realClock).where,
+      (name) =>
+        lockStore(sampleEnvironment({ name }), { variables: process.env, stores: {} } as World, realClock).where,
     );
     assert.notEqual(one, other);
   });

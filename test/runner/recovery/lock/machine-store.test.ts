@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
-import { fileStore, lockName, locksOfMachine, machineStore } from "../../../../runner/recovery/lock/file-store.ts";
+import { fileStore } from "../../../../runner/recovery/lock/file-store.ts";
+import { lockName, locksOfMachine, machineStore } from "../../../../runner/recovery/lock/machine-store.ts";
 import type { LockStore } from "../../../../runner/recovery/lock/record.ts";
 import { handOver, notBelieved } from "./another-user.ts";
-import { describeLocks, takeIn, until } from "./any-store.ts";
+import { takeIn, until } from "./any-store.ts";
 import { scratchFolder } from "../../scratch.ts";
 
 const name = lockName("0123456789abcdef");
@@ -22,8 +23,6 @@ function machine(): { shared: string; login: string; store: LockStore } {
     store: machineStore(name, { TMPDIR: shared, XDG_RUNTIME_DIR: login }, realClock),
   };
 }
-
-describeLocks("on a machine", async () => machine());
 
 describe("the lock of an environment, on a shared machine", () => {
   let here: ReturnType<typeof machine>;
