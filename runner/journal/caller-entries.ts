@@ -13,8 +13,12 @@ export const unreadCallersSchema = z.object({
 });
 
 export const callerEntries = {
-  /** `hit`: the Services that lead to what the faults aim at; `namespace/*` if they couldn't be listed. */
-  "callers.started": z.object({ hit: list(text) }),
+  "callers.started": z.object({
+    /** The Services that lead to what the faults aim at; `namespace/*` if they couldn't be listed. */
+    hit: list(text),
+    /** The node of each machine that they aim at, by the machine's id. */
+    nodes: z.record(text, text).optional(),
+  }),
   /** One round of readings. */
   callers: z.object({
     calls: list(

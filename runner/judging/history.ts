@@ -236,6 +236,7 @@ export function readHistory(entries: Iterable<Entry>): History {
         break;
       case "callers.started":
         callers.hit = entry.hit;
+        callers.nodes = entry.nodes;
         break;
       case "callers":
         callers.rounds.push(entry);

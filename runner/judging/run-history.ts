@@ -127,6 +127,7 @@ export interface EventHistory {
 /** A journal's contents, grouped by subject. Times are milliseconds from the first fault. */
 export interface CallerHistory {
   hit: readonly string[];
+  nodes?: EntryBodies["callers.started"]["nodes"];
   /** On the run's clock, on which the first fault is at `zeroMs`. */
   readonly rounds: (EntryBodies["callers"] & { readonly t: number })[];
   readonly zeroMs: number;

@@ -2,7 +2,7 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
 import type { Clock, Inventory, Plan, Pod, Target } from "../../core/index.ts";
 import { askedService, breaksNothing } from "../../judging/index.ts";
-import { destinationOf } from "../../kinds/index.ts";
+import { destinationOf, isNodeOf } from "../../kinds/index.ts";
 import { unlessForbidden, watchCluster, type World } from "../../platform/index.ts";
 
 export interface ScopeInput {
@@ -17,6 +17,8 @@ export interface ScopeInput {
 export interface Scope {
   readonly hit: readonly string[];
   readonly probed: readonly string[];
+  /** The node of each machine that is hit, by the machine's id. Their names often differ. */
+  readonly nodes: Readonly<Record<string, string>>;
   /** Where they are, and where callers are looked for first. */
   readonly namespaces: readonly string[];
   readonly mayBlockDiscovery: boolean;
@@ -33,7 +35,13 @@ export async function scopeOf({ scenario, plan, inventory, world, clock }: Scope
   const cluster = watchCluster({ api: async () => (await world.kubernetes()).connection, clock, note: () => {} });
   const known = inventory.kubernetes?.pods ?? [];
   const targets = plan.faults.flatMap((fault) => fault.targets);
-  const hitPods = known.filter((pod) => pod.mesh && targets.some((target) => covers(target, pod)));
+  const nodes = Object.fromEntries(
+    targets.flatMap((target) => {
+      const node = inventory.kubernetes?.nodes.find((one) => isNodeOf(target, one));
+      return node ? [[target.id, node.name]] : [];
+    }),
+  );
+  const hitPods = known.filter((pod) => pod.mesh && targets.some((target) => covers(target, pod, nodes)));
   const probed = Object.values(scenario.probes).flatMap((spec) => askedService(destinationOf(spec, true)) ?? []);
   // What others will hit isn't known, so all Services of the environment matter.
   const isMeasured = breaksNothing(scenario) && inventory.kubernetes !== undefined;
@@ -62,6 +70,7 @@ export async function scopeOf({ scenario, plan, inventory, world, clock }: Scope
   return {
     hit: [...hit, ...[...unknown].map((namespace) => `${namespace}/*`)],
     probed,
+    nodes,
     mayBlockDiscovery:
       scenario.faults.some(({ select }) => select?.mesh === "discovery") ||
       hitPods.some(({ labels }) => labels[componentLabel] === "destination") ||
@@ -81,7 +90,7 @@ function mayCutNetwork({ undo, targets }: Plan["faults"][number]): boolean {
   return Boolean(undo) && targets.some(({ kind, container }) => kind !== "workload" && container === undefined);
 }
 
-function covers({ kind, name, id, namespace, workload, node }: Target, pod: Pod): boolean {
-  if (kind === "node" || kind === "instance") return pod.node === (node ?? name);
+function covers({ kind, name, id, namespace, workload }: Target, pod: Pod, nodes: Scope["nodes"]): boolean {
+  if (kind === "node" || kind === "instance") return pod.node === (nodes[id] ?? name);
   return id === pod.uid || (workload !== undefined && namespace === pod.namespace && workload === pod.workload);
 }

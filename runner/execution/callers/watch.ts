@@ -43,7 +43,7 @@ export class CallerWatch {
     try {
       const scope = (this.#scope = await patiently(world, clock, () => scopeOf(this.#input), { stop }));
       if (!scope) return;
-      journal.append("callers.started", { hit: scope.hit });
+      journal.append("callers.started", { hit: scope.hit, nodes: scope.nodes });
       const proxies = new Proxies(await world.kubernetes(), scope, clock);
       await patiently(world, clock, () => proxies.open(stop), { stop });
       this.#proxies = proxies;

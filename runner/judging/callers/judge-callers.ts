@@ -61,13 +61,13 @@ function judgeCaller(caller: Caller, history: History, slos: readonly SloFacts[]
 }
 
 /** A pod that is frozen or cut off is meant to fail. It only has to recover. */
-function isHit({ pod, node }: Caller, { faults }: History): boolean {
+function isHit({ pod, node }: Caller, { faults, callers }: History): boolean {
   return faults
     .flatMap(({ targets }) => targets)
     .some((one) => {
       if (one.kind === "pod") return `${one.namespace}/${one.name}` === pod;
       const isDisabled = (one.kind === "instance" || one.kind === "node") && (one.silenced ?? one.isCutOff);
-      return isDisabled && node !== undefined && (one.node ?? one.name) === node;
+      return isDisabled && node !== undefined && (callers.nodes?.[one.id] ?? one.name) === node;
     });
 }
 

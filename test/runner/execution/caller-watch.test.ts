@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
+import { scopeOf } from "../../../runner/execution/callers/scope.ts";
 import { CallerWatch } from "../../../runner/execution/callers/watch.ts";
 import type { EntryBodies } from "../../../runner/journal/index.ts";
 import type { KubernetesRequest } from "../../../runner/platform/index.ts";
@@ -67,6 +68,22 @@ function meshOf(names: readonly string[], lacks: readonly string[] = [], scenari
 }
 
 describe("watching real callers", () => {
+  it("looks at the pods on a machine whose node has another name", async () => {
+    const kubernetes = {
+      nodes: [{ name: "ip-10-0-0-1", uid: "n", instanceId: "i-1" }],
+      pods: [{ namespace: "shop", uid: "a", node: "ip-10-0-0-1", labels: {}, mesh: {} }],
+    };
+    const connection = { request: () => Promise.reject(refusal(403, "", { verb: "list" } as never, "test")) };
+    const scope = await scopeOf({
+      scenario: drill(),
+      plan: { faults: [{ targets: [{ kind: "instance", id: "i-1", name: "workers" }] }] },
+      inventory: { kubernetes },
+      world: { environment: { kubernetes: {} }, kubernetes: async () => ({ connection }) },
+      clock: simulatedClock(1_000),
+    } as unknown as Parameters<typeof scopeOf>[0]);
+    assert.partialDeepStrictEqual(scope, { namespaces: ["shop"], nodes: { "i-1": "ip-10-0-0-1" } });
+  });
+
   it("finds no recovery while one of them fails", async () => {
     const { clock, statuses, watch, begin, end } = meshOf(["a", "b"]);
     await begin();
