@@ -5,11 +5,11 @@ import type { History } from "./run-history.ts";
 
 /** The remedies of the injected faults that fit what broke. */
 export function remediesOf(
-  { plan, faults, notes }: History,
+  { plan, faults, notes, probes }: History,
   slos: readonly SloFacts[],
   callers?: CallersFacts,
 ): Remedy[] {
-  const symptoms = new Set(slos.filter(({ verdict }) => verdict === "broken").map(symptomOf));
+  const symptoms = new Set(slos.filter(({ verdict }) => verdict === "broken").map((slo) => symptomOf(slo, probes)));
   if (notes.some(({ fact }) => fact.code === "no-proxy")) symptoms.add("no-proxy");
   // A remedy for what a fault does is none for other failures, such as 403s under a delay.
   if (callers?.calls.some(({ verdict, finding }) => verdict === "broken" && finding?.code === "over-limit"))
@@ -21,7 +21,8 @@ export function remediesOf(
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];
 }
 
-function symptomOf({ form, counts }: SloFacts): Remedy["symptom"] {
+function symptomOf({ form, probe }: SloFacts, probes: History["probes"]): Remedy["symptom"] {
   if (form === "latency") return "slow-requests";
-  return counts === "requests" ? "failed-requests" : "not-ready";
+  const countsTargets = probes.find(({ name }) => name === probe)?.traits.recoverySteps !== undefined;
+  return countsTargets ? "not-ready" : "failed-requests";
 }
