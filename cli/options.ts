@@ -89,6 +89,10 @@ export const envFrom = {
   help: "read the environment file, and the files next to it, from this git branch (for jobs that check out pull requests); none uses the checkout",
 } as const;
 export const out = { value: "<folder>", help: "where runs are kept", default: "runs" } as const;
+export const errorFile = {
+  value: "<file>",
+  help: "if it is refused or fails, also write the reasons to this file, as JSON",
+} as const;
 export const storeEnv = {
   value: "<file>",
   help: "an environment file, whose store has the runs that aren't on this machine",

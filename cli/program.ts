@@ -89,7 +89,12 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
         if (use || "envFrom" in given) await (await import("./settle-platform.ts")).settlePlatform(given, use);
         return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
       } catch (error) {
-        throw await (await import("./terminal/mistyped.ts")).withNearestName(error, given, parser.processedArgs);
+        const shown = await (
+          await import("./terminal/mistyped.ts")
+        ).withNearestName(error, given, parser.processedArgs);
+        if ("errorFile" in given)
+          (await import("./terminal/error-file.ts")).writeErrorFile(given["errorFile"] as string, shown);
+        throw shown;
       } finally {
         await uploadQueued();
       }

@@ -68,7 +68,7 @@ export const ROOMS = [
 export const CLI_LAYERS = {
   basics: ["terminal/", "commands.ts", "options.ts", "git.ts", "inside.ts", "who-runs.ts", "version.js"],
   platform: ["trust/", "platform/"],
-  shared: ["drills/", "approval/", "results/", "store/", "live/"],
+  shared: ["drills/", "approval/", "results/", "store/", "live/", "campaign/"],
   commands: [] as string[],
   program: ["main.js", "program.ts", "settle-platform.ts", "library.ts"],
 };

@@ -8,6 +8,7 @@ import {
   realClock,
   replaceFile,
 } from "../../runner/core/index.ts";
+import { withCampaign } from "../../runner/campaigns/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { mostImportant, type Claim, type Forecast, type ProvingRun, type Risk } from "../../runner/forecast/index.ts";
 import { readOnce, runId } from "../../runner/journal/index.ts";
@@ -22,7 +23,7 @@ import { lookOnly } from "../plan/plan.ts";
 import { reportOf } from "../results/judged-run.ts";
 import { warn, writing } from "../terminal/output.ts";
 import type { forecast } from "./command.ts";
-import { withCampaign } from "../platform/campaign.ts";
+import { campaignHost } from "../campaign/host.ts";
 import { interruptSignal } from "../terminal/processes.ts";
 
 /** Reads only the runs of drills that settle claims. */
@@ -64,10 +65,11 @@ export async function prove(
 ): Promise<number> {
   const id = runId("forecast", realClock.wall());
   const interrupt = interruptSignal("firedrill exits once nothing is left to undo");
-  return withCampaign(
-    { kind: "forecast", id, folder: options.out, out: options.out, environments: [environment], interrupt },
-    (stop) => proveClaims(claims, environment, options, stop),
-  );
+  const { out } = options;
+  // It only holds the lock: its gate starts the runs.
+  const platforms = new Map([[null, { environment, flags: [] }]]);
+  const host = campaignHost({ kind: "forecast", id, folder: out, out, platforms });
+  return withCampaign(host, { interrupt }, ({ signal }) => proveClaims(claims, environment, options, signal));
 }
 
 async function proveClaims(

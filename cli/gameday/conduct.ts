@@ -9,26 +9,38 @@ import {
   whyFinished,
 } from "../../reports/words/day-lines.ts";
 import { dayInWords, killedMeanwhile } from "../../reports/words/day.ts";
+import { stopInWords, waitingFor } from "../../reports/words/gate.ts";
 import {
   afterDrill,
+  dayRunOf,
   judgeDay,
+  leftUnhealthy,
   pauseLeftMs,
   progressOf,
+  type Campaign,
+  type CampaignEvent,
   type DayBodies,
   type DayEntry,
   type DayJournal,
+  type DayRun,
   type PlannedDrill,
+  type Planner,
+  type PlanReport,
+  type RunRequest,
   type SkippedFor,
 } from "../../runner/campaigns/index.ts";
 import { exitCodes, messageOf, type Clock } from "../../runner/core/index.ts";
 import { outsideHours } from "../../runner/planning/index.ts";
 import { NobodyThere, People, StoppedBy, type PeopleInput } from "./people.ts";
-import { watchDrill, type DrillEnd, type DrillRunner } from "./drill-process.ts";
 import { restoredSince } from "./report.ts";
+import { watchDrill, type WatchedDrill } from "./watch-drill.ts";
 
 interface ConductInput extends PeopleInput {
   readonly journal: DayJournal;
-  readonly drills: DrillRunner;
+  readonly campaign: Campaign;
+  /** From its journal as it is now; null without one. */
+  judged(run: string): Promise<DayRun | null>;
+  planText(planned: NonNullable<PlanReport["planned"]>, seed: number): string;
   readonly stopCommand: string;
   /** Where that command works: `on ops-1`. */
   readonly stopWhere: string;
@@ -38,6 +50,15 @@ interface ConductInput extends PeopleInput {
 
 type End = DayBodies["day.ended"];
 
+interface DrillStep {
+  readonly step: number;
+  readonly plan: string;
+  readonly takesMs: number;
+}
+
+/** A part of the day, which hands its drills to the engine. Returns how the day ends, if it does. */
+type Steps<Result = End | undefined> = AsyncGenerator<RunRequest<DrillStep>, Result, undefined>;
+
 const approvalEveryMs = 1_000;
 
 /** Runs the day from the announcement to its end, and records everything in the journal. */
@@ -45,7 +66,7 @@ export async function conduct(input: ConductInput): Promise<void> {
   const { journal } = input;
   const people = new People(input);
   try {
-    const end = await new Day(input, people).through();
+    const end = await new Day(input, people).run();
     await noteRestored(input);
     await journal.append("day.ended", end);
   } catch (error) {
@@ -63,8 +84,8 @@ export async function conduct(input: ConductInput): Promise<void> {
 }
 
 /** What a drill left behind may have been restored since. */
-async function noteRestored({ journal, drills, conversation }: ConductInput): Promise<void> {
-  for (const restored of await restoredSince(journal.entries, drills.judged)) {
+async function noteRestored({ journal, judged, conversation }: ConductInput): Promise<void> {
+  for (const restored of await restoredSince(journal.entries, judged)) {
     await journal.append("drill.restored", restored);
     conversation.say(restoredLine(restored.run.id));
   }
@@ -74,6 +95,9 @@ class Day {
   readonly #input: ConductInput;
   readonly #people: People;
   readonly #started: DayEntry & { type: "day.started" };
+  #watched: WatchedDrill | undefined;
+  /** The drill that ended last. */
+  #last: { readonly code: number | null; readonly told: string; readonly mayBeLeft: boolean } | undefined;
 
   constructor(input: ConductInput, people: People) {
     this.#input = input;
@@ -81,7 +105,31 @@ class Day {
     this.#started = input.journal.entries[0] as DayEntry & { type: "day.started" };
   }
 
-  async through(): Promise<End> {
+  async run(): Promise<End> {
+    const { campaign, journal } = this.#input;
+    const sinceDrill = journal.entries.slice(journal.entries.findLastIndex(({ type }) => type === "drill.begun") + 1);
+    const steps = (plan: Planner): Steps<End> => this.#steps(plan);
+    let end: End | undefined;
+    const { stopped: stop } = await campaign.run<DrillStep>({
+      interrupt: this.#people.stop,
+      isResumed: sinceDrill.length < journal.entries.length,
+      unresolved: sinceDrill.flatMap((entry) => (entry.type === "day.ended" && entry.unhealthy) || []),
+      async *runs(plan) {
+        end = yield* steps(plan);
+      },
+      onEvent: (event) => this.#onEvent(event),
+      onEntry: (entry) => this.#watched!.onEntry(entry),
+    });
+    if (end) return end;
+    this.#people.stop.throwIfAborted();
+    const { code, exitCode } = stop!;
+    // The drill's own record says it, and stops counting once what it left is restored.
+    if (code === "interrupted" || code === "not-undone" || (code === "left-broken" && this.#last!.mayBeLeft))
+      return stopped(this.#last!.told);
+    return { ...stopped(stopInWords(stop!, "game day")), code: exitCode, ...leftUnhealthy(stop) };
+  }
+
+  async *#steps(plan: Planner): Steps<End> {
     const { journal } = this.#input;
     const { steps, gameday } = this.#started;
     const { next, cutOff, postponed } = progressOf(journal.entries);
@@ -94,23 +142,24 @@ class Day {
     }
     const toDo = [...steps.keys()].filter((step) => step >= next || postponed.includes(step));
     if (cutOff) {
-      const told = await this.#cutOff(cutOff.step, cutOff.run);
+      await this.#cutOff(cutOff.step, cutOff.run);
+      const { told } = this.#last!;
       if (toDo.length > 0 && !(await this.#people.ask(cutOff.step, "going on", dayQuestions.goOn(told))))
         return stopped(dayReasons.noGoAfterCutOff);
     }
     for (const step of toDo) {
-      const end = await this.#step(step);
+      const end = yield* this.#step(step, plan);
       if (end) return end;
     }
     for (;;) {
       const step = await this.#takenUpAgain();
       if (step === undefined) return { outcome: "finished", reason: whyFinished(judgeDay(journal.entries)) };
-      const end = await this.#step(step);
+      const end = yield* this.#step(step, plan);
       if (end) return end;
     }
   }
 
-  async #step(step: number): Promise<End | undefined> {
+  async *#step(step: number, plan: Planner): Steps {
     const planned = this.#started.steps[step]!;
     this.#people.stop.throwIfAborted();
     this.#people.isAt(step);
@@ -119,7 +168,7 @@ class Day {
         ? await this.#pause(step, planned.forMs)
         : planned.kind === "question"
           ? await this.#question(step, planned.ask)
-          : await this.#drill(step, planned);
+          : yield* this.#drill(step, planned, plan);
     this.#people.stop.throwIfAborted();
     await this.#input.onStep();
     return end;
@@ -164,23 +213,23 @@ class Day {
     return (await this.#people.ask(step, "step", text)) ? undefined : stopped(dayReasons.noGoTo(text));
   }
 
-  async #drill(step: number, drill: PlannedDrill): Promise<End | undefined> {
-    const { journal, conversation, drills, clock } = this.#input;
+  async *#drill(step: number, drill: PlannedDrill, plan: Planner): Steps {
+    const { conversation, planText } = this.#input;
     const people = this.#people;
     const all = this.#started.steps.flatMap((one, index) => (one.kind === "drill" ? [index] : []));
     conversation.say(`\n${drillLines.checking(all.indexOf(step) + 1, all.length, drill)}`);
-    const look = await drills.look(drill, people.stop);
-    if (look.text !== "") conversation.say(look.text);
-    if (look.code !== exitCodes.held) {
-      const why = look.said.join(" ") || dayReasons.planFailed(look.code);
-      await this.#skip(step, "refused", why, look.code);
+    const { ready, planned, error, exitCode } = await plan(drill, `“${drill.title}”`);
+    if (planned) conversation.say(planText(planned, drill.seed));
+    if (!ready) {
+      await this.#skip(step, "refused", error, exitCode);
       return (await people.ask(step, "going on", dayQuestions.goOnWithout(drill.title)))
         ? undefined
         : stopped(dayReasons.noGoAfter(drill.title, false));
     }
-    if (await this.#isOutside(step, look.takesMs)) return undefined;
-    const approval = await this.#approval(step, drill, look.hash);
-    if (approval === "again") return this.#drill(step, drill);
+    const { request, takesMs } = ready;
+    if (await this.#isOutside(step, takesMs)) return undefined;
+    const approval = await this.#approval(step, drill, planned!.hash);
+    if (approval === "again") return yield* this.#drill(step, drill, plan);
     if (approval === "skip") return undefined;
     const go = await people.ask(step, "step", drill.ask ?? dayQuestions.drill(drill.title));
     if (go === undefined) return undefined;
@@ -190,26 +239,11 @@ class Day {
     }
     if (!(await this.#countDown(step, drill))) return undefined;
     // The question may have been discussed for a long time.
-    if (await this.#isOutside(step, look.takesMs)) return undefined;
+    if (await this.#isOutside(step, takesMs)) return undefined;
 
-    await journal.append("drill.begun", { step, plan: look.hash });
-    const next = people.next(step, `by ${people.timeIn(look.takesMs)}`);
-    conversation.say(`\n${drillLines.begins(next)}`);
-    const watched = watchDrill(step, journal, conversation, (beganMs) =>
-      people.isAt(step, clock.now() - (clock.wall() - beganMs)),
-    );
-    const { promise, resolve } = Promise.withResolvers<DrillEnd>();
-    await people.waiting(
-      [],
-      async () => resolve(await drills.run(drill, look.hash, watched.events, people.stop)),
-      () => `${watched.state(clock.wall())} · ${next}`,
-    );
-    const end = await promise;
-    await watched.written();
-    people.isAt(step);
-    const told = await this.#conclude(step, end, watched.run());
-    people.stop.throwIfAborted();
-    const then = afterDrill(end.code, drill.onBroken);
+    yield { ...request, item: { step, plan: planned!.hash, takesMs } };
+    const { code, told } = this.#last!;
+    const then = afterDrill(code, drill.onBroken);
     if (then === "go-on") return undefined;
     if (then === "stop") return stopped(told);
     return (await people.ask(step, "going on", dayQuestions.goOn(told)))
@@ -217,10 +251,43 @@ class Day {
       : stopped(dayReasons.noGoAfter(drill.title, true));
   }
 
+  async #onEvent(event: CampaignEvent<DrillStep>): Promise<void> {
+    const { journal, conversation, clock } = this.#input;
+    const people = this.#people;
+    if (event.type === "waiting") conversation.say(waitingFor(event.lacks));
+    if (event.type === "begun") {
+      const { step, plan, takesMs } = event.planned;
+      await journal.append("drill.begun", { step, plan });
+      const next = people.next(step, `by ${people.timeIn(takesMs)}`);
+      conversation.say(`\n${drillLines.begins(next)}`);
+      const watched = watchDrill(step, journal, conversation, (beganMs) =>
+        people.isAt(step, clock.now() - (clock.wall() - beganMs)),
+      );
+      this.#watched = watched;
+      conversation.status(() => `${watched.state(clock.wall())} · ${next}`);
+    }
+    if (event.type === "ended") {
+      const { step, exitCode, killedBy = null, judged, error } = event.ended;
+      conversation.status(null);
+      await this.#watched!.written();
+      people.isAt(step);
+      const said = killedBy || !error ? [] : [error];
+      for (const line of said) conversation.say(line);
+      const code = killedBy && exitCode !== exitCodes.interrupted ? null : exitCode;
+      await this.#conclude(
+        step,
+        { code, signal: killedBy, said, run: judged && dayRunOf(judged) },
+        this.#watched!.run(),
+      );
+    }
+  }
+
   /** Waits for a second person's approval, if required. Returns `again` if somebody wants a fresh plan. */
   async #approval(step: number, drill: PlannedDrill, plan: string): Promise<"go-on" | "skip" | "again"> {
-    const { journal, conversation, drills, clock, unattended } = this.#input;
-    let { by, lacks, command, file } = await drills.approval(drill, plan);
+    const { journal, conversation, campaign, clock, unattended } = this.#input;
+    const state = await campaign.approval({ ...drill, plan });
+    if (!state) return "go-on";
+    let { by, lacks, command, file } = state;
     if (lacks.length > 0 && unattended) {
       await this.#skip(step, "refused", lacks.join(" "), exitCodes.refused);
       return "skip";
@@ -232,7 +299,7 @@ class Day {
         while (lacks.length > 0) {
           await clock.sleep(approvalEveryMs, stop);
           const told = lacks.join();
-          ({ by, lacks, command, file } = await drills.approval(drill, plan));
+          ({ by, lacks, command, file } = (await campaign.approval({ ...drill, plan }))!);
           if (lacks.length > 0 && lacks.join() !== told) tell();
         }
       };
@@ -265,8 +332,8 @@ class Day {
   }
 
   /** A drill that was running when the day was killed: its own journal has the outcome. */
-  async #cutOff(step: number, runId: string | null): Promise<string> {
-    const run = runId === null ? null : await this.#input.drills.judged(runId);
+  async #cutOff(step: number, runId: string | null): Promise<void> {
+    const run = runId === null ? null : await this.#input.judged(runId);
     return this.#conclude(
       step,
       { code: run?.ended ? run.verdict.exitCode : null, signal: null, said: [killedMeanwhile], run },
@@ -274,8 +341,8 @@ class Day {
     );
   }
 
-  /** Records how a drill ended and says what to do about leftovers. Returns a sentence without a full stop. */
-  async #conclude(step: number, end: Omit<DayBodies["drill.ended"], "step">, run: string | null): Promise<string> {
+  /** Records how a drill ended and says what to do about leftovers. */
+  async #conclude(step: number, end: Omit<DayBodies["drill.ended"], "step">, run: string | null): Promise<void> {
     const { journal, conversation, recoverCommand } = this.#input;
     await journal.append("drill.ended", { step, ...end });
     const { title } = this.#started.steps[step] as PlannedDrill;
@@ -284,7 +351,7 @@ class Day {
     // Its journal exists before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
     if (mayBeLeft) conversation.say(drillLines.mayBeLeft(recoverCommand(run)));
-    return told;
+    this.#last = { code: end.code, told, mayBeLeft };
   }
 
   async #isOutside(step: number, takesMs: number): Promise<boolean> {

@@ -1,5 +1,5 @@
 import type { Candidate, Drills, PlannedDrill } from "../../runner/campaigns/index.ts";
-import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
@@ -50,13 +50,7 @@ export async function candidates(kinds: Kinds, environment: Environment): Promis
   return found;
 }
 
-/** Loads a planned drill again, which fails if its file has become invalid. */
-export async function scenarioOf(
-  { drill, set }: Pick<PlannedDrill, "drill" | "set">,
-  kinds: Kinds,
-  environment?: Environment,
-): Promise<Scenario> {
-  // An approval is for the workload that the drill's parameters lead to.
-  const where = environment && approvalRule(environment) && environment;
-  return (await chooseListedDrill(drill, kinds, { set, variantFor: environment }, where)).scenario;
+/** A listed drill as it is written, whatever the environment. */
+export async function scenarioOf({ drill, set }: Pick<PlannedDrill, "drill" | "set">, kinds: Kinds): Promise<Scenario> {
+  return (await chooseListedDrill(drill, kinds, { set })).scenario;
 }

@@ -5,12 +5,19 @@ import { dayHtml } from "../../reports/gameday/html.ts";
 import { dayMarkdown } from "../../reports/gameday/markdown.ts";
 import { closingLines } from "../../reports/words/day-lines.ts";
 import { dayInWords, keptFrom } from "../../reports/words/day.ts";
-import { judgeDay, readDay, type DayBodies, type DayEntry, type JudgedDay } from "../../runner/campaigns/index.ts";
+import {
+  dayRunOf,
+  judgeDay,
+  readDay,
+  type DayBodies,
+  type DayEntry,
+  type DayRun,
+  type JudgedDay,
+} from "../../runner/campaigns/index.ts";
 import { messageOf, replaceFile } from "../../runner/core/index.ts";
-import type { WrittenReports } from "../results/judged-run.ts";
+import { judgedRun, type WrittenReports } from "../results/judged-run.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { visibleLines } from "../terminal/output.ts";
-import { judgedIn, type DrillRunner } from "./drill-process.ts";
 
 /** Prints a day's result from its journal, rewrites its reports, and returns its exit code. */
 export async function gamedayReportCommand(folder: string): Promise<number> {
@@ -61,10 +68,18 @@ async function filledIn(path: string): Promise<string | undefined> {
   return at === -1 ? undefined : text.slice(at + keptFrom.length + 1);
 }
 
+/** Judges runs by name, from their journals as they are now; null without one. */
+export function judgedIn(out: string): (run: string) => Promise<DayRun | null> {
+  return async (run) => {
+    const judged = await judgedRun(join(out, run));
+    return judged ? dayRunOf(judged) : null;
+  };
+}
+
 /** The drills whose leftovers `firedrill recover` or the watchdog has restored since they ended. */
 export async function restoredSince(
   entries: readonly DayEntry[],
-  judged: DrillRunner["judged"],
+  judged: ReturnType<typeof judgedIn>,
 ): Promise<DayBodies["drill.restored"][]> {
   const { steps } = entries[0] as DayEntry & { type: "day.started" };
   const restored: DayBodies["drill.restored"][] = [];

@@ -10,31 +10,33 @@ import {
   openDay,
   planDay,
   readDay,
+  withCampaign,
+  type Campaign,
   type DayBodies,
   type DayEntry,
   type DayJournal,
+  type PlannedDrill,
 } from "../../runner/campaigns/index.ts";
 import { ExpectedError, notOurs, randomSeed, realClock, Refused } from "../../runner/core/index.ts";
 import { keepReceipt, requireSigning, runId, signEnd } from "../../runner/journal/index.ts";
-import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
 import { outsideHours } from "../../runner/planning/index.ts";
 import { readGameday } from "../../scenarios/gameday.ts";
-import { requireApprovals } from "../approval/approval-state.ts";
-import { stopSignals, thisProgram } from "../terminal/processes.ts";
+import { campaignHost } from "../campaign/host.ts";
+import { planText } from "../plan/plan.ts";
+import { stopSignals } from "../terminal/processes.ts";
 import { platformWords, shellWords } from "../terminal/arguments.ts";
 import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
-import { mask } from "../terminal/output.ts";
+import { mask, terminalColumns } from "../terminal/output.ts";
 import { version } from "../version.js";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import { userAtHost } from "../who-runs.ts";
-import { closingText, writeDay } from "./report.ts";
+import { closingText, judgedIn, writeDay } from "./report.ts";
 import { conduct } from "./conduct.ts";
 import { monologue, onTerminal } from "./conversation.ts";
-import { drillProcesses } from "./drill-process.ts";
-import { drillsOf, scenarioOf } from "./drills.ts";
+import { drillsOf } from "./drills.ts";
 import { namedOptions, platformOfDay } from "./platform.ts";
-import { withCampaign } from "../platform/campaign.ts";
 import { whereStopWorks } from "../../reports/words/stop.ts";
 
 interface GamedayRunOptions {
@@ -62,25 +64,25 @@ export async function gamedayRunCommand(file: string | undefined, options: Gamed
   const day =
     options.resume === undefined ? await newDay(file, options) : await dayAgain(options.resume, file, options);
   const interrupt = new AbortController();
-  const { id, folder, chosen } = day;
-  const kinds = await loadKinds(chosen.environment);
-  return withCampaign(
-    { kind: "game day", id, folder, environments: [chosen.environment], interrupt: interrupt.signal },
-    (stop) => runDay(day, { kinds, attended, interrupt, stop }, options),
-  );
+  const { id, folder, out, chosen, platform, toApprove } = day;
+  const platforms = new Map([[null, { environment: chosen.environment, flags: platformWords(platform) }]]);
+  const { allowProtected } = options;
+  const host = campaignHost({ kind: "game day", id, folder, out, platforms, allowProtected, approvesPlans: true });
+  return withCampaign(host, { interrupt: interrupt.signal }, async (campaign) => {
+    await campaign.requireApprovals(toApprove);
+    return runDay(day, { campaign, attended, interrupt }, options);
+  });
 }
 
 interface Session {
-  readonly kinds: Kinds;
+  readonly campaign: Campaign;
   readonly attended: boolean;
   readonly interrupt: AbortController;
-  /** Aborts with `interrupt`, and on `firedrill stop`. */
-  readonly stop: AbortSignal;
 }
 
 async function runDay(
   { open, platform, chosen, out }: PreparedDay,
-  { kinds, attended, interrupt, stop }: Session,
+  { campaign, attended, interrupt }: Session,
   options: GamedayRunOptions,
 ): Promise<number> {
   const journal = await open();
@@ -97,14 +99,6 @@ async function runDay(
     : monologue(process.stdout);
   for (const signal of stopSignals) process.on(signal, () => isInterrupted(signal));
 
-  const drills = drillProcesses({
-    program: thisProgram(),
-    platform,
-    environment: chosen.environment,
-    out,
-    allowProtected: options.allowProtected,
-    scenarioOf: (drill) => scenarioOf(drill, kinds, chosen.environment),
-  });
   const report = async (entries: readonly DayEntry[]): Promise<string> => {
     const judged = dayInWords(judgeDay(entries));
     const { paths, failures } = await writeDay(journal.folder, judged);
@@ -116,9 +110,15 @@ async function runDay(
     await conduct({
       journal,
       conversation,
-      drills,
+      campaign,
+      judged: judgedIn(out),
+      planText: (planned, seed) =>
+        planText(planned.scenario, chosen.environment, planned, {
+          seed,
+          columns: terminalColumns(process.stdout),
+        }).trimEnd(),
       clock: realClock,
-      interrupt: stop,
+      interrupt: campaign.signal,
       unattended: options.yes === true,
       stopCommand: shellWords(["firedrill", "stop", ...platformWords(platform)]),
       stopWhere: whereStopWorks(chosen.environment, hostname()),
@@ -145,6 +145,8 @@ interface PreparedDay {
   readonly platform: Platform;
   readonly chosen: ChosenEnvironment;
   readonly out: string;
+  /** The drills that need an approval beforehand, as nobody will be there to approve their plans. */
+  readonly toApprove: readonly PlannedDrill[];
 }
 
 async function newDay(file: string | undefined, options: GamedayRunOptions): Promise<PreparedDay> {
@@ -162,21 +164,7 @@ async function newDay(file: string | undefined, options: GamedayRunOptions): Pro
   const steps = planDay(gameday, await drillsOf(gameday, file, kinds, chosen.environment), seed);
   const outside = outsideHours(gameday, { wallMs: realClock.wall(), takesMs: 0 });
   if (outside.length > 0) throw new Refused(outside);
-  if (options.yes) {
-    const drills = steps.filter((step) => step.kind === "drill");
-    await requireApprovals(
-      await Promise.all(
-        drills.map(async (drill) => ({
-          scenario: await scenarioOf(drill, kinds, chosen.environment),
-          environment: chosen.environment,
-          drill,
-          platform: platformWords(platform),
-          allowProtected: options.allowProtected,
-          out: options.out,
-        })),
-      ),
-    );
-  }
+  const toApprove = options.yes ? steps.filter((step) => step.kind === "drill") : [];
 
   await requireSigning(chosen.environment);
   const id = runId("gameday", realClock.wall());
@@ -201,7 +189,7 @@ async function newDay(file: string | undefined, options: GamedayRunOptions): Pro
     noteOwnRecord(journal.folder, chosen.environment);
     return journal;
   };
-  return { id, folder, open, platform, chosen, out: options.out };
+  return { id, folder, open, platform, chosen, out: options.out, toApprove };
 }
 
 /** Resumes a day: its plan stands, whatever the file says now. */
@@ -217,7 +205,7 @@ async function dayAgain(folder: string, file: string | undefined, options: Gamed
   const entries = await readDay(folder);
   const started = entries[0] as DayEntry & { type: "day.started" };
   const ended = entries.at(-1);
-  if (ended?.type === "day.ended" && ended.outcome === "finished" && !isAnythingLeft(entries))
+  if (ended?.type === "day.ended" && (ended.outcome === "finished" || ended.unhealthy) && !isAnythingLeft(entries))
     throw new ExpectedError(`game day ${started.day} is complete: there is nothing left to do`);
   const platform = named ?? started.platform;
   const chosen = await chooseEnvironment(platform);
@@ -239,7 +227,7 @@ async function dayAgain(folder: string, file: string | undefined, options: Gamed
     });
     return journal;
   };
-  return { id: started.day, folder, open, platform, chosen, out: shown(dirname(resolve(folder))) };
+  return { id: started.day, folder, open, platform, chosen, out: shown(dirname(resolve(folder))), toApprove: [] };
 }
 
 /** Relative to the working folder if it is inside it. */

@@ -2,14 +2,21 @@ import { existsSync } from "node:fs";
 import { selectionWords } from "../../reports/words/gate-selection.ts";
 import { gateJunit } from "../../reports/gate/junit.ts";
 import { gateInWords } from "../../reports/words/gate.ts";
-import { compareWith, conclude, requireEnoughRuns, type GateResult } from "../../runner/campaigns/index.ts";
+import {
+  compareWith,
+  conclude,
+  requireEnoughRuns,
+  runGate,
+  type GateOutcome,
+  type GateResult,
+} from "../../runner/campaigns/index.ts";
 import type { Baseline } from "../../runner/history/index.ts";
 import { realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { readBaseline } from "./baseline-file.ts";
 import { writePage } from "./report.ts";
 import { selectDrills } from "./select.ts";
-import { clearJunit, runSuite, type RunDrills } from "./run-suite.ts";
+import { clearJunit, confirmSuite, withSuite } from "./run-suite.ts";
 import { gateOutput, tellGitHub } from "./output.ts";
 import { kindsByEnvironment, namedPlatforms, platformsFor } from "./platforms.ts";
 import { gateId, gateProgress, makeGateFolder, writeRecord } from "../results/gate-record.ts";
@@ -70,11 +77,41 @@ export async function gateCommand(what: readonly string[], options: GateOptions)
   const prepared = { ...rest, chosen, drills: variants };
   const id = gateId(realClock.wall());
   const retries = options.retries ?? chosen.suite.retries;
-  return runSuite({ kind: "gate", id, platforms, options: { ...options, retries } }, async () => ({
-    drills: variants,
-    describe: ({ name }) => describe(prepared, name),
-    run: (runDrills) => run(id, prepared, options, runDrills),
-  }));
+  const gate = { kind: "gate", id, platforms, options: { ...options, retries } } as const;
+  return withSuite(gate, async (campaign) => {
+    const confirmed = await confirmSuite(campaign, gate, variants, ({ name }) => describe(prepared, name));
+    const { suite } = chosen;
+    const gateDrills = variants.map(({ drill }) => drill);
+    const start = { wallMs: realClock.wall(), nowMs: realClock.now() };
+    const output = await gateOutput(process.stdout, {
+      json: options.json === true,
+      all: gateDrills.reduce((sum, { repeat }) => sum + repeat, 0),
+    });
+    const folder = variants.length === 0 ? undefined : makeGateFolder(options.out, id);
+    const follow = folder === undefined ? undefined : gateProgress(folder, suite.name, gateDrills);
+    const outcome = await runGate(campaign, {
+      ...confirmed,
+      failFast: options.failFast,
+      withinMs: prepared.withinMs,
+      healthyWithinMs: suite.healthy.within,
+      onEvent(event) {
+        output.onEvent(event);
+        follow?.(event);
+      },
+    });
+    const result = resultOf(id, prepared, start, outcome);
+    const { junit } = options;
+    output.end(result, {
+      ...(folder !== undefined && {
+        Result: writeRecord(folder, result, chosen.baselinePath),
+        Report: writePage(folder, result),
+      }),
+      ...(junit !== undefined && { JUnit: junit }),
+    });
+    if (junit !== undefined) writeNamedFile(junit, gateJunit(result));
+    tellGitHub(result, process.env, options.json ? process.stderr : process.stdout);
+    return result.exitCode;
+  });
 }
 
 async function prepare(what: readonly string[], options: GateOptions, kinds: Kinds): Promise<Prepared> {
@@ -108,59 +145,24 @@ function describe({ chosen: { suite }, drills }: Prepared, environment: string):
   return `gate ${suite.name} would run in ${environment}:\n${runs.join("")}`;
 }
 
-async function run(
+function resultOf(
   gate: string,
-  { chosen, drills, baseline, notes, withinMs }: Prepared,
-  options: GateOptions,
-  runDrills: RunDrills,
-): Promise<number> {
-  const { suite, baselinePath } = chosen;
-  const { out, junit } = options;
-  const startedAt = new Date(realClock.wall()).toISOString();
-  const startMs = realClock.now();
+  { chosen: { suite, file }, drills, baseline, notes }: Prepared,
+  start: { wallMs: number; nowMs: number },
+  outcome: GateOutcome,
+): GateResult {
   const gateDrills = drills.map(({ drill }) => drill);
-  const output = await gateOutput(process.stdout, {
-    json: options.json === true,
-    all: gateDrills.reduce((sum, { repeat }) => sum + repeat, 0),
-  });
-  const folder = drills.length === 0 ? undefined : makeGateFolder(out, gate);
-  const follow = folder === undefined ? undefined : gateProgress(folder, suite.name, gateDrills);
-  const driven = await runDrills({
-    failFast: options.failFast === true,
-    withinMs,
-    wholeWithinMs: suite.healthy.within,
-    onEvent(event) {
-      output.onEvent(event);
-      follow?.(event);
-    },
-  });
   const comparison = baseline
-    ? compareWith(
-        baseline.baseline,
-        baseline.source,
-        gateDrills,
-        driven.runs,
-        chosen.file === undefined ? undefined : suite,
-      )
+    ? compareWith(baseline.baseline, baseline.source, gateDrills, outcome.runs, file === undefined ? undefined : suite)
     : null;
-  const result: GateResult = {
+  return {
     schemaVersion: 1,
     gate,
     suite: suite.name,
     firedrillVersion: version(),
-    startedAt,
-    tookMs: realClock.now() - startMs,
+    startedAt: new Date(start.wallMs).toISOString(),
+    tookMs: realClock.now() - start.nowMs,
     notes,
-    ...gateInWords(driven, conclude(driven, comparison), comparison),
+    ...gateInWords(outcome, conclude(outcome, comparison), comparison),
   };
-  output.end(result, {
-    ...(folder !== undefined && {
-      Result: writeRecord(folder, result, baselinePath),
-      Report: writePage(folder, result),
-    }),
-    ...(junit !== undefined && { JUnit: junit }),
-  });
-  if (junit !== undefined) writeNamedFile(junit, gateJunit(result));
-  tellGitHub(result, process.env, options.json ? process.stderr : process.stdout);
-  return result.exitCode;
 }

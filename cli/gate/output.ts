@@ -1,7 +1,7 @@
 import { plainStyle, type Style } from "../../reports/format.ts";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
-import { waitingFor, stopInWords, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
+import { waitingFor, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
@@ -26,14 +26,10 @@ export async function gateOutput(
 
 function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOutput {
   const print = (line: string): void => void out.write(`${line}\n`);
-  let done = 0;
   return {
     onEvent(event) {
-      if (event.type === "ended") print(endedLine(event.ended, (done += 1), all, style));
-      if (event.type === "retry") {
-        done -= 1;
-        print(`  ${retryWords.starting(visible(nameOfRun(event.spoiled)), event)}`);
-      }
+      if (event.type === "ended") print(endedLine(event.ended, event.done, all, style));
+      if (event.type === "retry") print(`  ${retryWords.starting(visible(nameOfRun(event.spoiled)), event)}`);
       if (event.type === "waiting") print(style.faint(`  ${waitingFor(event.lacks)}`));
       // Progress only matters when somebody is watching.
       if (event.type === "begun" && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
@@ -87,15 +83,10 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
         }
         case "waiting":
           return print("waiting", { environment: event.environment, lacks: event.lacks.map(unhealthyInWords) });
-        case "not-run":
-          return print("run.not-run", {
-            drill: event.planned.drill.id,
-            round: event.planned.round,
-            why: stopInWords(event.stopped),
-          });
       }
     },
     end({ runs, retried, notRun, ...rest }, files) {
+      for (const { drill, round, why } of notRun) print("run.not-run", { drill: drill.id, round, why });
       const paths = Object.values(files);
       print("gate.ended", { ...rest, runs: runs.length, retried: retried.length, notRun: notRun.length, paths });
     },

@@ -1,23 +1,16 @@
 import { dirname, join, resolve } from "node:path";
 import type { GateDrill } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
-import { platformKey, type Environment } from "../../runner/environment/index.ts";
+import { platformKey } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { localLockName } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import type { Suite, SuitePlatform } from "../../scenarios/suite.ts";
+import type { Platform, Platforms } from "../campaign/host.ts";
 import { pluginsOnDemand, type KindsFor } from "../drills/drill.ts";
 import { requireEnvironment, ownLab } from "../platform/environment-file.ts";
 import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { requireMayRun } from "../trust/may-run.ts";
-
-export interface Platform {
-  readonly environment: Environment;
-  readonly flags: readonly string[];
-}
-
-/** Keyed by the drills' environment names; null is the one from the command line. */
-export type Platforms = ReadonlyMap<string | null, Platform>;
 
 interface PlatformInput {
   readonly suite: Suite;

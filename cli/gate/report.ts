@@ -129,7 +129,7 @@ async function resultOf(stored: z.output<typeof storedSchema>, out: string): Pro
       runs.map(async ({ drill, headline, ...run }) => ({
         ...run,
         drill: drills.get(drill)!,
-        lastWords: headline,
+        error: headline,
         judged: (await judgedJustNow(join(out, run.run))) ?? null,
       })),
     );

@@ -1,22 +1,17 @@
-/** The path that gates and surveys share: the lock, approvals, one confirmation, and then the runs. */
+/** What gates and surveys share: how they start, and one confirmation for all their runs. */
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { retryWords } from "../../reports/words/retries.ts";
-import { drive, notStarted, type DriveInput, type Driven } from "../../runner/campaigns/index.ts";
-import { ExpectedError, privateFolder, randomSeed, writeNamedFile } from "../../runner/core/index.ts";
-import { approvalRule, type Environment } from "../../runner/environment/index.ts";
-import { loadKinds } from "../../runner/kinds/index.ts";
+import { withCampaign, type Campaign, type DrillCall, type GateDrill } from "../../runner/campaigns/index.ts";
+import { privateFolder, randomSeed, writeNamedFile } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import { defaultRetries } from "../../scenarios/suite.ts";
-import { requireApprovals } from "../approval/approval-state.ts";
-import { chooseDrill } from "../drills/drill.ts";
-import { withCampaign } from "../platform/campaign.ts";
+import { campaignHost, type Platforms } from "../campaign/host.ts";
 import { needsConfirming } from "../platform/environment-file.ts";
 import { lockTimeoutMs } from "../terminal/arguments.ts";
 import { confirmBreaking } from "../terminal/confirm.ts";
 import { writing } from "../terminal/output.ts";
 import { interruptSignal } from "../terminal/processes.ts";
-import type { Platforms } from "./platforms.ts";
-import { subprocessRunner } from "./subprocess-runner.ts";
 import type { LoadedDrill } from "./suite.ts";
 
 interface SuiteCampaign {
@@ -34,77 +29,37 @@ interface SuiteCampaign {
   };
 }
 
-/** Runs the drills. The campaign's folder must exist by then. */
-export type RunDrills = (settings: Omit<DriveInput, "drills" | "runner" | "interrupt" | "retries">) => Promise<Driven>;
-
-export interface PreparedSuite {
-  readonly drills: readonly LoadedDrill[];
-  /** What is shown above the confirmation; ends in a newline. */
-  describe(environment: Environment): string;
-  /** Calls `runDrills`, reports the result, and returns the exit code. */
-  run(runDrills: RunDrills): Promise<number>;
+/** Calls `work` even if the lock is refused: CI expects a report and a JUnit file all the same. */
+export function withSuite(suite: SuiteCampaign, work: (campaign: Campaign) => Promise<number>): Promise<number> {
+  const { out, allowProtected } = suite.options;
+  // It writes the step's summary itself, one for all runs.
+  const variables = { GITHUB_STEP_SUMMARY: "" };
+  const host = campaignHost({ ...suite, folder: join(out, suite.id), out, allowProtected, variables });
+  const interrupt = interruptSignal("the current run is still undoing its faults; firedrill will then exit");
+  return withCampaign(host, { interrupt, lockTimeoutMs: lockTimeoutMs(suite.options), reportsWithoutLock: true }, work);
 }
 
-/** @param prepare called once the lock is held, so that it sees no other run's faults, or once it was refused */
-export async function runSuite(
-  campaign: SuiteCampaign,
-  prepare: (interrupt: AbortSignal) => Promise<PreparedSuite>,
-): Promise<number> {
-  const { kind, id, platforms, options } = campaign;
-  const { out, allowProtected, seed = randomSeed(), retries = defaultRetries } = options;
-  const folder = join(out, id);
-  const environments = [...platforms.values()].map(({ environment }) => environment);
-  const signal = interruptSignal("the current run is still undoing its faults; firedrill will then exit");
-  const lock = { kind, id, folder, environments, interrupt: signal, lockTimeoutMs: lockTimeoutMs(options) };
-  let hasLock = false;
-  try {
-    return await withCampaign(lock, async (interrupt) => {
-      hasLock = true;
-      const suite = await prepare(interrupt);
-      const { drills } = suite;
-      await checkApprovals(drills, campaign);
-      for (const environment of environments)
-        if (drills.length > 0 && needsConfirming(environment, options))
-          await confirmBreaking(environment, suite.describe(environment) + retryWords.beforehand(retries), interrupt);
-      return suite.run((settings) =>
-        drive({
-          ...settings,
-          drills: drills.map(({ drill }) => drill),
-          runner: subprocessRunner({ drills, platforms, out, folder, seed, allowProtected }),
-          interrupt,
-          retries,
-        }),
-      );
-    });
-  } catch (error) {
-    if (hasLock || !(error instanceof ExpectedError)) throw error;
-    // CI expects a report and a JUnit file all the same.
-    const suite = await prepare(signal);
-    return suite.run(async (settings) =>
-      notStarted({ ...settings, drills: suite.drills.map(({ drill }) => drill) }, error),
-    );
+/**
+ * Requires the approvals, and asks the user.
+ *
+ * @param describe what is shown above the question; ends in a newline
+ * @returns what was confirmed, for `runGate`
+ */
+export async function confirmSuite(
+  campaign: Campaign,
+  { platforms, options }: Pick<SuiteCampaign, "platforms" | "options">,
+  drills: readonly LoadedDrill[],
+  describe: (environment: Environment) => string,
+): Promise<{ calls: Map<GateDrill, DrillCall>; seed: number; retries: number }> {
+  const { seed = randomSeed(), retries = defaultRetries } = options;
+  const calls = new Map(drills.map(({ drill, call }) => [drill, call]));
+  if (campaign.hasLock && calls.size > 0) {
+    await campaign.requireApprovals([...calls.values()]);
+    for (const { environment } of platforms.values())
+      if (needsConfirming(environment, options))
+        await confirmBreaking(environment, describe(environment) + retryWords.beforehand(retries), campaign.signal);
   }
-}
-
-async function checkApprovals(drills: readonly LoadedDrill[], { platforms, options }: SuiteCampaign): Promise<void> {
-  await requireApprovals(
-    await Promise.all(
-      drills.map(async ({ drill, scenario, source, set }) => {
-        const { environment, flags } = platforms.get(drill.environment)!;
-        return {
-          // An approval is for the workload that the drill's parameters lead to.
-          scenario: approvalRule(environment)
-            ? (await chooseDrill(source, await loadKinds(environment), { set }, environment)).scenario
-            : scenario,
-          environment,
-          drill: { drill: source, set },
-          platform: flags,
-          allowProtected: options.allowProtected,
-          out: options.out,
-        };
-      }),
-    ),
-  );
+  return { calls, seed, retries };
 }
 
 /** Fails before anything runs, and leaves no earlier result for CI to pick up. */

@@ -71,8 +71,8 @@ async function byChangedFiles(
   if (hasSuite) return { selected: all, notes: [counted] };
   const selected = calledForBy(changed, paths, all);
   // A drill's file may be a link, or in a submodule.
-  for (const { drill, source } of loaded)
-    if (/[/.]/.test(source) && (await isAmong(source, changed))) selected.push(drill);
+  for (const { drill, call } of loaded)
+    if (/[/.]/.test(call.drill) && (await isAmong(call.drill, changed))) selected.push(drill);
   const named = Object.values(paths).flat();
   const unnamed = all.flatMap(({ id, tags }) => ([id, ...tags].some((word) => named.includes(word)) ? [] : id));
   return { selected, notes: [counted, ...(unnamed.length > 0 ? [selectionWords.unnamed(unnamed)] : [])] };

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import type { GateDrill, Place } from "../../runner/campaigns/index.ts";
+import type { DrillCall, GateDrill, Place } from "../../runner/campaigns/index.ts";
 import { maskDrillSecrets } from "../../runner/environment/index.ts";
 import { measureOf } from "../../runner/history/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
@@ -12,7 +12,7 @@ import { settingTexts } from "../../scenarios/values.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import { chooseDrill, chooseListedDrill, requireParameters, type KindsFor } from "../drills/drill.ts";
 import { repositoryTop } from "../git.ts";
-import type { Platforms } from "./platforms.ts";
+import type { Platforms } from "../campaign/host.ts";
 
 export interface ChosenSuite {
   readonly suite: Suite;
@@ -49,9 +49,7 @@ async function suiteText(name: string): Promise<string | undefined> {
 export interface LoadedDrill {
   readonly drill: GateDrill;
   readonly scenario: Scenario;
-  readonly source: string;
-  readonly set: readonly string[];
-  readonly undoEarly?: false | undefined;
+  readonly call: DrillCall;
 }
 
 export async function loadDrills(...input: Parameters<typeof drillLoader>): Promise<LoadedDrill[]> {
@@ -84,9 +82,7 @@ export async function drillLoader(
     return {
       drill: gateDrill({ suite, listed, scenario, read, suiteFile: file, top, repeat }),
       scenario,
-      source,
-      set,
-      undoEarly: listed.undoEarly,
+      call: { drill: source, set, undoEarly: listed.undoEarly, environment: listed.in ?? null },
     };
   };
 }

@@ -1,26 +1,27 @@
 import { join, resolve } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { marginPage } from "../../reports/margin/page.ts";
 import { eventInWords, introOf, marginInWords, marginText, resumedText } from "../../reports/words/margin.ts";
 import {
-  allowedOf,
   concludeMargin,
-  driveMargin,
   extraMsOf,
   marginsWith,
   parseRange,
   parseValue,
+  planRange,
   proposalOf,
+  requireUnprotected,
+  runMargin,
   trialOf,
-  valuesIn,
+  withCampaign,
   writeState,
+  type Campaign,
   type MarginState,
   type PlanAt,
   type Question,
   type Range,
 } from "../../runner/campaigns/index.ts";
 import { ExpectedError, hashOf, randomSeed, realClock, Refused, replaceFile } from "../../runner/core/index.ts";
-import { approvalRule, platformKey, type Environment } from "../../runner/environment/index.ts";
+import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { predict } from "../../runner/planning/index.ts";
@@ -35,9 +36,9 @@ import { confirmBreaking } from "../terminal/confirm.ts";
 import { mask, print, printJson, terminalColumns, warn, writing } from "../terminal/output.ts";
 import { comeFirst, interruptSignal } from "../terminal/processes.ts";
 import type { margin as declared } from "./command.ts";
-import { marginRunner, untilUndone } from "./runner.ts";
-import { lifted, raised, variedDrill, type VariedDrill } from "./varied-drill.ts";
-import { withCampaign } from "../platform/campaign.ts";
+import { marginLauncher, untilUndone } from "./launcher.ts";
+import { variedDrill, type VariedDrill } from "./varied-drill.ts";
+import { campaignHost } from "../campaign/host.ts";
 
 type MarginOptions = OptionsOf<typeof declared>;
 
@@ -71,8 +72,10 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
   const state = (options.fresh ? undefined : await continued(before[0], environment, out)) ?? newState(key, options);
   const interrupt = interruptSignal("still undoing; firedrill will then exit");
   const { margin: id } = state;
-  return withCampaign({ kind: "margin", id, folder: join(out, id), environments: [environment], interrupt }, (stop) =>
-    search({ source, drill, range, peak, withinMs, kinds, environment, before, state }, options, stop),
+  const platforms = new Map([[null, { environment, flags: platformWords(options) }]]);
+  const host = campaignHost({ kind: "margin", id, folder: join(out, id), out, platforms });
+  return withCampaign(host, { interrupt }, (campaign) =>
+    search({ source, drill, range, peak, withinMs, kinds, environment, before, state }, options, campaign),
   );
 }
 
@@ -89,7 +92,7 @@ interface Search {
   readonly state: MarginState;
 }
 
-async function search(input: Search, options: MarginOptions, stop: AbortSignal): Promise<number> {
+async function search(input: Search, options: MarginOptions, campaign: Campaign): Promise<number> {
   const { source, drill, range, peak, withinMs, kinds, environment, before } = input;
   const { out, runs: mostRuns = usualRuns } = options;
   const { scenario } = drill.at(range.from);
@@ -97,7 +100,8 @@ async function search(input: Search, options: MarginOptions, stop: AbortSignal):
   let { state } = input;
   if (state.trials.length > 0) say(resumedText(state));
 
-  const { values, refusals, limits, planAt } = await planRange(drill, range, { kinds, environment, seed: state.seed });
+  const planner = plannerFor(drill, { kinds, environment, seed: state.seed });
+  const { values, refusals, limits, planAt } = await planRange({ ...drill, range, environment, planner });
   const earlier = before.find(({ found }) => found && found.holdsUpTo !== null && found.breaksFrom !== null);
   const question: Question = {
     margin: state.margin,
@@ -118,7 +122,7 @@ async function search(input: Search, options: MarginOptions, stop: AbortSignal):
   if (highest.prepared.refusals.length > 0) throw new Refused(highest.prepared.refusals);
   const plan = planText(highest.scenario, environment, highest.prepared, { columns: terminalColumns(process.stdout) });
   const intro = introOf(question, mostRuns, plan);
-  if (needsConfirming(environment, options)) await confirmBreaking(environment, `${intro}\n`, stop);
+  if (needsConfirming(environment, options)) await confirmBreaking(environment, `${intro}\n`, campaign.signal);
   else say(intro);
 
   const [startMs, spentMs] = [realClock.now(), state.tookMs];
@@ -128,7 +132,8 @@ async function search(input: Search, options: MarginOptions, stop: AbortSignal):
   };
   await writing(out, () => keep({}), "; specify where to keep runs with --out");
   const folder = resolve(out, state.margin);
-  const driven = await driveMargin({
+  const outcome = await runMargin(campaign, {
+    call: { drill: source, set: options.set, name: scenario.name },
     values,
     isLoad: drill.loads.length > 0,
     proposal: question.proposal,
@@ -136,44 +141,32 @@ async function search(input: Search, options: MarginOptions, stop: AbortSignal):
     mostRuns,
     withinMs: withinMs === undefined ? undefined : withinMs - spentMs,
     healthyWithinMs: scenario.recovery.timeout,
-    runner: marginRunner({
+    launch: marginLauncher({
       drillAt: (value) => drill.at(value, limits),
       kinds,
       environment,
       out,
       folder,
       platform: ownLab() ? undefined : platformWords(options),
-      begin(running) {
-        keep({ running });
-        return state;
-      },
+      seed: state.seed,
     }),
-    interrupt: stop,
     onEvent(event) {
+      if (event.type === "begun") keep({ running: { run: event.run, value: event.value } });
       if (event.type === "ended") keep({ trials: [...state.trials, event.trial], running: null });
       say(eventInWords(event, question));
     },
   });
-  const { holdsUpTo, breaksFrom, stopped } = driven;
+  const { holdsUpTo, breaksFrom, stopped } = outcome;
   const goesOn = stopped.code === "interrupted" || stopped.code === "no-run";
   keep({ running: null, found: goesOn ? null : { holdsUpTo, breaksFrom } });
 
-  const result = marginInWords(concludeMargin(question, driven, state.tookMs));
+  const result = marginInWords(concludeMargin(question, outcome, state.tookMs));
   const [page, record] = [join(folder, "report.html"), join(folder, "margin.json")];
   if (options.json) printJson(result);
   else print(`\n${marginText(result, terminalColumns(process.stdout))}\n\n${page}\n${record}`);
   replaceFile(record, mask.text(`${JSON.stringify(result, null, 2)}\n`));
   replaceFile(page, mask.text(marginPage(result)));
   return result.exitCode;
-}
-
-/** There is no --allow-protected here, and nobody can approve runs whose values aren't known yet. */
-function requireUnprotected(environment: Environment): void {
-  const why = environment.protected ? "is protected" : approvalRule(environment) && "requires approvals";
-  if (why)
-    throw new Refused([
-      `environment ${environment.name} ${why}, and margin goes beyond what a platform can take, on purpose; run it where that does no harm`,
-    ]);
 }
 
 function newState(key: string, { seed = randomSeed() }: MarginOptions): MarginState {
@@ -196,13 +189,8 @@ async function continued(
   return { ...last, trials: [...last.trials, ...killed], running: null };
 }
 
-/** The values that the environment allows, and the drill's limits for them; undefined where its own will do. */
-async function planRange(
-  drill: VariedDrill,
-  range: Range,
-  where: { readonly kinds: Kinds; readonly environment: Environment; readonly seed: number },
-) {
-  const planner = (limits: Limits | undefined): PlanAt => {
+function plannerFor(drill: VariedDrill, where: { kinds: Kinds; environment: Environment; seed: number }) {
+  return (limits: Limits | undefined): PlanAt => {
     const plans = new Map<number, ReturnType<PlanAt>>();
     return (value) => {
       const { scenario } = drill.at(value, limits);
@@ -218,16 +206,6 @@ async function planRange(
       return planned;
     };
   };
-  const asWritten = planner(undefined);
-  const radiusAt = async (value: number) => (await asWritten(value)).prepared.plan.blastRadius;
-  const all = valuesIn(range);
-  if (!drill.isInFault || isDeepStrictEqual(await radiusAt(range.to), await radiusAt(range.from)))
-    return { ...(await allowedOf(all, asWritten)), limits: undefined, planAt: asWritten };
-  const unlimited = planner(lifted(drill.at(range.from).scenario.limits, where.environment));
-  const allowed = await allowedOf(all, unlimited);
-  const upTo = allowed.values.at(-1)!;
-  const limits = raised(drill.at(upTo).scenario.limits, (await unlimited(upTo)).prepared.plan);
-  return { ...allowed, limits, planAt: planner(limits) };
 }
 
 function commandAgain(source: string, options: MarginOptions): string {

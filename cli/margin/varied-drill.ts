@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { written, type Range } from "../../runner/campaigns/index.ts";
-import { ExpectedError, type Plan } from "../../runner/core/index.ts";
+import { ExpectedError } from "../../runner/core/index.ts";
 import { type Environment } from "../../runner/environment/index.ts";
 import { hideDrillSecrets, secretParameters } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
@@ -139,30 +139,4 @@ function pathIn(drill: Mapping, name: string): (string | number)[] {
     part = (part as Mapping)[own];
     return own;
   });
-}
-
-/** A drill's limits with nothing left of how much it may hit, so that only those of the environment apply. */
-export function lifted({ bystanders, namespaces, quorumLoss }: Limits, environment: Environment): Limits {
-  return {
-    ...(bystanders && { bystanders }),
-    ...(namespaces && { namespaces }),
-    podsOfWorkload: "all",
-    quorumLoss: environment.limits.quorumLoss === "never" ? quorumLoss : "expected",
-  };
-}
-
-/**
- * A drill's limits, raised to what the plan of its highest value hits. Zones, shares of groups and the pods on lost
- * nodes depend on which targets each run draws, and are left to the environment's limits.
- */
-export function raised(own: Limits, { blastRadius, quorum }: Plan): Limits {
-  const { zones: _zones, groupPercent: _share, pods, ...kept } = own;
-  const hitsMachines = blastRadius.instances > 0 || (blastRadius.nodes ?? 0) > 0;
-  const limits: Limits = { ...kept, ...(!hitsMachines && pods !== undefined && { pods }) };
-  for (const key of ["instances", "etcdMembersDown", "nodes", "pods", "databases", "caches", "tasks"] as const)
-    if (limits[key] !== undefined) limits[key] = Math.max(limits[key], blastRadius[key] ?? 0);
-  if (blastRadius.pods) limits.podsOfWorkload = "all";
-  if (blastRadius.tasks) limits.tasksOfService = "all";
-  if (quorum?.holds === false) limits.quorumLoss = "expected";
-  return limits;
 }

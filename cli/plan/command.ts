@@ -3,6 +3,7 @@ import {
   command,
   env,
   envFrom,
+  errorFile,
   json,
   lab,
   out,
@@ -29,6 +30,7 @@ export const plan = command({
     json,
     skipProbes: { help: "don't try the read-only probes" },
     allowProtected,
+    errorFile,
   },
   platform: () => ({}),
   async action(options, drill: string): Promise<number> {

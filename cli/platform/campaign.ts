@@ -1,13 +1,12 @@
-import { dirname } from "node:path";
 import { recoveryWords } from "../../reports/words/endings.ts";
-import { exitCodes, realClock } from "../../runner/core/index.ts";
+import { realClock } from "../../runner/core/index.ts";
 import { platformKey, storeBucket, type Environment } from "../../runner/environment/index.ts";
 import { requireVerifiedTls } from "../../runner/planning/index.ts";
-import { lockStore, takeCampaignLock, type CampaignKind } from "../../runner/recovery/index.ts";
+import { lockStore, takeCampaignLock, type CampaignKind, type CampaignLock } from "../../runner/recovery/index.ts";
 import { steppedInto } from "../inside.ts";
 import { queueUpload } from "./upload-queue.ts";
 import { warn } from "../terminal/output.ts";
-import { withWorld } from "./connect.ts";
+import { openWorld } from "./connect.ts";
 import { removePool } from "./observer-pool.ts";
 import { warnOfLocalLock } from "./shared-lock.ts";
 
@@ -20,79 +19,66 @@ export function campaignIn(environment: Environment): string | undefined {
   return platforms.includes(platformKey(environment)) ? id : undefined;
 }
 
-interface Campaign {
+export interface CampaignName {
   readonly kind: CampaignKind;
   readonly id: string;
   readonly folder: string;
-  /** Where its runs are; by default beside its folder. */
-  readonly out?: string;
-  readonly environments: readonly Environment[];
-  readonly interrupt: AbortSignal;
-  /** For all of its locks together. */
-  readonly lockTimeoutMs?: number | undefined;
+  /** Where its runs are. */
+  readonly out: string;
 }
 
-/** A forecast's gate is part of the forecast's campaign. */
-let enclosing: AbortSignal | undefined;
+/** The locks that this process holds, by platform. */
+const held = new Map<string, AbortSignal>();
 
 /**
- * Holds the environments' locks for as long as `work` takes, and then removes the observer pods that its runs shared.
- *
- * @param work gets a signal that aborts on `interrupt`, `firedrill stop` or a hold; with several
- *   environments, it returns its exit code
- * @throws as `takeCampaignLock` does; `work` was not called then
+ * Takes an environment's lock for a campaign. Releasing it also removes the observer pods that the runs shared.
+ * @throws as `takeCampaignLock` does
  */
-export async function withCampaign<End>(
-  { kind, id, folder, out = dirname(folder), environments, interrupt, lockTimeoutMs = 0 }: Campaign,
-  work: (stop: AbortSignal) => Promise<End>,
-): Promise<End> {
-  if (enclosing) return work(enclosing);
-  // Always in the same order, or two gates could wait for each other.
-  const locked = environments.filter(isLockInReach).sort((a, b) => (platformKey(a) < platformKey(b) ? -1 : 1));
-  for (const { name } of environments.filter((one) => !locked.includes(one)))
+export async function lockForCampaign(
+  { kind, id, folder, out }: CampaignName,
+  environment: Environment,
+  wait: { readonly timeoutMs: number; readonly interrupt: AbortSignal },
+): Promise<CampaignLock> {
+  const key = platformKey(environment);
+  // A forecast's gate is part of the forecast's campaign.
+  if (held.has(key)) return { ended: held.get(key)!, async release() {} };
+  if (!isLockInReach(environment)) {
+    const { name } = environment;
     warn(`warning: the lock of ${name} is inside its lab, so firedrill stop can't end this ${kind} between two runs`);
-  for (const environment of environments) warnOfLocalLock(environment);
-  const deadlineMs = realClock.now() + lockTimeoutMs;
-
-  const hold = async ([environment, ...rest]: readonly Environment[], stop: AbortSignal): Promise<End> => {
-    if (!environment) return work((enclosing = stop));
-    const withLock: Parameters<typeof withWorld<End>>[1] = async (world) => {
-      if (isLockOnNetwork(environment)) await requireVerifiedTls(world, process.env);
-      const lock = await takeCampaignLock({
-        kind,
-        run: id,
-        folder,
-        environment,
-        store: lockStore(environment, world, realClock),
-        clock: realClock,
-        words: recoveryWords,
-        timeoutMs: environment === locked[0] ? lockTimeoutMs : Math.max(0, deadlineMs - realClock.now()),
-        interrupt: stop,
-        onWait: warn,
-        note: (fact) => warn(recoveryWords.remark(fact)),
-      });
-      queueUpload(environment, out);
-      let isUndone = true;
-      try {
-        const end = await hold(rest, AbortSignal.any([stop, lock.ended]));
-        // Each lock knows how its own runs ended, but not those in other environments.
-        isUndone = locked.length === 1 || end !== exitCodes.notUndone;
-        return end;
-      } finally {
+    return { ended: new AbortController().signal, async release() {} };
+  }
+  warnOfLocalLock(environment);
+  const world = openWorld(environment, id);
+  try {
+    if (isLockOnNetwork(environment)) await requireVerifiedTls(world, process.env);
+    const lock = await takeCampaignLock({
+      kind,
+      run: id,
+      folder,
+      environment,
+      store: lockStore(environment, world, realClock),
+      clock: realClock,
+      words: recoveryWords,
+      ...wait,
+      onWait: warn,
+      note: (fact) => warn(recoveryWords.remark(fact)),
+    });
+    queueUpload(environment, out);
+    process.env[marker] = [id, ...held.set(key, lock.ended).keys()].join(" ");
+    return {
+      ended: lock.ended,
+      async release(isUndone) {
+        held.delete(key);
+        delete process.env[marker];
         // First, as `firedrill stop` returns once the lock is free.
         await removePool(id, world);
         await lock.release(isUndone);
-      }
+        await world.close();
+      },
     };
-    return withWorld(environment, withLock, id);
-  };
-
-  process.env[marker] = [id, ...locked.map(platformKey)].join(" ");
-  try {
-    return await hold(locked, interrupt);
-  } finally {
-    enclosing = undefined;
-    delete process.env[marker];
+  } catch (error) {
+    await world.close();
+    throw error;
   }
 }
 

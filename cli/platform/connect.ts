@@ -5,17 +5,10 @@ import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
 import { ownPlace } from "./environment-file.ts";
 
-/**
- * Connects for as long as `work` takes.
- * @param run for the platform's audit logs
- */
-export async function withWorld<T>(
-  environment: Environment,
-  work: (world: World) => Promise<T>,
-  run?: string,
-): Promise<T> {
+/** The caller closes it. @param run for the platform's audit logs */
+export function openWorld(environment: Environment, run?: string): World {
   const variables = process.env;
-  const world = connect(environment, {
+  return connect(environment, {
     run,
     version: version(),
     clock: realClock,
@@ -23,6 +16,15 @@ export async function withWorld<T>(
     variables,
     ownPlace: ownPlace(variables),
   });
+}
+
+/** Connects for as long as `work` takes. */
+export async function withWorld<T>(
+  environment: Environment,
+  work: (world: World) => Promise<T>,
+  run?: string,
+): Promise<T> {
+  const world = openWorld(environment, run);
   try {
     return await work(world);
   } finally {

@@ -73,13 +73,13 @@ export function writeRecord(folder: string, result: GateResult, baselinePath: st
   return path;
 }
 
-function recordOf({ drill, judged, lastWords, ...rest }: EndedRun) {
+function recordOf({ drill, judged, error, ...rest }: EndedRun) {
   return {
     drill: drill.id,
     ...rest,
     measure: drill.measure,
     verdict: judged?.verdict.value ?? null,
-    headline: judged?.verdict.headline ?? lastWords,
+    headline: judged?.verdict.headline ?? error,
   };
 }
 
@@ -119,18 +119,14 @@ type GateProgress = z.output<typeof progressSchema>;
 export function gateProgress(folder: string, suite: string, drills: readonly GateDrill[]): (event: GateEvent) => void {
   const waiting = roundsOf(drills).map(nameOfRun);
   const all = waiting.length;
-  let done = 0;
-  const write = (): void => {
+  const write = (done: number): void => {
     const progress: GateProgress = { suite, all, done, next: waiting[0] ?? null };
     replaceFile(join(folder, progressFile), JSON.stringify(progress));
   };
-  write();
+  write(0);
   return (event) => {
     if (event.type === "begun" && !event.planned.retry) waiting.splice(waiting.indexOf(nameOfRun(event.planned)), 1);
-    else if (event.type === "ended") done += 1;
-    else if (event.type === "retry") done -= 1;
-    else return;
-    write();
+    write(event.done);
   };
 }
 

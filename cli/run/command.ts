@@ -3,6 +3,7 @@ import {
   command,
   env,
   envFrom,
+  errorFile,
   lab,
   lockTimeout,
   out,
@@ -49,6 +50,7 @@ export const run = command({
       value: "<run>",
       help: "the name of the run and of its folder in --out; derived from the time and the drill by default",
     },
+    errorFile,
     watchdog: {
       default: true,
       help: "start no watchdog: if the run dies, its faults stay until you run firedrill recover",

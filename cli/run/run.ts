@@ -120,7 +120,7 @@ function seedFor({ seed, plan }: RunOptions): number {
   return own;
 }
 
-/** A gate names its runs itself, to find them later. */
+/** A campaign names its runs itself, to find them later. */
 function idFor(drill: string, { id, out }: RunOptions): string {
   if (id === undefined) return runId(drill, realClock.wall());
   if (!isRunId(id)) throw new ExpectedError(`--id is "${id}"; give a name such as ${runId(drill, realClock.wall())}`);

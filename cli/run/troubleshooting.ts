@@ -3,15 +3,9 @@ import { ownLab } from "../platform/environment-file.ts";
 import { manualPath } from "../terminal/manual.ts";
 import { warn } from "../terminal/output.ts";
 
-const pointer = (): string => `What to do: see ${manualPath("troubleshooting")}`;
-
 /** Says where to read on, if a command was refused or inconclusive. */
 export function pointToTroubleshooting(exitCode: number): void {
   // In a temporary lab, the process that started the lab says it.
-  if ((exitCode === exitCodes.refused || exitCode === exitCodes.inconclusive) && !ownLab()) warn(pointer());
-}
-
-/** A run's output, for a command that quotes it. */
-export function withoutPointer(output: string): string {
-  return output.replace(`${pointer()}\n`, "");
+  if ((exitCode === exitCodes.refused || exitCode === exitCodes.inconclusive) && !ownLab())
+    warn(`What to do: see ${manualPath("troubleshooting")}`);
 }

@@ -1,9 +1,11 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { howToRecover } from "../../reports/words/endings.ts";
 import { slotWords } from "../../reports/words/status.ts";
-import { findRunOf, type OpenSlot } from "../../runner/campaigns/index.ts";
+import type { OpenSlot } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
+import { journalFileName } from "../../runner/journal/index.ts";
 import { isAlive, localLockOf, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { readRun } from "../recover/recover.ts";
@@ -15,9 +17,9 @@ export async function whatItLeft(
   out: string,
   { environment, file }: ChosenEnvironment,
 ): Promise<{ run?: string; todo: string }> {
-  if (!begun) return { todo: slotWords.noRun(false, file) };
-  const name = await findRunOf(out, begun.seed, Date.parse(begun.at));
-  if (name === undefined) return { todo: slotWords.noRun(true, file) };
+  const name = begun?.run;
+  if (name === undefined || !existsSync(join(out, name, journalFileName)))
+    return { todo: slotWords.noRun(begun, file) };
   const run = join(out, name);
   return { run, todo: todoFor(await readRun(run), await isUnderWay(name, environment), name, out) };
 }

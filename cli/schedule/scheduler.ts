@@ -1,25 +1,33 @@
-import { resolve } from "node:path";
-import { scheduleWords, slotWords } from "../../reports/words/status.ts";
+import { join, resolve } from "node:path";
+import { scheduleWords, slotRunWords, slotWords } from "../../reports/words/status.ts";
 import {
   drillsOf,
   openStateFile,
+  requireDrillApprovals,
   runSchedule,
+  runSlot,
+  withCampaign,
   type Recurring,
   type Slot,
-  type SlotDrill,
+  type SlotEnd,
+  type StateFile,
 } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, realClock, mostSevere } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, mostSevere } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
+import { runId } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { namedIn, readGameday, type Gameday, type GamedaySlot } from "../../scenarios/gameday.ts";
-import { requireDrillApprovals, unapproved } from "../approval/approval-state.ts";
-import { interruptSignal, thisProgram } from "../terminal/processes.ts";
+import { campaignHost } from "../campaign/host.ts";
+import { logOf } from "../campaign/launcher.ts";
+import { withRunStore } from "../store/open.ts";
+import { uploadQueued } from "../store/upload-queued.ts";
+import { interruptSignal } from "../terminal/processes.ts";
 import { platformWords } from "../terminal/arguments.ts";
-import { candidates, scenarioOf } from "../gameday/drills.ts";
+import { candidates } from "../gameday/drills.ts";
+import { chooseListedDrill } from "../drills/drill.ts";
 import { platformOfDay } from "../gameday/platform.ts";
 import { print, visibleLines } from "../terminal/output.ts";
 import { whatItLeft } from "./interrupted.ts";
-import { runSlot } from "./slot-run.ts";
 import { lockState } from "./state-lock.ts";
 import type { OptionsOf } from "../options.ts";
 import type { schedule as declared } from "./command.ts";
@@ -53,28 +61,46 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
     ? await candidates(kinds, chosen.environment)
     : [];
   const named = (drill: string): string => namedIn(file, drill);
-  const drills = async (slot: Slot): Promise<SlotDrill[]> =>
-    drillsOf(
-      slot,
-      schedule.find(({ name }) => name === slot.of)!,
-      tagged,
-      named,
-    );
-  const lacksApproval = async (drill: SlotDrill): Promise<readonly string[]> =>
-    unapproved({
-      // If its workload can't be looked up now, that must not end the schedule.
-      scenario: await scenarioOf(drill, kinds, chosen.environment).catch(() => scenarioOf(drill, kinds)),
-      environment: chosen.environment,
-      drill,
-      platform: platformWords(platform),
-      allowProtected: options.allowProtected,
-      out,
-    });
+  const { environment } = chosen;
+  const logs = join(folder, "logs");
+  const platforms = new Map([[null, { environment, flags: platformWords(platform) }]]);
+  const hostOf = (id: string) =>
+    campaignHost({ kind: "scheduled slot", id, folder, out, logs, platforms, allowProtected: options.allowProtected });
   // A drill that can't be loaded, or that nobody has approved, is reported now, not in the middle of the night.
-  for (const drill of schedule.flatMap((slot) => slot.drills ?? [])) {
-    for (const lack of await lacksApproval(drillsOf({ key: "" }, { drills: [drill] }, tagged, named)[0]!))
-      note(slotWords.willBeLeftOut(lack));
+  for (const drill of drillsOf({ key: "" }, { drills: schedule.flatMap((slot) => slot.drills ?? []) }, tagged, named)) {
+    await chooseListedDrill(drill.drill, kinds, { set: drill.set, variantFor: environment });
+    // If its workload can't be looked up now, that must not end the schedule.
+    const { refusals } = await hostOf("")
+      .approval(drill)
+      .catch((error: unknown) => ({ refusals: [messageOf(error)] }));
+    for (const refusal of refusals) note(slotWords.willBeLeftOut(refusal));
   }
+
+  const calendar = { timeZone: gameday.timeZone, windows: gameday.windows, blackouts: gameday.blackouts };
+  const run = (slot: Slot, state: StateFile, interrupt: AbortSignal): Promise<SlotEnd> =>
+    withCampaign(hostOf(runId("slot", realClock.wall())), { interrupt, reportsWithoutLock: true }, async (campaign) =>
+      runSlot(campaign, slot, {
+        drills: drillsOf(
+          slot,
+          schedule.find(({ name }) => name === slot.of)!,
+          tagged,
+          named,
+        ),
+        state,
+        clock: realClock,
+        out,
+        calendar,
+        betweenKillsMs: gameday.betweenKills,
+        platform: platformKey(environment),
+        listStored: environment.store
+          ? (isWanted) => withRunStore(environment, (store) => store.list(isWanted), campaign.signal)
+          : undefined,
+        failFast: gameday.onBroken !== "go-on",
+        words: slotRunWords((id) => logOf(logs, id)),
+        note,
+        notify,
+      }),
+    );
 
   const interrupt = interruptSignal("still stopping: the current drill is undoing its faults");
   const state = await openStateFile(folder, realClock);
@@ -82,8 +108,6 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
     const lock = await lockState(folder, realClock, note);
     try {
       const stop = AbortSignal.any([interrupt, lock.ended]);
-      const child = { program: thisProgram(), ...platform, out, allowProtected: options.allowProtected };
-      const calendar = { timeZone: gameday.timeZone, windows: gameday.windows, blackouts: gameday.blackouts };
       const exits = await runSchedule({
         recurring: schedule.map((slot) => recurringOf(slot, gameday)),
         calendar,
@@ -95,27 +119,14 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
         words: scheduleWords,
         ...(options.once ? { once: true } : {}),
         look: (open) => whatItLeft(open, out, chosen),
-        run: (slot, signal) =>
-          runSlot(
-            slot,
-            chosen.environment,
-            {
-              folder,
-              state,
-              clock: realClock,
-              child,
-              calendar,
-              note,
-              notify,
-              scenarioOf: (drill) => scenarioOf(drill, kinds),
-              lacksApproval,
-              betweenKillsMs: gameday.betweenKills,
-              platform: platformKey(chosen.environment),
-              stopsWhenBroken: gameday.onBroken !== "go-on",
-              drillsOf: drills,
-            },
-            signal,
-          ),
+        async run(slot, signal) {
+          try {
+            return await run(slot, state, signal);
+          } finally {
+            // A scheduler may run for months.
+            await uploadQueued();
+          }
+        },
       });
       if (options.once) return mostSevere(exits, exitCodes.notUndone);
       const last = exits.at(-1);

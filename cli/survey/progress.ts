@@ -44,18 +44,15 @@ export async function surveyProgress(
   const restore = update && out !== process.stderr ? beforeWrites(process.stderr, () => update.clear()) : undefined;
   return {
     onEvent(event) {
-      if (event.type === "not-run") return;
+      ({ done } = event);
       if (event.type === "waiting") print(style.faint(`  ${visible(waitingFor(event.lacks))}`));
-      if (event.type === "retry") {
-        done -= 1;
+      if (event.type === "retry")
         print(`  ${visible(`${retryWords.starting(event.spoiled.drill.id, event)}: ${whyOf(event.spoiled)}`)}`);
-      }
       if (event.type === "begun") {
         if (done === 0 && !event.planned.retry) print(`${visibleLines(intro)}\n`);
         current = { id: event.planned.drill.id, startMs: realClock.now() };
       }
       if (event.type === "ended") {
-        done += 1;
         current = undefined;
         const cell = cellOf(event.ended.drill.id);
         print(progressWords.ended(cell, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));

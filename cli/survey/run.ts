@@ -8,9 +8,13 @@ import {
   findCauses,
   fingerprintOf,
   judgeDependencies,
+  runGate,
+  SurveyCells,
   surveyExitCode,
   toleratedLacks,
-  type Driven,
+  type Campaign,
+  type CellSources,
+  type GateOutcome,
   type SurveyPlan,
   type SurveyResult,
 } from "../../runner/campaigns/index.ts";
@@ -18,16 +22,15 @@ import { exitCodes, messageOf, realClock, replaceFile, writeNamedFile } from "..
 import { platformKey } from "../../runner/environment/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { defaultHealthyWithinMs } from "../../scenarios/suite.ts";
-import type { Platforms } from "../gate/platforms.ts";
+import type { Platforms } from "../campaign/host.ts";
 import { makeGateFolder } from "../results/gate-record.ts";
-import type { PreparedSuite, RunDrills } from "../gate/run-suite.ts";
+import { confirmSuite } from "../gate/run-suite.ts";
 import { ownLab } from "../platform/environment-file.ts";
 import { judgedRun, styleFor } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
 import { mask, print, printJson, warn, writing } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import { version } from "../version.js";
-import { SurveyCells, type CellSources } from "./cells.ts";
 import { checkpointFile, type Checkpoint } from "./checkpoint.ts";
 import { surveyFormats } from "./formats.ts";
 import { surveyProgress } from "./progress.ts";
@@ -44,46 +47,22 @@ interface Survey {
   readonly checkpoint: Checkpoint | undefined;
 }
 
-/** Only reads. */
-export async function prepareSurvey(survey: Survey): Promise<PreparedSuite> {
-  const { checkpoint, options } = survey;
-  const { plan, drills } = await loadCells(survey.plan, survey.platforms);
+export async function runSurvey(campaign: Campaign, planned: Survey): Promise<number> {
+  const { id, world, checkpoint, options, withinMs } = planned;
+  const { plan, drills } = await loadCells(planned.plan, planned.platforms);
+  const survey = { ...planned, plan };
   const cells = new SurveyCells(plan, sourcesOf(survey));
   if (checkpoint) {
     const outdated = await cells.resume(checkpoint);
     (options.json ? warn : print)(progressWords.resumed(checkpoint.survey, cells.runs.size, outdated));
   }
   await cells.explainSkipped();
-  const left = plan.cells.filter(({ id }) => !cells.runs.has(id));
+  const left = plan.cells.filter((cell) => !cells.runs.has(cell.id));
   const rest = { ...plan, cells: left, estimatedMs: left.reduce((sum, { estimatedMs = 0 }) => sum + estimatedMs, 0) };
   const style = await styleFor(process.stdout);
-  return {
-    drills: drills.filter(({ drill }) => !cells.runs.has(drill.id)),
-    describe: () => `${surveyPlanText(rest, style)}\n`,
-    run: (runDrills) => run({ ...survey, plan }, rest, cells, runDrills),
-  };
-}
+  const toRun = drills.filter(({ drill }) => !cells.runs.has(drill.id));
+  const confirmed = await confirmSuite(campaign, survey, toRun, () => `${surveyPlanText(rest, style)}\n`);
 
-function sourcesOf({ world, plan, options }: Survey): CellSources {
-  return {
-    clock: realClock,
-    warn,
-    fingerprint: (service) => fingerprintOf(world, service, realClock),
-    judge: (name) => judgedRun(join(options.out, name)),
-    async causes(service, { id, failure, state }, judged) {
-      if (service.kind !== "workload" || state === "held") return [];
-      const { namespace, workload, endpoint, settings } = service;
-      const asked = { service: endpoint?.service, port: endpoint?.port, path: settings["path"] };
-      const dependency = plan.dependencySearch?.candidates.find(
-        ({ cell, start }) => id === cell || id === start?.cell,
-      )?.name;
-      return findCauses(world, { namespace, workload, ...asked, failure, dependency, run: judged });
-    },
-  };
-}
-
-async function run(survey: Survey, rest: SurveyPlan, cells: SurveyCells, runDrills: RunDrills): Promise<number> {
-  const { id, world, plan, options, withinMs } = survey;
   const folder = makeGateFolder(options.out, id);
   const start = { wallMs: realClock.wall(), nowMs: realClock.now() };
   const resume = ownLab() ? undefined : commandAgain(options, ...optionWords("--within", options.within), "--resume");
@@ -99,13 +78,13 @@ async function run(survey: Survey, rest: SurveyPlan, cells: SurveyCells, runDril
     intro: progressWords.started(rest, withinMs, join(folder, "survey.html"), resume),
     cellOf: (cell) => cells.get(cell),
   });
-  const driven = await runDrills({
-    failFast: false,
+  const outcome = await runGate(campaign, {
+    ...confirmed,
     withinMs,
-    wholeWithinMs: defaultHealthyWithinMs,
+    healthyWithinMs: defaultHealthyWithinMs,
     tolerates: toleratedLacks(plan),
-    aroundRun: (planned, runIt) => cells.aroundRun(planned, runIt),
-    onEvent(event) {
+    async onEvent(event) {
+      await cells.onEvent(event);
       // A survey that never starts a cell has no checkpoint, which would hide that of the one before.
       if (event.type === "begun") saveCheckpoint(event.planned.drill.id);
       if (event.type === "ended") {
@@ -117,7 +96,7 @@ async function run(survey: Survey, rest: SurveyPlan, cells: SurveyCells, runDril
   }).finally(() => progress.end());
   const { isComplete } = cells.checkpoint();
   if (isComplete && cells.runs.size > 0) saveCheckpoint();
-  const result = resultOf(survey, cells, start, driven);
+  const result = resultOf(survey, cells, start, outcome);
   saveReports(folder, result);
   await report(result, options, [
     join(folder, "survey.html"),
@@ -127,15 +106,35 @@ async function run(survey: Survey, rest: SurveyPlan, cells: SurveyCells, runDril
   return result.exitCode;
 }
 
-/** @param driven absent while the survey runs */
+function sourcesOf({ world, plan, options }: Survey): CellSources {
+  return {
+    clock: realClock,
+    version: version(),
+    words: { ...progressWords, stopped: (stop) => stopInWords(stop, "survey") },
+    warn,
+    fingerprint: (service) => fingerprintOf(world, service, realClock),
+    judge: (name) => judgedRun(join(options.out, name)),
+    async causes(service, { id, failure, state }, judged) {
+      if (service.kind !== "workload" || state === "held") return [];
+      const { namespace, workload, endpoint, settings } = service;
+      const asked = { service: endpoint?.service, port: endpoint?.port, path: settings["path"] };
+      const dependency = plan.dependencySearch?.candidates.find(
+        ({ cell, start }) => id === cell || id === start?.cell,
+      )?.name;
+      return findCauses(world, { namespace, workload, ...asked, failure, dependency, run: judged });
+    },
+  };
+}
+
+/** @param outcome absent while the survey runs */
 function resultOf(
   { id, plan, options, checkpoint }: Survey,
   surveyed: SurveyCells,
   start: { wallMs: number; nowMs: number },
-  driven?: Driven,
+  outcome?: GateOutcome,
 ): SurveyResult {
-  const cells = surveyed.all(driven?.stopped);
-  const retried = (driven?.retried ?? []).map((one) => ({
+  const cells = surveyed.all(outcome?.stopped);
+  const retried = (outcome?.retried ?? []).map((one) => ({
     cell: one.drill.id,
     run: one.run,
     retry: one.retry,
@@ -149,15 +148,15 @@ function resultOf(
     startedAt: new Date(start.wallMs).toISOString(),
     tookMs: realClock.now() - start.nowMs,
     exitCode:
-      driven?.stopped?.code === "no-lock"
-        ? driven.exitCode
-        : surveyExitCode({ ...plan, cells }, driven?.exitCode ?? exitCodes.inconclusive),
+      outcome?.stopped?.code === "no-lock"
+        ? outcome.exitCode
+        : surveyExitCode({ ...plan, cells }, outcome?.exitCode ?? exitCodes.inconclusive),
     command: commandAgain({ ...options, only: [] }),
     ...(checkpoint && { resumedFrom: checkpoint.survey }),
-    ...(!driven && { unfinished: true }),
-    ...(driven?.stopped && { stopped: stopInWords(driven.stopped, "survey") }),
+    ...(!outcome && { unfinished: true }),
+    ...(outcome?.stopped && { stopped: stopInWords(outcome.stopped, "survey") }),
     ...(retried.length > 0 && { retried }),
-    unhealthy: driven?.notWhole.map(unhealthyInWords) ?? [],
+    unhealthy: outcome?.unhealthy.map(unhealthyInWords) ?? [],
     ...plan,
     cells,
     ...(dependencies && { dependencies }),

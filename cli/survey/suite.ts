@@ -11,7 +11,7 @@ import { laidOut } from "../../scenarios/layout.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { defaultHealthyWithinMs, suiteSchema } from "../../scenarios/suite.ts";
 import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
-import type { Platforms } from "../gate/platforms.ts";
+import type { Platforms } from "../campaign/host.ts";
 import { drillLoader, type LoadedDrill } from "../gate/suite.ts";
 import { shellWords, timeBudgetMs } from "../terminal/arguments.ts";
 import { writing } from "../terminal/output.ts";

@@ -7,7 +7,7 @@ import { runId } from "../../runner/journal/index.ts";
 import { protectionRefusals, requireVerifiedTls } from "../../runner/planning/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { parameters } from "../drills/drill.ts";
-import { clearJunit, runSuite } from "../gate/run-suite.ts";
+import { clearJunit, withSuite } from "../gate/run-suite.ts";
 import { usualEnvironmentFile } from "../options.ts";
 import { withHowToGrant } from "../platform/granting.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -18,7 +18,7 @@ import { optionWords, platformWords, shellWords, timeBudgetMs } from "../termina
 import { print, printJson, warn } from "../terminal/output.ts";
 import { findCheckpoint } from "./checkpoint.ts";
 import { withPins } from "./pins.ts";
-import { prepareSurvey } from "./run.ts";
+import { runSurvey } from "./run.ts";
 import { commandAgain, type CommandOptions } from "./scope.ts";
 import { saveSuite } from "./suite.ts";
 
@@ -39,9 +39,10 @@ export async function surveyCommand(given: CommandOptions): Promise<number> {
     const refusals = protectionRefusals(environment, options.allowProtected);
     if (refusals.length > 0) throw new Refused(refusals);
     const platforms = new Map([[null, { environment, flags: platformWords(options) }]]);
-    return runSuite({ kind: "survey", id, platforms, options }, async (interrupt) => {
-      const plan = await settledPlan(() => planFor(world, options, interrupt), checkpoint?.lastCell, interrupt);
-      return prepareSurvey({ id, world, platforms, plan, options, withinMs, checkpoint });
+    return withSuite({ kind: "survey", id, platforms, options }, async (campaign) => {
+      const { signal } = campaign;
+      const plan = await settledPlan(() => planFor(world, options, signal), checkpoint?.lastCell, signal);
+      return runSurvey(campaign, { id, world, platforms, plan, options, withinMs, checkpoint });
     });
   };
   return withWorld(environment, survey, id);

@@ -60,7 +60,6 @@ export const dayReasons = {
   leftOutBy: (who: string, why: string) => `left out by ${who}${because(why)}`,
   interruptedBy: (how: string) => `interrupted by ${how}`,
   unanswered: (question: string) => `nobody was there to answer: ${question}`,
-  planFailed: (code: number) => `firedrill plan ended with exit code ${code}`,
 };
 
 export const dayQuestions = {

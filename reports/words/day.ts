@@ -52,7 +52,9 @@ export function dayEnd({ day }: JudgedDay): string | null {
   }
 }
 
-export function dayExit({ exitCode }: JudgedDay): string {
+export function dayExit({ exitCode, drills }: JudgedDay): string {
+  if (exitCode === 6 && !drills.some((drill) => drill.exitCode === 6 || drill.mayBeLeft))
+    return "the platform was left unhealthy, and a human is needed";
   return exitCode === 4 ? "inconclusive: a drill could not be judged, or was not run" : exitMeaning(exitCode);
 }
 

@@ -2,11 +2,11 @@ import type {
   ComparedTime,
   Comparison,
   Conclusion,
-  Driven,
   EndedRun,
+  GateOutcome,
   GateResult,
-  GateStop,
   Lack,
+  StopReason,
   Unhealthy,
 } from "../../runner/campaigns/index.ts";
 import type { Objections } from "../../runner/campaigns/index.ts";
@@ -20,22 +20,22 @@ import { exitMeaning } from "./verdicts.ts";
 
 /** Adds the words to a gate's facts. */
 export function gateInWords(
-  driven: Driven,
+  outcome: GateOutcome,
   conclusion: Conclusion,
   comparison: Comparison | null,
 ): Pick<GateResult, "exitCode" | "headline" | "runs" | "retried" | "notRun" | "notWhole" | "comparison"> {
   return {
     exitCode: conclusion.exitCode,
     headline: clauses(
-      headlineOf(driven, conclusion, comparison),
+      headlineOf(outcome, conclusion, comparison),
       conclusion.exitCode <= 1 && omissionsOf(comparison),
-      driven.retried.length > 0 && retryWords.total(driven.retried.length),
-      conclusion.exitCode === 0 && uncheckedIn(driven.runs),
+      outcome.retried.length > 0 && retryWords.total(outcome.retried.length),
+      conclusion.exitCode === 0 && uncheckedIn(outcome.runs),
     ),
-    retried: driven.retried,
-    runs: driven.runs.map((run) => ({ ...run, lastWords: lastWordsOf(run) })),
-    notRun: driven.notRun.map((planned) => ({ ...planned, why: stopInWords(driven.stopped!) })),
-    notWhole: driven.notWhole.map(unhealthyInWords),
+    retried: outcome.retried,
+    runs: outcome.runs.map((run) => ({ ...run, error: errorOf(run) })),
+    notRun: outcome.notRun.map((planned) => ({ ...planned, why: stopInWords(outcome.stopped!) })),
+    notWhole: outcome.unhealthy.map(unhealthyInWords),
     comparison: comparison && {
       ...comparison,
       missing: comparison.missing.map((one) => ({
@@ -59,7 +59,7 @@ export const endWords: Readonly<Record<number, string>> = {
 };
 
 function headlineOf(
-  { runs, notRun, stopped }: Driven,
+  { runs, notRun, stopped }: GateOutcome,
   { exitCode, sawNothing }: Conclusion,
   comparison: Comparison | null,
 ): string {
@@ -138,16 +138,19 @@ function omissionsOf(comparison: Comparison | null): string {
   );
 }
 
-export function lastWordsOf({ lastWords, cutShortAfterMs }: EndedRun): string {
+export function errorOf({ error, cutShortAfterMs }: EndedRun): string {
   return cutShortAfterMs === undefined
-    ? lastWords
+    ? error
     : `ended early and undone: ${stopInWords({ code: "out-of-time", withinMs: cutShortAfterMs })}`;
 }
 
-export function stopInWords(stop: GateStop, of: "gate" | "survey" = "gate"): string {
+/** @param of the kind of campaign */
+export function stopInWords(stop: StopReason, of = "gate"): string {
   switch (stop.code) {
     case "unhealthy":
-      return `${stop.after === null ? "the environment was not healthy before anything was broken" : `${stop.after} left the environment unhealthy`}: ${clauses(...stop.found.map(unhealthyInWords))}`;
+      return `${stop.after === null ? `the environment was not healthy before ${stop.before ?? "anything was broken"}` : `${stop.after} left the environment unhealthy`}: ${clauses(...stop.found.map(unhealthyInWords))}`;
+    case "unapproved":
+      return stop.why;
     case "not-undone":
       return `${stop.run} left something that could not be undone`;
     case "left-broken":
@@ -187,7 +190,7 @@ export function whyOf(ended: EndedRun): string {
   const { exitCode, judged } = ended;
   if (exitCode === 0) return "";
   if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
-  return lastWordsOf(ended) || exitMeaning(exitCode);
+  return errorOf(ended) || exitMeaning(exitCode);
 }
 
 /** `4.20 s, was 3.10 s: slower by 1.1 s (900 ms to 1.3 s)`. */
@@ -248,6 +251,16 @@ export const baselineWords = {
   noSlowerTest: ({ drill, slo, of }: ComparedTime) => `${drill}: ${slo} (${of}) is not slower than the baseline`,
   passesTest: "the gate reaches a verdict",
   comparedTest: (drill: string) => `${drill} is compared with the baseline`,
+};
+
+export const campaignWords = {
+  killedBy: (signal: string) => `killed by ${signal}`,
+  seeLog: (log: string) => `its output is in ${log}`,
+  /** For a reason of several lines, such as one with a command to paste. */
+  shortened: (firstLine: string, log: string) => `${firstLine} … (in full in ${log})`,
+  planFailed: (exitCode: number) => `firedrill plan ended with exit code ${exitCode}`,
+  humanNeeded: (kind: string, id: string, stop: StopReason) =>
+    `${kind} ${id} has stopped, and a human is needed: ${stopInWords(stop, kind)}`,
 };
 
 export const waitingFor = (lacks: readonly Unhealthy[]): string =>

@@ -3,7 +3,7 @@ import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, rounded, time } from "../../runner/core/durations.ts";
 import { sentenceLines } from "./columns.ts";
 import { wordingOf } from "./probes.ts";
-import { unhealthyInWords } from "./gate.ts";
+import { unhealthyInWords, waitingFor } from "./gate.ts";
 import { aside, clauses, sentence } from "./sentences.ts";
 
 /** What a margin found, with its words: the content of `margin.json`. Null where there is nothing to say. */
@@ -91,7 +91,7 @@ function endingOf(facts: MarginFacts): string | null {
     case "stuck":
       return `A human is needed: after the run at ${text(trials.at(-1)!.value)}, the platform stays down even without any load. All faults are undone; see ${stopped.run}.`;
     case "not-undone":
-      return `A human is needed: ${stopped.run} left something that could not be undone. ${trials.at(-1)!.says}`;
+      return `A human is needed: ${stopped.run} left something that could not be undone. ${trials.at(-1)?.says ?? ""}`;
     case "unhealthy":
       return sentence(
         `${stopped.isOurs ? "a human is needed: the platform is not healthy after the last run" : "the platform was not healthy before anything was broken"}: ${clauses(...stopped.found.map(unhealthyInWords))}`,
@@ -300,8 +300,7 @@ export function resumedText({ margin, trials }: MarginState): string {
 }
 
 export function eventInWords(event: MarginEvent, question: Question): string {
-  if (event.type === "waiting")
-    return `waiting for the platform to be healthy: ${clauses(...event.found.map(unhealthyInWords))}`;
+  if (event.type === "waiting") return waitingFor(event.lacks);
   if (event.type === "begun") return `run ${event.number} at ${textsFor(question)(event.value)}`;
   const { trial } = event;
   return `  ${outcomeOf(trial, question)}${trial.result === "inconclusive" ? `: ${trial.says}` : ""}`;

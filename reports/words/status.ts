@@ -1,10 +1,12 @@
 // What status, watch and a schedule say about runs that are under way, or that left something broken.
 import { recoverIn } from "./endings.ts";
-import type { Broken, ScheduleWords, Status } from "../../runner/campaigns/index.ts";
+import type { Broken, OpenSlot, ScheduleWords, SlotWords, Status } from "../../runner/campaigns/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { LeftRun, LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { signs } from "./verdicts.ts";
+import { stopInWords, waitingFor } from "./gate.ts";
+import { storeWords } from "./store.ts";
 import { holderName } from "./stop.ts";
 
 export const statusWords = {
@@ -113,19 +115,24 @@ export const scheduleWords: ScheduleWords = {
   skipped: ({ key }, why) => `skipped: ${key}: ${why}`,
 };
 
+/** @param logOf where a run's output is */
+export const slotRunWords = (logOf: (run: string) => string): SlotWords => ({
+  notBegun: "the scheduler was stopped before any of the slot's drills began",
+  stopped: (stop) => ("why" in stop && stop.why ? stop.why : stopInWords(stop, "slot")),
+  refused: (drill, why, exit) => `drill ${drill}: ${exit === 3 ? "refused: " : ""}${why}`,
+  killsUnknown: storeWords.killsUnknown,
+  endedEarly: (slot, why) => `slot ${slot} goes no further: ${why}`,
+  waiting: waitingFor,
+  begins: (drill, slot, run) => `drill ${drill} of slot ${slot} begins; its output is in ${logOf(run)}`,
+  ended: (drill, slot, exit, left) =>
+    `drill ${drill} of slot ${slot} has ended with exit code ${exit}${"run" in left ? `; ${left.run}` : `: ${left.said}`}`,
+});
+
 export const slotWords = {
-  stopped: "the scheduler was stopped before any of the slot's drills began",
   notNotified: (receiver: string, why: string) => `${receiver} could not be notified: ${why}`,
   willBeLeftOut: (why: string) => `will be left out: ${why}`,
-  refused: (drill: string, why: string) => `drill ${drill}: ${why}`,
-  restLeftOut: (slot: string, why: string) => `the rest of slot ${slot} is left out: ${why}`,
-  begins: (drill: string, slot: string, log: string) =>
-    `drill ${drill} of slot ${slot} begins; its output is in ${log}`,
-  /** @param left the run's folder, or the last lines of a drill that has none */
-  ended: (drill: string, slot: string, exit: number, left: { readonly run: string } | { readonly said: string }) =>
-    `drill ${drill} of slot ${slot} has ended with exit code ${exit}${"run" in left ? `; ${left.run}` : `: ${left.said}`}`,
-  noRun: (hadBegun: boolean, environmentFile: string) =>
-    `${hadBegun ? "it had not broken anything yet" : "none of its drills was running"}; to be sure that nothing is left broken: firedrill recover --sweep --env ${quoted(environmentFile)}`,
+  noRun: (begun: OpenSlot["begun"], environmentFile: string) =>
+    `${!begun ? "none of its drills was running" : begun.run ? "it had not broken anything yet" : "its run was not recorded"}; to be sure that nothing is left broken: firedrill recover --sweep --env ${quoted(environmentFile)}`,
   stillRuns: (run: string, out: string) =>
     `run ${run} is still running on its own, and will undo its faults; afterwards: ${recoverIn(run, out)}`,
   leftNothing: (run: string, out: string) =>

@@ -14,6 +14,12 @@ export interface Lack {
   readonly mayBeMeant: boolean;
 }
 
+export type Unhealthy =
+  | { readonly code: "lack"; readonly lack: Lack }
+  /** A run has left something open; `text` says how to undo it. */
+  | { readonly code: "left"; readonly text: string }
+  | { readonly code: "unchecked"; readonly of: "health" | "leftovers"; readonly why: string };
+
 /**
  * Why a platform isn't healthy. Every etcd member must be healthy and follow the leader, with no alarm raised; every
  * Auto Scaling Group must be at full size and able to launch; every node ready; and every workload must have its

@@ -37,19 +37,10 @@ export {
 } from "./gameday/judge-day.ts";
 export { afterDrill, isAnythingLeft, pauseLeftMs, progressOf } from "./gameday/progress.ts";
 export { compareWith, entryOf, objectionsTo, requireEnoughRuns, type Objections } from "./gate/compare.ts";
-export {
-  conclude,
-  drive,
-  notStarted,
-  roundsOf,
-  type Conclusion,
-  type DriveInput,
-  type Driven,
-  type GateEvent,
-  type GateRunner,
-  type GateStop,
-  type Unhealthy,
-} from "./gate/drive.ts";
+export { requireDrillApprovals, withCampaign, type Campaign } from "./engine/campaign.ts";
+export type * from "./engine/contract.ts";
+export { leftUnhealthy } from "./engine/run-source.ts";
+export { conclude, roundsOf, runGate, type Conclusion, type GateEvent, type GateOutcome } from "./gate/gate.ts";
 export type {
   ComparedTime,
   Comparison,
@@ -62,12 +53,14 @@ export type {
   Uncompared,
 } from "./gate/result.ts";
 export { calledForBy, checkPaths, parseShard, requireMatches, shardOf, taggedWith } from "./gate/select.ts";
-export { failingMembers, lacksOf, withoutOthersReleases, type Lack } from "./health.ts";
+export { failingMembers, lacksOf, type Lack, type Unhealthy } from "./health.ts";
 export { coverageOf, type Coverage, type CoverageCell, type Proof } from "./coverage/coverage.ts";
 export { readLiveServices, type LiveServices } from "./coverage/live.ts";
 export { fingerprintOf, type Fingerprint } from "./survey/fingerprint.ts";
+export { SurveyCells, type CellSources, type CellsCheckpoint } from "./survey/cells.ts";
 export { cellOfRun, skippedCell, surveyExitCode, toleratedLacks, type CellRun } from "./survey/outcome.ts";
-export { findRunOf, groupOf, hitsOfRun, recentHits, tooSoon } from "./schedule/hits.ts";
+export { hitsOfRun, recentHits } from "./schedule/hits.ts";
+export { runSlot, type SlotWords } from "./schedule/slot.ts";
 export { runSchedule, type ScheduleWords, type SlotEnd } from "./schedule/scheduler.ts";
 export { drillsOf, type Recurring, type Slot, type SlotDrill } from "./schedule/slots.ts";
 export { openStateFile, readRecords, type StateFile } from "./schedule/state-file.ts";
@@ -76,13 +69,14 @@ export { lastRun, nextSlots, type Breaking, type Broken, type LastRun, type Stat
 export { extraMsOf, watchBeyond } from "./margin/beyond.ts";
 export {
   concludeMargin,
-  driveMargin,
+  runMargin,
   type MarginEvent,
   type MarginFacts,
-  type MarginRunner,
+  type MarginRun,
   type Question,
-} from "./margin/drive.ts";
-export { allowedOf, proposalOf, type PlanAt, type Planned } from "./margin/propose.ts";
+} from "./margin/margin.ts";
+export { planRange, requireUnprotected } from "./margin/limits.ts";
+export { proposalOf, type PlanAt } from "./margin/propose.ts";
 export { parseRange, parseValue, valuesIn, written, type Range, type Unit } from "./margin/range.ts";
 export { marginsWith, writeState, type MarginState } from "./margin/state.ts";
 export { trialOf, type Trial } from "./margin/trial.ts";

@@ -251,6 +251,8 @@ interface FollowOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly everyMs?: number;
+  /** Also reads what had been written when `signal` aborted. */
+  readonly toEnd?: boolean;
 }
 
 /**
@@ -259,12 +261,13 @@ interface FollowOptions {
  */
 export async function* followJournal(
   path: string,
-  { clock, signal, everyMs = 100 }: FollowOptions,
+  { clock, signal, everyMs = 100, toEnd = false }: FollowOptions,
 ): AsyncGenerator<Followed> {
   let seen = 0;
   let inode: number | undefined;
   let rest = Buffer.alloc(0);
-  while (!signal.aborted) {
+  for (let isLast = false; toEnd ? !isLast : !signal.aborted;) {
+    isLast = signal.aborted;
     const file = await openIfThere(path);
     if (file) {
       try {
@@ -272,7 +275,7 @@ export async function* followJournal(
         let again = inode !== undefined && (ino !== inode || size < seen);
         inode = ino;
         if (again) [seen, rest] = [0, Buffer.alloc(0)];
-        while (!signal.aborted && seen < size) {
+        while ((toEnd || !signal.aborted) && seen < size) {
           const most = Math.min(chunkBytes, size - seen);
           const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(most), 0, most, seen);
           if (bytesRead === 0) break;

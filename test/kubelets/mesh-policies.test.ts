@@ -195,7 +195,7 @@ describe("drills under Linkerd's policies", function () {
       "web.rate=10/s",
       "--json",
     ];
-    const [, log] = /doesn't allow GET \/cart.*run the command in ([^\s;"]+)/.exec(
+    const [, log] = /doesn't allow GET \/cart.*in full in ([^\s)]+)/.exec(
       (await user.expectExit(3, ...survey)).stdout,
     )!;
     await user.shell(`sed -n '/^kubectl/,/^EOF/p' ${log} | sh`);

@@ -78,8 +78,8 @@ function fullOf(hostile: string): GateResult {
     headline: hostile,
     suite: hostile,
     runs: [
-      endedRun(drill, 1, { judged: runFullOf(hostile, brokenRun), lastWords: hostile }),
-      endedRun(drill, 3, { lastWords: hostile }),
+      endedRun(drill, 1, { judged: runFullOf(hostile, brokenRun), error: hostile }),
+      endedRun(drill, 3, { error: hostile }),
     ],
     notRun: [{ drill, round: 1, why: hostile }],
     notWhole: [hostile],

@@ -70,7 +70,7 @@ export interface DayBodies {
   "drill.running": { step: number; run: string };
   /** `faultAt`: UTC, as the run's journal has it. */
   "drill.broke": { step: number; faultAt: string; says: string };
-  /** `code` is null if the process was killed, by `signal`; `said`: its last output, if there was no run to judge. */
+  /** `code` is null if the process was killed, by `signal`; `said`: its error, if there was no run to judge. */
   "drill.ended": {
     step: number;
     code: number | null;
@@ -84,8 +84,8 @@ export interface DayBodies {
   "step.skipped": { step: number; because: SkippedFor; why: string; code: number };
   /** `runMs`: on the current run's clock; null between runs. */
   note: { step: number | null; text: string; runMs: number | null };
-  /** `by`: who stopped it. */
-  "day.ended": { outcome: DayOutcome; reason: string; by?: string };
+  /** `by`: who stopped it. `code`: the exit code, if the engine did. `unhealthy`: what the last drill left so. */
+  "day.ended": { outcome: DayOutcome; reason: string; by?: string; code?: number; unhealthy?: readonly string[] };
 }
 
 export type DayEntryType = keyof DayBodies;

@@ -151,7 +151,7 @@ export function judgeDay(given: readonly DayEntry[]): DayFacts {
       isAnythingLeft: isAnythingLeft(entries),
     },
     end: ended ? momentOf(ended, started.steps, entries) : null,
-    exitCode: exitCodeOf(drills, ended?.outcome ?? null),
+    exitCode: mostSevere([exitCodeOf(drills, ended?.outcome ?? null), ended?.code ?? exitCodes.held]),
     announcement: announced?.text ?? null,
     drills,
     timeline: entries.map((entry) => momentOf(entry, started.steps, entries)),
@@ -262,7 +262,7 @@ function momentOf<Entry extends DayEntry>(
   const one: DayEntry = entry;
   const isNoGo =
     (one.type === "step.skipped" && one.because === "no-go") ||
-    (one.type === "day.ended" && one.outcome === "stopped" && one.by === undefined);
+    (one.type === "day.ended" && one.outcome === "stopped" && one.by === undefined && one.code === undefined);
   return {
     entry,
     step: "step" in one && one.step !== null ? (steps[one.step] ?? null) : null,

@@ -1,5 +1,5 @@
 import type { NotCompared, Difference, GrownStep } from "../../history/index.ts";
-import type { JudgedRun } from "../../judging/index.ts";
+import type { RunResult } from "../engine/contract.ts";
 
 export interface GateDrill {
   /** Its key in the suite and the baseline. */
@@ -41,22 +41,7 @@ export interface PlannedRun {
   readonly retry?: number | undefined;
 }
 
-export interface EndedRun extends PlannedRun {
-  /** The name of its folder. */
-  readonly run: string;
-  readonly exitCode: number;
-  /** UTC. */
-  readonly startedAt: string;
-  readonly tookMs: number;
-  /** Null when it left no journal that could be judged: it was refused, or crashed during start-up. */
-  readonly judged: JudgedRun | null;
-  /** Its last output, if it has no verdict. */
-  readonly lastWords: string;
-  /** It is inconclusive only because firedrill itself stalled. */
-  readonly stalled?: true | undefined;
-  /** Set if the gate's time limit, of this length, cut it short. */
-  readonly cutShortAfterMs?: number;
-}
+export interface EndedRun extends PlannedRun, RunResult {}
 
 export interface NotRun extends PlannedRun {
   readonly why: string;

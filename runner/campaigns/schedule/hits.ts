@@ -105,23 +105,3 @@ export function tooSoon(
   // Not about a run: a refusal before one.
   return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it can run from ${new Date(freeMs).toISOString()}`;
 }
-
-/** A run begins after its slot was claimed, but the clock may have been changed by this much. */
-const slackMs = 2 * 3_600_000;
-
-/**
- * The name of a slot's run, found by its seed; undefined if it never wrote a journal. `sinceMs` is its earliest
- * possible start.
- */
-export async function findRunOf(out: string, seed: number, sinceMs: number): Promise<string | undefined> {
-  const earliest = runStamp(sinceMs - slackMs);
-  for (const name of await runNames(out)) {
-    if (!/^\d{8}T\d{6}Z-/.test(name) || name < earliest) continue;
-    if (seedOfRun(join(out, name)) === seed) return name;
-  }
-  return undefined;
-}
-
-function seedOfRun(folder: string): number | undefined {
-  return entriesIfAny(folder).find((entry) => entry.type === "run.started")?.seed;
-}

@@ -11,7 +11,9 @@ const lookEveryMs = 30_000;
 const behindMs = 2_000;
 
 /** The outcome of a slot's run; for a skipped slot, `exit` is the refusal's code, if that should count as a failure. */
-export type SlotEnd = { readonly exit: number } | { readonly skipped: string; readonly exit?: number };
+export type SlotEnd =
+  | { readonly exit: number; readonly unhealthy?: string[] }
+  | { readonly skipped: string; readonly exit?: number };
 
 /** What a scheduler prints and records about its slots. */
 export interface ScheduleWords {
@@ -93,7 +95,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
         await skip(slot, words.behindStopped(stopped.slot), input);
         continue;
       }
-      const end = await runSlot(slot, input, calendar);
+      const end = await claimAndRun(slot, input, calendar);
       if (end !== undefined) exits.push(end);
       if (end === exitCodes.interrupted) stopped = { slot, atMs: clock.wall() };
       missedBecause = words.busyWith(slot);
@@ -142,20 +144,19 @@ async function start({
     note(says);
     await state.append({ type: "clock", byMs: nowMs - before.lastMs, says });
   }
-  // With a new state, nobody knows whether such a slot was meant to run, so it doesn't count as missed.
-  for (const one of once ? recurring.filter(({ name }) => !before.seen.has(name)) : []) {
-    const last = lastBefore(one, nowMs);
-    if (last && last.atMs <= nowMs - one.jitterMs - one.lateMs) note(words.tooLate(last, nowMs));
-  }
-  const entries = recurring.map(({ name, cron, timeZone, jitterMs, lateMs }) => {
+  const entries = recurring.map((one) => {
+    const { name, cron, timeZone, jitterMs, lateMs } = one;
     // A scheduler started by a timer for the same slot comes up a little after it.
     const sinceMs = once ? nowMs - jitterMs - lateMs : nowMs;
-    return { name, cron, timeZone, jitterMs, lateMs, since: timeOf(sinceMs) };
+    // With a new state, nobody knows whether earlier slots were meant to run, so they don't count as missed.
+    const last = once && !before.seen.has(name) ? lastBefore(one, nowMs) : undefined;
+    if (last && last.atMs <= sinceMs) note(words.tooLate(last, nowMs));
+    return { name, cron, timeZone, jitterMs, lateMs, since: timeOf(Math.max(sinceMs, (last?.atMs ?? 0) - 1_000)) };
   });
   await state.append({ type: "started", pid: process.pid, host: hostname(), entries });
 }
 
-async function runSlot(slot: Slot, input: SchedulerInput, calendar: Calendar): Promise<number | undefined> {
+async function claimAndRun(slot: Slot, input: SchedulerInput, calendar: Calendar): Promise<number | undefined> {
   const { state, clock, stop, note, notify, words, run } = input;
   const outside = outsideHours(calendar, { wallMs: clock.wall(), takesMs: 0 });
   if (outside.length > 0) {
@@ -170,7 +171,7 @@ async function runSlot(slot: Slot, input: SchedulerInput, calendar: Calendar): P
     if (end.exit !== undefined) await notify?.(slot, words.skipped(slot, end.skipped));
     return end.exit;
   }
-  await state.append({ type: "ended", slot: slot.key, exit: end.exit });
+  await state.append({ type: "ended", slot: slot.key, ...end });
   note(words.ended(slot, end.exit));
   return end.exit;
 }

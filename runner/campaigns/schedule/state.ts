@@ -36,8 +36,16 @@ export const recordSchema = z.discriminatedUnion("type", [
    * that day.
    */
   z.strictObject({ type: z.literal("claimed"), ...due, asked: z.string().optional() }),
-  /** One of its drills starts; the seed identifies its run. */
-  z.strictObject({ type: z.literal("begun"), at, slot, drill: z.string(), seed: z.int(), hits }),
+  /** One of its drills starts. `run`: its id; older records lack it. */
+  z.strictObject({
+    type: z.literal("begun"),
+    at,
+    slot,
+    drill: z.string(),
+    seed: z.int(),
+    run: z.string().optional(),
+    hits,
+  }),
   /** `run`: its folder, if it got that far. */
   z.strictObject({
     type: z.literal("finished"),
@@ -49,7 +57,8 @@ export const recordSchema = z.discriminatedUnion("type", [
     says: z.string().optional(),
     hits,
   }),
-  z.strictObject({ type: z.literal("ended"), at, slot, exit }),
+  /** `unhealthy`: what its last drill left so. No later slot starts until that has recovered. */
+  z.strictObject({ type: z.literal("ended"), at, slot, exit, unhealthy: z.array(z.string()).optional() }),
   /** It was due, but nothing was run. */
   z.strictObject({ type: z.literal("skipped"), ...due, why: z.string() }),
   /** It was not run in time; with `count`, the last of that many, starting at `first`. */

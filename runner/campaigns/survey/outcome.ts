@@ -6,7 +6,7 @@ import { groupSubject, workloadSubject, type Lack } from "../health.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
 import { stateOfSkipped } from "./planning/plan.ts";
 
-export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "lastWords" | "cutShortAfterMs">;
+export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "error" | "cutShortAfterMs">;
 
 export function skippedCell(cell: PlannedCell, skipped: SkipReason): SurveyCell {
   return { ...cell, skipped, state: stateOfSkipped(skipped), causes: [] };
@@ -14,7 +14,7 @@ export function skippedCell(cell: PlannedCell, skipped: SkipReason): SurveyCell 
 
 /** Without causes. */
 export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
-  const { judged, tookMs, lastWords } = ended;
+  const { judged, tookMs, error } = ended;
   const link = judged && { run: `../${ended.run}` };
   const skipped = skipReasonOf(ended);
   if (skipped) return { ...skippedCell(cell, skipped), ...link };
@@ -25,20 +25,20 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
     headline:
       judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
         ? judged.verdict.summary
-        : lastWords,
+        : error,
     tookMs,
     ...(judged && figuresOf(judged)),
     causes: [],
   };
 }
 
-function skipReasonOf({ exitCode, cutShortAfterMs, lastWords, judged }: CellRun): SkipReason | undefined {
+function skipReasonOf({ exitCode, cutShortAfterMs, error, judged }: CellRun): SkipReason | undefined {
   // A limit that was missed stays missed, however the run ended.
   if (judged?.verdict.value === "broken") return undefined;
   if (cutShortAfterMs !== undefined) return { code: "out-of-time" };
   if (exitCode === exitCodes.interrupted) return { code: "interrupted" };
   if (exitCode !== exitCodes.refused && exitCode !== exitCodes.badInput) return undefined;
-  return { code: "refused", detail: judged?.verdict.summary ?? lastWords.replace(/^refused: /, "") };
+  return { code: "refused", detail: judged?.verdict.summary ?? error };
 }
 
 /** Held takes both the process and its report: either alone may be that of a run that crashed. */

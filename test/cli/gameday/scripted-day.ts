@@ -1,12 +1,23 @@
-import type { ApprovalState } from "../../../cli/approval/approval-state.ts";
 import { conduct } from "../../../cli/gameday/conduct.ts";
 import type { Conversation } from "../../../cli/gameday/conversation.ts";
-import type { DrillEnd, DrillEvents, DrillRunner, Look } from "../../../cli/gameday/drill-process.ts";
-import { dayVersion, openDay, planDay, readDay, type DayRun, type JudgedDay } from "../../../runner/campaigns/index.ts";
+import {
+  dayVersion,
+  openDay,
+  planDay,
+  readDay,
+  type ApprovalState,
+  type CampaignHost,
+  type DayBodies,
+  type DayRun,
+  type JudgedDay,
+} from "../../../runner/campaigns/index.ts";
 import { createMask } from "../../../runner/core/mask.ts";
 import type { Entry, EntryBodies, EntryType } from "../../../runner/journal/entries.ts";
+import type { JudgedRun } from "../../../runner/judging/index.ts";
 import { loadGameday } from "../../../scenarios/gameday.ts";
 import { judgeDay } from "../../judged.ts";
+import { heldRun } from "../../reports/sample-runs.ts";
+import { allowedPlan, fakeHost, inCampaign } from "../../runner/campaigns/fake-host.ts";
 import { simulatedClock, type SimulatedClock } from "../../runner/simulated-clock.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
@@ -14,11 +25,11 @@ import { tempFolder } from "../../scratch.ts";
 
 /** A scripted drill: how it ends, and what happens while it runs. */
 interface ScriptedDrill {
-  readonly look?: Partial<Look>;
+  readonly look?: { readonly code?: number; readonly said?: readonly string[]; readonly takesMs?: number };
   /** Polled. */
   readonly approval?: () => Pick<ApprovalState, "by" | "lacks">;
-  readonly end?: Partial<DrillEnd>;
-  during?(day: ScriptedDay, events: DrillEvents): Promise<void>;
+  readonly end?: Partial<DayBodies["drill.ended"]>;
+  during?(day: ScriptedDay, events: { onEntry(entry: Entry): void }): Promise<void>;
 }
 
 /** The answer to the next question; a function can do something else instead. */
@@ -87,18 +98,22 @@ export class ScriptedDay {
     const journal = await openDay({ folder: this.folder, clock: this.clock, mask: createMask(), again: true });
     try {
       await this.clock.until(
-        conduct({
-          journal,
-          conversation: this.#conversation(),
-          drills: this.#runner(),
-          clock: this.clock,
-          interrupt: this.interrupt.signal,
-          unattended: this.unattended,
-          stopCommand: "firedrill stop",
-          stopWhere: "on ops-1",
-          recoverCommand: (run) => `firedrill recover ${run ?? ""}`.trim(),
-          onStep: async () => {},
-        }),
+        inCampaign(this.#host(), (campaign) =>
+          conduct({
+            journal,
+            conversation: this.#conversation(),
+            campaign,
+            judged: async (run) => this.since.get(run) ?? ranAs(run, { ended: false, open: ["cut"] }),
+            planText: ({ scenario }) => `it would hit ${scenario.name}`,
+            clock: this.clock,
+            interrupt: this.interrupt.signal,
+            unattended: this.unattended,
+            stopCommand: "firedrill stop",
+            stopWhere: "on ops-1",
+            recoverCommand: (run) => `firedrill recover ${run ?? ""}`.trim(),
+            onStep: async () => {},
+          }),
+        ),
       );
     } finally {
       await journal.close();
@@ -143,40 +158,50 @@ export class ScriptedDay {
     };
   }
 
-  #runner(): DrillRunner {
-    return {
-      look: async ({ drill }, stop) => {
-        stop.throwIfAborted();
+  #host(): CampaignHost {
+    return fakeHost(this.clock, {
+      environments: new Map([[null, sampleEnvironment({ requireApproval: true })]]),
+      plan: async ({ drill }) => {
         this.done.push(`look ${drill}`);
-        return {
-          code: 0,
-          said: [],
-          text: `it would hit ${drill}`,
-          hash: `hash-of-${drill}`,
-          takesMs: 600_000,
-          ...this.drills.get(drill)?.look,
-        };
+        const { code = 0, said = [], takesMs = 600_000 } = this.drills.get(drill)?.look ?? {};
+        return { ...allowedPlan(drill, takesMs), exitCode: code, error: said.join() };
       },
-      approval: async ({ drill }, plan) => ({
-        lacks: [],
-        command: `firedrill approve ${plan} ${drill}`,
-        file: `runs/${plan}.approval`,
-        ...this.drills.get(drill)?.approval?.(),
-      }),
-      run: async ({ drill }, plan, events) => {
+      approval: async ({ drill, plan }) => {
+        const { lacks = [], ...approver } = this.drills.get(drill)?.approval?.() ?? {};
+        const how = { command: `firedrill approve ${plan} ${drill}`, file: `runs/${plan}.approval` };
+        return { lacks, refusals: lacks, ...how, ...approver };
+      },
+      launch: async ({ drill, plan }, { onEntry = () => {} }) => {
         this.done.push(`run ${drill} as ${plan}`);
         this.#runs += 1;
-        const run = `run-${this.#runs}`;
-        const { during, end } = this.drills.get(drill) ?? {};
-        events.onEntry(
-          this.entry("run.started", { run, scenario: sampleScenario(), seed: 1, environment: sampleEnvironment() }),
+        const id = `run-${this.#runs}`;
+        const { during, end = {} } = this.drills.get(drill) ?? {};
+        onEntry(
+          this.entry("run.started", { run: id, scenario: sampleScenario(), seed: 1, environment: sampleEnvironment() }),
         );
-        await during?.(this, events);
-        return { code: 0, signal: null, said: [], run: ranAs(run), ...end };
+        await during?.(this, { onEntry });
+        const { code = 0, signal, said = [], run = ranAs(id) } = end;
+        return {
+          exitCode: code ?? 137,
+          ...(signal && { killedBy: signal }),
+          judged: run && judgedAs(run),
+          error: said.join(),
+        };
       },
-      judged: async (run) => this.since.get(run) ?? ranAs(run, { ended: false, open: ["cut"] }),
-    };
+    });
   }
+}
+
+/** A run of which a day would keep this record. */
+function judgedAs({ verdict, slos, open, ended, ...run }: DayRun): JudgedRun {
+  const { figure: _, ...held } = heldRun.verdict;
+  return {
+    ...heldRun,
+    run: { ...heldRun.run, ...run, outcome: ended ? "finished" : null },
+    verdict: { ...held, ...verdict },
+    slos: slos.map((slo) => ({ ...heldRun.slos[0]!, ...slo })),
+    faults: open.map((id) => ({ ...heldRun.faults[0]!, id, open: true })),
+  };
 }
 
 /** A day's record of a run that held. */

@@ -32,7 +32,7 @@ describe("a game day", () => {
         day.text(),
         /^Go or no-go for “Lose one”\?\nKeys, then Enter: g go · n no-go · s skip it · p pause · note: … · x stop$/m,
       );
-      const [countdown, , drill, , pause] = day.prompts;
+      const [countdown, drill, pause] = day.prompts;
       assert.deepEqual(
         [countdown, drill, pause],
         ["s skip it · p pause · x stop · or a note> ", "x stop · or a note> ", "c continue · x stop · or a note> "],

@@ -23,7 +23,7 @@ async function withHeaders(headers: Record<string, string>) {
 
 async function isCompared(measure: string, headers: Record<string, string>): Promise<boolean> {
   const { drill } = await withHeaders(headers);
-  const run = { drill, round: 1, run: "a", exitCode: 0, startedAt: "", tookMs: 1, lastWords: "", judged: heldRun };
+  const run = { drill, round: 1, run: "a", exitCode: 0, startedAt: "", tookMs: 1, error: "", judged: heldRun };
   const drills = { [drill.id]: drillBaseline([heldRun], measure) };
   return compareWith({ schemaVersion: 1, drills }, "baseline", [drill], [run]).missing.length === 0;
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { raised, variedDrill } from "../../../cli/margin/varied-drill.ts";
+import { variedDrill } from "../../../cli/margin/varied-drill.ts";
+import { raised } from "../../../runner/campaigns/margin/limits.ts";
 import { prepareForLab } from "../../../cli/plan/described-lab.ts";
 import { parseRange } from "../../../runner/campaigns/margin/range.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";

@@ -1,6 +1,6 @@
 // A scheduler process with a stand-in for firedrill, and a wall clock on which a minute takes a second. `node
 // scheduler-process.ts <state folder> <runs folder> <real time at which the clock started>`
-import { scheduleWords } from "../../../reports/words/status.ts";
+import { scheduleWords, slotRunWords } from "../../../reports/words/status.ts";
 import { realClock, type Clock } from "../../../runner/core/clock.ts";
 import { Refused } from "../../../runner/core/errors.ts";
 import { platformKey } from "../../../runner/environment/environment.ts";
@@ -8,7 +8,10 @@ import { openStateFile } from "../../../runner/campaigns/schedule/state-file.ts"
 import { drillsOf } from "../../../runner/campaigns/schedule/slots.ts";
 import { runSchedule } from "../../../runner/campaigns/schedule/scheduler.ts";
 import { whatItLeft } from "../../../cli/schedule/interrupted.ts";
-import { runSlotDrills } from "../../../cli/schedule/slot-run.ts";
+import { runSlot } from "../../../runner/campaigns/schedule/slot.ts";
+import { processLauncher } from "../../../cli/campaign/launcher.ts";
+import { drillWords } from "../../../cli/terminal/arguments.ts";
+import { fakeHost, inCampaign } from "../../runner/campaigns/fake-host.ts";
 import { lockState } from "../../../cli/schedule/state-lock.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
@@ -26,13 +29,23 @@ const clock: Clock = {
 };
 const note = (text: string): void => void process.stdout.write(`${text}\n`);
 const environment = { ...sampleEnvironment(), lock: { file: join(out, "none.lock") } };
+const host = fakeHost(
+  realClock,
+  processLauncher({
+    program: [process.execPath, join(import.meta.dirname, "stand-in.ts")],
+    variables: {},
+    out,
+    logs: join(folder, "logs"),
+    wordsOf: (call) => drillWords(call, [], undefined),
+    scenarioOf: async ({ drill }) => sampleScenario({ name: drill }),
+  }),
+);
 const stop = new AbortController();
 process.on("SIGTERM", () => stop.abort(new Error("ended by SIGTERM")));
 
 try {
   const state = await openStateFile(folder, realClock);
   const lock = await lockState(folder, realClock, note);
-  const slots = [{ drills: [{ drill: "small" }] }];
   const exits = await runSchedule({
     words: scheduleWords,
     recurring: [{ name: "often", cron: "* * * * *", timeZone: "UTC", jitterMs: 0, lateMs: 50_000 }],
@@ -42,22 +55,22 @@ try {
     note,
     look: (open) => whatItLeft(open, out, { environment, file: "e.yaml" }),
     run: (slot, signal) =>
-      runSlotDrills(
-        slot,
-        {
-          folder,
-          state,
-          clock: realClock,
-          note,
-          child: { program: [process.execPath, join(import.meta.dirname, "stand-in.ts")], out },
-          calendar: {},
-          betweenKillsMs: undefined,
-          platform: platformKey(environment),
-          stopsWhenBroken: true,
-          drillsOf: async (one) => drillsOf(one, slots[0]!, [], (drill) => drill),
-          scenarioOf: async () => sampleScenario({}),
-          lacksApproval: async () => [],
-        },
+      inCampaign(
+        host,
+        (campaign) =>
+          runSlot(campaign, slot, {
+            drills: drillsOf(slot, { drills: [{ drill: "small" }] }, [], (drill) => drill),
+            state,
+            clock: realClock,
+            out,
+            calendar: {},
+            betweenKillsMs: undefined,
+            platform: platformKey(environment),
+            failFast: true,
+            words: slotRunWords((run) => `${run}.log`),
+            note,
+            async notify() {},
+          }),
         signal,
       ),
   });

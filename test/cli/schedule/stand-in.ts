@@ -1,5 +1,5 @@
 // A stand-in for `firedrill` under a scheduler: `plan` prints a plan, `run` writes a journal and exits after a while or
-// on SIGTERM.
+// on SIGINT.
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
@@ -34,13 +34,12 @@ if (command === "plan") {
   );
   process.exitCode = refusals.length > 0 ? 3 : 0;
 } else {
-  // This comes first: a test may send SIGTERM as soon as it sees the start.
-  process.on("SIGTERM", () => setTimeout(() => end(130), 100));
+  // This comes first: a test may send SIGINT as soon as it sees the start.
+  process.on("SIGINT", () => setTimeout(() => end(130), 100));
   const out = option("--out");
   // Records what it was started for, however it ends.
   appendFileSync(join(out, "started.log"), `${seed} ${drill} ${option("--plan")}\n`);
-  const now = new Date().toISOString();
-  const run = `${now.replaceAll(/[-:]|\.\d+/g, "")}-${drill}-${(process.pid % 65_536).toString(16).padStart(4, "0")}`;
+  const run = option("--id");
   mkdirSync(join(out, run));
   const journal = join(out, run, "journal.ndjson");
   let seq = 0;

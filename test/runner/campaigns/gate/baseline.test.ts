@@ -17,7 +17,7 @@ import {
   conclude,
   objectionsTo,
   requireEnoughRuns,
-  type Driven,
+  type GateOutcome,
 } from "../../../../runner/campaigns/index.ts";
 import type { Entry } from "../../../../runner/journal/entries.ts";
 import { judge } from "../../../judged.ts";
@@ -36,11 +36,11 @@ const zone = gateDrill("zone", { repeat: 10 });
 const ended = (baseMs: number, drill = zone) =>
   runsAt(baseMs).map((judged, index) => endedRun(drill, 0, { round: index + 1, judged }));
 const against4s = (baseMs: number) => compareWith(baselineOf(4_000), "b.json", [zone], ended(baseMs));
-const driven = (runs: Driven["runs"], changes: Partial<Driven> = {}): Driven => ({
+const driven = (runs: GateOutcome["runs"], changes: Partial<GateOutcome> = {}): GateOutcome => ({
   runs,
   retried: [],
   notRun: [],
-  notWhole: [],
+  unhealthy: [],
   exitCode: 0,
   stopped: null,
   ...changes,
@@ -253,8 +253,14 @@ describe("comparing a gate with its baseline", () => {
 
 describe("the result of a gate", () => {
   const slow = against4s(5_500);
-  const endedWith = (exitCode: Driven["exitCode"]) => driven([endedRun(zone, exitCode)], { exitCode });
-  const cases: [what: string, driven: Driven, comparison: typeof slow | null, exitCode: number, headline: RegExp][] = [
+  const endedWith = (exitCode: GateOutcome["exitCode"]) => driven([endedRun(zone, exitCode)], { exitCode });
+  const cases: [
+    what: string,
+    driven: GateOutcome,
+    comparison: typeof slow | null,
+    exitCode: number,
+    headline: RegExp,
+  ][] = [
     ["all held", driven(ended(4_000)), null, 0, /^All 10 runs held$/],
     ["one run held", driven([endedRun(zone, 0)]), null, 0, /^The only run held$/],
     ["nothing to run", driven([]), null, 0, /^Nothing to run$/],
@@ -264,7 +270,7 @@ describe("the result of a gate", () => {
     ["killed", driven([endedRun(zone, 137)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
     [
       "out of time",
-      driven(ended(1), { exitCode: 4, stopped: { code: "out-of-time", withinMs: 3_600_000 } }),
+      driven(ended(1), { exitCode: 4, stopped: { code: "out-of-time", withinMs: 3_600_000, exitCode: 4 } }),
       null,
       4,
       /^Inconclusive: the gate's time limit of 1 h ran out$/,
@@ -273,7 +279,7 @@ describe("the result of a gate", () => {
       "not whole",
       driven([endedRun(zone, 0)], {
         exitCode: 6,
-        stopped: { code: "unhealthy", after: "zone", found: [{ code: "left", text: "x" }] },
+        stopped: { code: "unhealthy", after: "zone", found: [{ code: "left", text: "x" }], exitCode: 6 },
       }),
       slow,
       6,
@@ -284,7 +290,11 @@ describe("the result of a gate", () => {
     ["bad input", endedWith(2), null, 2, /^Bad input: zone$/],
     [
       "interrupted",
-      driven([], { exitCode: 130, stopped: { code: "interrupted" }, notRun: [{ drill: zone, round: 1 }] }),
+      driven([], {
+        exitCode: 130,
+        stopped: { code: "interrupted", exitCode: 130 },
+        notRun: [{ drill: zone, round: 1 }],
+      }),
       null,
       130,
       /^Interrupted, and all faults restored; 1 run did not start$/,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { exitCodes, mostSevere } from "../../../../runner/core/errors.ts";
-import { mayBegin, roundsOf } from "../../../../runner/campaigns/gate/drive.ts";
+import { mayBegin, roundsOf } from "../../../../runner/campaigns/gate/gate.ts";
 import { calledForBy, checkPaths, parseShard, shardOf, taggedWith } from "../../../../runner/campaigns/gate/select.ts";
 import { gateDrill } from "./sample-gate.ts";
 

@@ -35,7 +35,7 @@ export function endedRun(drill: GateDrill, exitCode: number, changes: Partial<En
     startedAt: "2026-01-01T00:00:00.000Z",
     tookMs: 1_000,
     judged: null,
-    lastWords: exitCode === 0 ? "" : "the last it said",
+    error: exitCode === 0 ? "" : "the last it said",
     ...changes,
   };
 }
@@ -108,7 +108,7 @@ export function comparedGate(
   const drills = [...new Set(runs.map(({ drill }) => drill))];
   const baseline = { schemaVersion: 1, drills: Object.fromEntries(entries) } as const;
   const comparison = compareWith(baseline, "b.json", drills, runs, { drills, waive: {}, ...suite });
-  const driven = { runs, retried: [], notRun: [], notWhole: [], exitCode: 0, stopped: null };
+  const driven = { runs, retried: [], notRun: [], unhealthy: [], exitCode: 0, stopped: null };
   return gateResult(gateInWords(driven, conclude(driven, comparison), comparison));
 }
 

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { createStatements } from "../../../../lab/specimen/services/statements.ts";
 import { marginPage } from "../../../../reports/margin/page.ts";
 import { marginInWords } from "../../../../reports/words/margin.ts";
-import type { Lack, Question } from "../../../../runner/campaigns/index.ts";
+import type { Question } from "../../../../runner/campaigns/index.ts";
 import { watchBeyond } from "../../../../runner/campaigns/margin/beyond.ts";
-import { concludeMargin, driveMargin, type DriveInput } from "../../../../runner/campaigns/margin/drive.ts";
+import { concludeMargin, runMargin, type MarginInput } from "../../../../runner/campaigns/margin/margin.ts";
 import { parseRange, valuesIn } from "../../../../runner/campaigns/margin/range.ts";
 import { trialOf } from "../../../../runner/campaigns/margin/trial.ts";
 import type { Clock } from "../../../../runner/core/clock.ts";
@@ -15,6 +15,7 @@ import type { Scenario, Slo } from "../../../../scenarios/schema.ts";
 import { judge } from "../../../judged.ts";
 import { runDrill, Service } from "../../engine.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
+import { fakeHost, inCampaign } from "../fake-host.ts";
 
 /** Makes what answers the requests of one run. */
 type Server = (isFaulted: () => boolean, clock: Clock) => () => Promise<boolean>;
@@ -138,10 +139,11 @@ describe("a margin", function () {
 
   async function margin(
     run: (rate: number) => Promise<JudgedRun>,
-    { lacks = () => [], peak = 2, ...more }: Partial<DriveInput> & { lacks?(): Lack[]; peak?: number } = {},
+    { peak = 2, ...more }: Partial<MarginInput> & { peak?: number } = {},
   ) {
     const clock = simulatedClock();
-    const driven = await driveMargin({
+    const input: MarginInput = {
+      call: { drill: "storm", name: "storm", set: [] },
       values: valuesIn(range),
       isLoad: true,
       proposal: question.proposal,
@@ -149,15 +151,15 @@ describe("a margin", function () {
       mostRuns: 12,
       withinMs: undefined,
       healthyWithinMs: 60_000,
-      interrupt: new AbortController().signal,
       onEvent() {},
-      runner: {
-        clock: { ...clock, sleep: (ms) => clock.advance(ms) },
-        run: async (rate) => (await clock.advance(60_000), run(rate)),
-        look: async () => lacks(),
+      async launch({ item }) {
+        await clock.advance(60_000);
+        const judged = await run(item.value);
+        return { exitCode: judged.verdict.exitCode, judged, error: "" };
       },
       ...more,
-    });
+    };
+    const driven = await inCampaign(fakeHost(clock), (campaign) => runMargin(campaign, input));
     return marginInWords(concludeMargin({ ...question, peak }, driven, 0));
   }
   const holds = (): Promise<JudgedRun> => ran(downWhileFaulted, { rate: 2 });
@@ -190,22 +192,6 @@ describe("a margin", function () {
     assert.deepEqual([exitCode, trials.map(({ result }) => result)], [6, ["held", "broken"]]);
     assert.match(ending!, /^A human is needed: after the run at 10\/s, the platform stays down even without any load/);
     assert.match(headline, /The edge was not found; so far it .*breaks from/);
-  });
-
-  it("starts no run while the platform is unhealthy, and needs a human if that lasts", async () => {
-    const lack = { what: "node a", why: "is not ready", mayBeMeant: false };
-    const withLooks = async (isSick: (look: number) => boolean) => {
-      let [looks, wasSick] = [0, false];
-      const lacks = (): Lack[] => {
-        wasSick = isSick((looks += 1));
-        return wasSick ? [lack] : [];
-      };
-      const { trials, exitCode } = await margin(() => (assert.ok(!wasSick), holds()), { lacks, mostRuns: 2 });
-      return [trials.length, exitCode];
-    };
-    assert.deepEqual(await withLooks(() => true), [0, 4]);
-    assert.deepEqual(await withLooks((look) => look > 1 && look < 5), [2, 4]);
-    assert.deepEqual(await withLooks((look) => look > 1), [1, 6]);
   });
 
   it("keeps to its budgets, which count earlier runs", async () => {

@@ -232,6 +232,15 @@ describe("a schedule", () => {
     assert.deepEqual([again, one.ran.length], [[], 1]);
   });
 
+  it("started for the first time, reports none of the earlier slots as missed", async () => {
+    const one = world("2026-07-01T10:00:02Z");
+    assert.deepEqual(await one.clock.until(begin(one, [every("* * * * *")], { once: true })), [0]);
+    assert.deepEqual(
+      missed(one).filter((line) => line.includes("T09:")),
+      [],
+    );
+  });
+
   it("started for one slot, leaves slots that fall due meanwhile to the next start", async () => {
     const one = world("2026-07-01T10:00:02Z");
     const often = [every("* * * * *"), every("*/2 * * * *", { name: "other" })];

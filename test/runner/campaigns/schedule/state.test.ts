@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Entry } from "../../../../runner/journal/entries.ts";
 import type { Target } from "../../../../runner/core/shapes.ts";
 import { platformKey } from "../../../../runner/environment/environment.ts";
-import { findRunOf, groupOf, hitsOf, recentHits, tooSoon } from "../../../../runner/campaigns/schedule/hits.ts";
+import { groupOf, hitsOf, recentHits, tooSoon } from "../../../../runner/campaigns/schedule/hits.ts";
 import { drillsOf, nextSlots } from "../../../../runner/campaigns/index.ts";
 import { openStateFile, readRecords, stateFileName } from "../../../../runner/campaigns/schedule/state-file.ts";
 import { sampleEnvironment, sampleTarget } from "../../sample-platform.ts";
@@ -211,7 +211,5 @@ describe("kills of the same group", () => {
       [...recent],
       [["group g", { atMs: Date.parse("2026-07-02T08:00:00.000Z"), run: "20260702T080000Z-drill-aaaa" }]],
     );
-    assert.equal(await findRunOf(out, 8, nowMs - 4 * 3_600_000), "20260702T090000Z-drill-bbbb");
-    assert.equal(await findRunOf(out, 10, nowMs - 4 * 3_600_000), undefined);
   });
 });

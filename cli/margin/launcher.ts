@@ -1,13 +1,11 @@
 import { join, relative } from "node:path";
 import { obstacleInWords } from "../../reports/words/endings.ts";
 import { marginWords } from "../../reports/words/margin.ts";
-import { lacksOf, watchBeyond, type MarginRunner, type MarginState } from "../../runner/campaigns/index.ts";
-import { realClock, Refused, replaceFile, seedFor } from "../../runner/core/index.ts";
+import { watchBeyond, type Launcher, type MarginRun } from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError, realClock, Refused, replaceFile, seedFor } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { runDrill } from "../../runner/execution/index.ts";
-import { runId } from "../../runner/journal/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
-import { discover } from "../../runner/planning/index.ts";
 import { lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { keepJudged } from "../results/summaries.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -22,7 +20,7 @@ import { noteOwnRecord } from "../trust/agreements.ts";
 import type { VariedDrill } from "./varied-drill.ts";
 import { campaignIn } from "../platform/campaign.ts";
 
-interface RunnerInput {
+interface LauncherInput {
   readonly drillAt: VariedDrill["at"];
   readonly kinds: Kinds;
   readonly environment: Environment;
@@ -32,25 +30,16 @@ interface RunnerInput {
   readonly folder: string;
   /** `--env <file>` or `--lab <name>`; undefined in a temporary lab, which needs no watchdog. */
   readonly platform: readonly string[] | undefined;
-  /** Records a run before it starts. */
-  begin(running: NonNullable<MarginState["running"]>): MarginState;
+  readonly seed: number;
 }
 
 /** Runs in this process: if it is killed, no run is left with nobody to end its faults early. */
-export function marginRunner({ drillAt, kinds, environment, out, folder, platform, begin }: RunnerInput): MarginRunner {
-  return {
-    clock: realClock,
-    look: (signal) =>
-      withWorld(environment, async (world) => {
-        const needs = { kubernetes: environment.kubernetes !== undefined, namespaces: "readable" } as const;
-        return lacksOf((await discover(world, realClock, needs, signal)).inventory);
-      }),
-    async run(value, interrupt) {
+export function marginLauncher(input: LauncherInput): Launcher<MarginRun> {
+  const { drillAt, kinds, environment, out, folder, platform } = input;
+  return async ({ item: { number, value } }, { id, signal }) => {
+    try {
       const { text, set, scenario } = drillAt(value);
-      const id = runId(scenario.name, realClock.wall());
-      const state = begin({ run: id, value });
-      const number = state.trials.length + 1;
-      const seed = seedFor(state.seed, `run ${number}`);
+      const seed = seedFor(input.seed, `run ${number}`);
       const file = relative(".", join(folder, `drill-${number}.yaml`));
       replaceFile(file, text);
       noteOwnRecord(join(out, id), environment);
@@ -70,7 +59,7 @@ export function marginRunner({ drillAt, kinds, environment, out, folder, platfor
         by: whoRuns(environment, process.env),
         drillFile: await drillOrigin({ file, text, bytes: Buffer.from(text), catalogueName: undefined }),
         watchdog: platform && [...thisProgram(), "watchdog", ...platform],
-        interrupt,
+        interrupt: signal,
         campaign: campaignIn(environment),
         beyond: watchBeyond(scenario, hasLoad, realClock),
         // The highest value was confirmed for all of them.
@@ -81,8 +70,11 @@ export function marginRunner({ drillAt, kinds, environment, out, folder, platfor
       });
       for (const failure of (await writeReports(join(out, id), judged)).failures) warn(failure);
       await keepJudged(out, judged);
-      return judged;
-    },
+      return { exitCode: judged.verdict.exitCode, judged, error: "" };
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error;
+      return { exitCode: signal.aborted ? exitCodes.interrupted : error.exitCode, judged: null, error: error.message };
+    }
   };
 }
 

@@ -1,51 +1,24 @@
 import assert from "node:assert/strict";
-import { cellLabel } from "../../../reports/words/survey.ts";
-import { SurveyCells } from "../../../cli/survey/cells.ts";
+import { stopInWords } from "../../../../reports/words/gate.ts";
+import { progressWords } from "../../../../reports/words/survey-progress.ts";
+import { cellLabel } from "../../../../reports/words/survey.ts";
 import {
   cellOfRun,
-  drive,
+  runGate,
   skippedCell,
+  SurveyCells,
   surveyExitCode,
   toleratedLacks,
   type Fingerprint,
-  type GateRunner,
   type Lack,
-  type SkipReason,
   type SurveyPlan,
-} from "../../../runner/campaigns/index.ts";
-import { brokenRun, heldRun } from "../../reports/sample-runs.ts";
-import { endedRun, gateDrill } from "../../runner/campaigns/gate/sample-gate.ts";
-import { stalledRun } from "../../runner/judging/stalled-run.ts";
-import { simulatedClock } from "../../runner/simulated-clock.ts";
-
-const cellMs = 20_000;
-
-/** Three services with one cell each. */
-function planOf(skipped: Record<string, SkipReason> = {}, set = {}): SurveyPlan {
-  const names = ["a", "b", "c"];
-  const row = {
-    kind: "workload",
-    namespace: "shop",
-    replicas: 2,
-    zones: [],
-    measures: "requests",
-    settings: {},
-  } as const;
-  return {
-    environment: "staging",
-    namespaces: ["shop"],
-    services: names.map((id) => ({ ...row, id, name: id, workload: `deployment/${id}` })),
-    failures: ["rollout"],
-    cells: names.map((id) => ({
-      id,
-      service: id,
-      failure: "rollout",
-      ...(skipped[id] ? { skipped: skipped[id] } : { entry: { id, drill: "survey-rollout", set } }),
-    })),
-    estimatedMs: 3 * cellMs,
-    unread: [],
-  };
-}
+} from "../../../../runner/campaigns/index.ts";
+import { brokenRun, heldRun } from "../../../reports/sample-runs.ts";
+import { stalledRun } from "../../judging/stalled-run.ts";
+import { simulatedClock } from "../../simulated-clock.ts";
+import { fakeHost, inCampaign } from "../fake-host.ts";
+import { endedRun, gateDrill } from "../gate/sample-gate.ts";
+import { cellMs, planOf } from "./three-cells.ts";
 
 interface Play {
   plan?: SurveyPlan;
@@ -61,7 +34,7 @@ interface Play {
   resume?: Parameters<SurveyCells["resume"]>[0];
 }
 
-/** Runs a survey through the gate's driver, in simulated time. */
+/** Runs a survey in simulated time. */
 async function play({
   plan = planOf(),
   codes = {},
@@ -74,41 +47,43 @@ async function play({
   const reportOf = (id: string) => (rest.withoutReport ? undefined : [heldRun, brokenRun][codes[id] ?? 0]);
   const cells = new SurveyCells(plan, {
     clock,
+    version: "1",
+    words: { ...progressWords, stopped: stopInWords },
     warn: (text) => warnings.push(text),
     fingerprint: async ({ id }) => fingerprint(id),
-    judge: async (run) => reportOf(run),
+    judge: async (run) => reportOf(run.split("-")[1]!),
     causes: async () =>
       rest.causesFail ? assert.fail("the API is gone") : [{ code: "one-replica", fix: { commands: [] } }],
   });
   if (rest.resume) await cells.resume(rest.resume);
   await cells.explainSkipped();
   let looks = 0;
-  const runner: GateRunner = {
-    clock,
-    run: ({ drill, retry }, signal) =>
+  let { stalls } = rest;
+  const host = fakeHost(clock, {
+    launch: ({ drill }, { signal }) =>
       clock.sleep(cellMs, signal).then(
-        () =>
-          drill.id === rest.stalls && !retry
-            ? endedRun(drill, 4, { judged: stalledRun() })
-            : endedRun(drill, codes[drill.id] ?? 0, { run: drill.id, judged: reportOf(drill.id) ?? null }),
-        () => endedRun(drill, 130),
+        () => {
+          if (drill !== stalls) return { exitCode: codes[drill] ?? 0, judged: reportOf(drill) ?? null, error: "" };
+          stalls = undefined;
+          return { exitCode: 4, judged: stalledRun(), error: "" };
+        },
+        () => ({ exitCode: 130, judged: null, error: "" }),
       ),
-    look: async () => lacks(looks++),
-    left: async () => [],
-  };
+    checkHealth: async () => ({ lacks: lacks(looks++) }),
+  });
+  const toRun = plan.cells.filter(({ id, entry }) => entry && !cells.runs.has(id));
   const driven = await clock.until(
-    drive({
-      drills: plan.cells.filter(({ id, entry }) => entry && !cells.runs.has(id)).map(({ id }) => gateDrill(id)),
-      runner,
-      failFast: false,
-      retries: 1,
-      withinMs: rest.withinMs,
-      wholeWithinMs: 60_000,
-      interrupt: new AbortController().signal,
-      tolerates: toleratedLacks(plan),
-      aroundRun: (planned, run) => cells.aroundRun(planned, run),
-      onEvent() {},
-    }),
+    inCampaign(host, (campaign) =>
+      runGate(campaign, {
+        calls: new Map(toRun.map(({ id }) => [gateDrill(id), { drill: id, set: [] }])),
+        seed: 1,
+        retries: 1,
+        withinMs: rest.withinMs,
+        healthyWithinMs: 60_000,
+        tolerates: toleratedLacks(plan),
+        onEvent: (event) => cells.onEvent(event),
+      }),
+    ),
   );
   const all = cells.all(driven.stopped);
   const states = all.map(({ state, skipped }) => skipped?.code ?? state).join(" ");
@@ -129,11 +104,9 @@ const short = (name: string, ready: number): Lack => ({
 
 describe("a survey", () => {
   it("retries a cell that a stall spoiled, and keeps only the retry", async () => {
-    const [stalled, plain] = [await play({ stalls: planOf().cells[0]!.id }), await play()];
-    assert.deepEqual(
-      [stalled.outcome, stalled.all, stalled.checkpoint.cells],
-      [plain.outcome, plain.all, plain.checkpoint.cells],
-    );
+    const { outcome, all, checkpoint } = await play({ stalls: "a" });
+    assert.deepEqual([outcome, checkpoint.cells.length], ["held held held: 0", 3]);
+    assert.equal(all[0]!.run, `../${checkpoint.cells[0]!.run}`);
   });
 
   const cases: [string, Play, string][] = [
@@ -145,11 +118,6 @@ describe("a survey", () => {
     ["stops at a fault that wasn't undone", { codes: { a: 6 } }, "inconclusive stopped stopped: 6"],
     ["stops when a cell is interrupted", { codes: { b: 130 } }, "held interrupted interrupted: 130"],
     ["stops when its time is up", { withinMs: 1.5 * cellMs }, "held out-of-time out-of-time: 4"],
-    [
-      "stops when a cell leaves another service unhealthy",
-      { lacks: (n) => (n > 0 ? [short("x", 1)] : []) },
-      "held stopped stopped: 6",
-    ],
     [
       "stops when a service that it hit gets worse",
       { lacks: (n) => [short("a", n > 0 ? 0 : 1)] },

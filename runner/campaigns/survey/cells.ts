@@ -1,25 +1,18 @@
 /** The cells of a survey while it runs. */
-import { stopInWords } from "../../reports/words/gate.ts";
-import { progressWords } from "../../reports/words/survey-progress.ts";
-import {
-  cellOfRun,
-  skippedCell,
-  type Cause,
-  type CellRun,
-  type EndedRun,
-  type Fingerprint,
-  type GateStop,
-  type PlannedCell,
-  type PlannedRun,
-  type SkipReason,
-  type SurveyCell,
-  type SurveyPlan,
-  type SurveyService,
-} from "../../runner/campaigns/index.ts";
-import { exitCodes, fewAtOnce, hashOf, messageOf, type Clock } from "../../runner/core/index.ts";
-import type { JudgedRun } from "../../runner/judging/index.ts";
-import { version } from "../version.js";
-import type { Checkpoint } from "./checkpoint.ts";
+import { exitCodes, fewAtOnce, hashOf, messageOf, type Clock } from "../../core/index.ts";
+import type { JudgedRun } from "../../judging/index.ts";
+import type { Stop } from "../engine/contract.ts";
+import type { GateEvent } from "../gate/gate.ts";
+import type { Cause } from "./causes/cause.ts";
+import type { Fingerprint } from "./fingerprint.ts";
+import { cellOfRun, skippedCell, type CellRun } from "./outcome.ts";
+import type { PlannedCell, SkipReason, SurveyCell, SurveyPlan, SurveyService } from "./result.ts";
+
+export interface CellsCheckpoint {
+  readonly isComplete: boolean;
+  readonly cells: { id: string; run: string; tookMs: number; hash?: string | undefined }[];
+  readonly lastRunMs: Record<string, number>;
+}
 
 export interface CellSources {
   readonly clock: Clock;
@@ -27,6 +20,13 @@ export interface CellSources {
   causes(service: SurveyService, cell: SurveyCell, run: JudgedRun | undefined): Promise<readonly Cause[]>;
   /** Undefined if its journal is gone. */
   judge(run: string): Promise<JudgedRun | undefined>;
+  /** A result of another version of firedrill is not kept. */
+  readonly version: string;
+  readonly words: {
+    stopped(stop: Stop): string;
+    noCauses(cell: string, why: string): string;
+    noFingerprint(service: string, why: string): string;
+  };
   warn(text: string): void;
 }
 
@@ -38,8 +38,10 @@ export class SurveyCells {
   readonly #plan: SurveyPlan;
   readonly #sources: CellSources;
   readonly #cells = new Map<string, SurveyCell>();
-  readonly #finished: Checkpoint["cells"] = [];
+  readonly #finished: CellsCheckpoint["cells"] = [];
   readonly #lastRunMs = new Map<string, number>();
+  /** Of the service whose cell is running. */
+  #before: Fingerprint | undefined;
 
   constructor(plan: SurveyPlan, sources: CellSources) {
     this.#plan = plan;
@@ -50,7 +52,7 @@ export class SurveyCells {
    * Keeps the earlier results that still apply.
    * @returns the cells whose results don't
    */
-  async resume({ cells, lastRunMs }: Pick<Checkpoint, "cells" | "lastRunMs">): Promise<string[]> {
+  async resume({ cells, lastRunMs }: Pick<CellsCheckpoint, "cells" | "lastRunMs">): Promise<string[]> {
     const earlier = new Map(cells.map((one) => [one.id, one]));
     const candidates = this.#plan.cells.filter(({ id, entry }) => entry && earlier.has(id));
     await forEach([...Map.groupBy(candidates, ({ service }) => service)], async ([service, own]) => {
@@ -60,9 +62,8 @@ export class SurveyCells {
       this.#lastRunMs.set(service, lastMs);
       for (const cell of own) {
         const { run, tookMs, hash } = earlier.get(cell.id)!;
-        const judged = hash === hashFor(cell, now) && (await this.#sources.judge(run));
-        if (judged)
-          await this.#add(cell, { run, tookMs, judged, exitCode: judged.verdict.exitCode, lastWords: "" }, now);
+        const judged = hash === this.#hashFor(cell, now) && (await this.#sources.judge(run));
+        if (judged) await this.#add(cell, { run, tookMs, judged, exitCode: judged.verdict.exitCode, error: "" }, now);
       }
     });
     return candidates.flatMap(({ id }) => (this.runs.has(id) ? [] : id));
@@ -74,15 +75,18 @@ export class SurveyCells {
     await forEach(skipped, (cell) => this.#explain(cell, undefined));
   }
 
-  async aroundRun({ drill }: PlannedRun, run: () => Promise<EndedRun>): Promise<EndedRun> {
+  /** Reads a cell's service right before its run, and looks for causes right after. */
+  async onEvent(event: GateEvent): Promise<void> {
+    if (event.type !== "begun" && event.type !== "ended") return;
+    const { drill } = event.type === "begun" ? event.planned : event.ended;
     const cell = this.#plan.cells.find(({ id }) => id === drill.id)!;
-    const before = await this.#fingerprint(cell);
-    if (Date.parse(before?.restartedAt ?? "") > (this.#lastRunMs.get(cell.service) ?? Infinity))
+    if (event.type === "ended") {
+      this.#lastRunMs.set(cell.service, this.#sources.clock.wall());
+      return this.#add(cell, event.ended, this.#before);
+    }
+    this.#before = await this.#fingerprint(cell);
+    if (Date.parse(this.#before?.restartedAt ?? "") > (this.#lastRunMs.get(cell.service) ?? Infinity))
       for (const one of this.#finished) if (this.get(one.id).service === cell.service) delete one.hash;
-    const ended = await run();
-    this.#lastRunMs.set(cell.service, this.#sources.clock.wall());
-    await this.#add(cell, ended, before);
-    return ended;
   }
 
   /** For a cell whose run has ended. */
@@ -91,12 +95,12 @@ export class SurveyCells {
   }
 
   /** @param stopped why the remaining ones won't run */
-  all(stopped?: GateStop | null): SurveyCell[] {
-    const reason = reasonOf(stopped);
+  all(stopped?: Stop | null): SurveyCell[] {
+    const reason = this.#reasonOf(stopped);
     return this.#plan.cells.map((cell) => this.#cells.get(cell.id) ?? skippedCell(cell, cell.skipped ?? reason));
   }
 
-  checkpoint(): Pick<Checkpoint, "cells" | "lastRunMs" | "isComplete"> {
+  checkpoint(): CellsCheckpoint {
     const wanted = this.#plan.cells.filter(({ entry, skipped }) => entry ?? skipped?.code === "unhealthy");
     return {
       isComplete: this.#finished.length === wanted.length,
@@ -110,7 +114,7 @@ export class SurveyCells {
     const { id, state } = cell;
     this.runs.set(id, ended);
     if ((state === "held" || state === "broken") && ended.exitCode !== exitCodes.notUndone)
-      this.#finished.push({ id, run: ended.run, tookMs: ended.tookMs, hash: before && hashFor(planned, before) });
+      this.#finished.push({ id, run: ended.run, tookMs: ended.tookMs, hash: before && this.#hashFor(planned, before) });
     this.#cells.set(id, cell);
     if (ended.judged && !cell.skipped) await this.#explain(cell, ended.judged);
   }
@@ -119,29 +123,31 @@ export class SurveyCells {
     try {
       this.#cells.set(cell.id, { ...cell, causes: await this.#sources.causes(this.#serviceOf(cell), cell, run) });
     } catch (error) {
-      this.#sources.warn(progressWords.noCauses(cell.id, messageOf(error)));
+      this.#sources.warn(this.#sources.words.noCauses(cell.id, messageOf(error)));
     }
   }
 
   #fingerprint(cell: PlannedCell): Promise<Fingerprint | undefined> {
     return this.#sources
       .fingerprint(this.#serviceOf(cell))
-      .catch((error: unknown) => void this.#sources.warn(progressWords.noFingerprint(cell.service, messageOf(error))));
+      .catch(
+        (error: unknown) => void this.#sources.warn(this.#sources.words.noFingerprint(cell.service, messageOf(error))),
+      );
   }
 
   #serviceOf({ service }: PlannedCell): SurveyService {
     return this.#plan.services.find(({ id }) => id === service)!;
   }
-}
 
-function hashFor({ entry }: PlannedCell, { hash }: Fingerprint): string {
-  return hashOf([hash, entry, version()]);
-}
+  #hashFor({ entry }: PlannedCell, { hash }: Fingerprint): string {
+    return hashOf([hash, entry, this.#sources.version]);
+  }
 
-function reasonOf(stopped: GateStop | null | undefined): SkipReason {
-  if (!stopped) return { code: "pending" };
-  if (stopped.code === "out-of-time" || stopped.code === "interrupted") return { code: stopped.code };
-  return { code: "stopped", detail: stopInWords(stopped, "survey") };
+  #reasonOf(stopped: Stop | null | undefined): SkipReason {
+    if (!stopped) return { code: "pending" };
+    if (stopped.code === "out-of-time" || stopped.code === "interrupted") return { code: stopped.code };
+    return { code: "stopped", detail: this.#sources.words.stopped(stopped) };
+  }
 }
 
 async function forEach<T extends object>(all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {

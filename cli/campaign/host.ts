@@ -1,0 +1,104 @@
+/** Connects the campaign engine to real platforms, processes and receivers. */
+import { howToRecover } from "../../reports/words/endings.ts";
+import { campaignWords } from "../../reports/words/gate.ts";
+import type { CampaignHost, DrillCall, Lack } from "../../runner/campaigns/index.ts";
+import { exitCodes, ExpectedError, jsonOf, messageOf, realClock } from "../../runner/core/index.ts";
+import { approvalRule, type Environment } from "../../runner/environment/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
+import { leftRuns } from "../../runner/recovery/index.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
+import { approvalState } from "../approval/approval-state.ts";
+import { chooseDrill } from "../drills/drill.ts";
+import { steppedInto } from "../inside.ts";
+import { lockForCampaign, type CampaignName } from "../platform/campaign.ts";
+import { healthCheck } from "../platform/health.ts";
+import { sendNotice } from "../platform/notify.ts";
+import { drillWords, shellWords } from "../terminal/arguments.ts";
+import { mask, warn } from "../terminal/output.ts";
+import { outputOf, thisProgram } from "../terminal/processes.ts";
+import { processLauncher } from "./launcher.ts";
+
+export interface Platform {
+  readonly environment: Environment;
+  readonly flags: readonly string[];
+}
+
+/** Keyed by the drills' environment names; null is the one from the command line. */
+export type Platforms = ReadonlyMap<string | null, Platform>;
+
+interface HostInput extends CampaignName {
+  readonly platforms: Platforms;
+  readonly allowProtected?: string | undefined;
+  /** Where the output of each run goes; by default the campaign's folder. */
+  readonly logs?: string;
+  /** Somebody may be there to approve a plan; otherwise only the approval of a drill counts. */
+  readonly approvesPlans?: boolean;
+  /** More variables for its runs. */
+  readonly variables?: NodeJS.ProcessEnv;
+}
+
+export function campaignHost(input: HostInput): CampaignHost {
+  const { kind, id, folder, out, platforms, allowProtected, logs = folder, variables = {} } = input;
+  const platformOf = ({ environment = null }: DrillCall): Platform => platforms.get(environment)!;
+  const wordsOf = (call: DrillCall): string[] => drillWords(call, platformOf(call).flags, allowProtected);
+  const scenarioOf = async (call: DrillCall): Promise<Scenario> => {
+    const { environment } = platformOf(call);
+    const options = { set: call.set, variantFor: environment };
+    // An approval is for the workload that the drill's parameters lead to.
+    const where = approvalRule(environment) && environment;
+    return (await chooseDrill(call.drill, await loadKinds(environment), options, where)).scenario;
+  };
+  return {
+    clock: realClock,
+    environments: new Map([...platforms].map(([key, { environment }]) => [key, environment])),
+    lock: (environment, wait) => lockForCampaign(input, environment, wait),
+    ...processLauncher({ program: thisProgram(), variables, out, logs, wordsOf, scenarioOf }),
+    async approval(drill) {
+      const { environment, flags: platform } = platformOf(drill);
+      const planHash = input.approvesPlans ? drill.plan : undefined;
+      const scenario = await scenarioOf(drill);
+      return approvalState({ scenario, environment, planHash, drill, platform, allowProtected, out });
+    },
+    checkHealth: (key, signal) => checkHealth(platforms.get(key)!, out, signal),
+    leftovers: async (key) => (await leftRuns(out, platforms.get(key)!.environment)).map(howToRecover),
+    async notify(request, stop) {
+      const { environment } = platformOf(request);
+      const { name: drill, label: title, seed = 0 } = request;
+      const notice = {
+        id: `${id}/unhealthy`,
+        about: "abort" as const,
+        at: new Date(realClock.wall()).toISOString(),
+        run: { id, drill, title, environment: environment.name, seed },
+        says: campaignWords.humanNeeded(kind, id, stop),
+      };
+      for (const failure of await sendNotice(notice, environment)) warn(failure);
+    },
+  };
+}
+
+async function checkHealth(
+  { environment, flags }: Platform,
+  out: string,
+  stop: AbortSignal,
+): ReturnType<CampaignHost["checkHealth"]> {
+  if (environment.enter && steppedInto() === undefined) return checkInLab([...flags, "--out", out], stop);
+  // What it finds goes into the campaign's files, and may quote a server.
+  try {
+    const { lacks, inventory } = await healthCheck(environment, { out, platform: shellWords(flags), stop });
+    return {
+      lacks: lacks.map((lack) => ({ ...lack, what: mask.text(lack.what), why: mask.text(lack.why) })),
+      inventory,
+    };
+  } catch (error) {
+    throw new ExpectedError(mask.text(messageOf(error)));
+  }
+}
+
+/** Only a process of its own can enter a lab's network. */
+async function checkInLab(flags: readonly string[], signal: AbortSignal): Promise<{ lacks: Lack[] }> {
+  const command = [...thisProgram(), "status", "--health", "--json", ...flags];
+  const { code, stdout, stderr } = await outputOf(command, signal, "SIGKILL");
+  const printed = jsonOf(stdout) as { lacks: Lack[] } | undefined;
+  if (printed && (code === exitCodes.held || code === exitCodes.inconclusive)) return printed;
+  throw new ExpectedError(stderr.trim().split("\n").at(-1) || `firedrill status --health exited with code ${code}`);
+}

@@ -1,0 +1,54 @@
+import { markFindingInWords } from "../../reports/words/marks.ts";
+import { statusWords } from "../../reports/words/status.ts";
+import { failingMembers, lacksOf, type Lack } from "../../runner/campaigns/index.ts";
+import { messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
+import { discover, requireVerifiedTls } from "../../runner/planning/index.ts";
+import { otherPlatform } from "../../runner/platform/index.ts";
+import { checkMarks, lockStore } from "../../runner/recovery/index.ts";
+import { withWorld } from "./connect.ts";
+import { lostRuns, recordsIn } from "./locks.ts";
+
+interface HealthCheckOptions {
+  readonly out: string;
+  /** How the user named the environment, for the commands that it suggests. */
+  readonly platform: string;
+  readonly stop?: AbortSignal;
+  warn?(line: string): void;
+}
+
+/** Read-only, over new connections. @throws if the platform can't be read, or is not the environment's */
+export function healthCheck(
+  environment: Environment,
+  options: HealthCheckOptions,
+): Promise<{ lacks: Lack[]; inventory: Inventory }> {
+  const { platform, stop } = options;
+  // Credentials that only read the platform may have no right to the lock.
+  const withoutLock = (error: unknown): [] => {
+    options.warn?.(`warning: ${statusWords.notSearched({ what: "the lock", why: messageOf(error) })}`);
+    return [];
+  };
+  return withWorld(environment, async (world) => {
+    await requireVerifiedTls(world, process.env);
+    const { inventory, identity } = await discover(
+      world,
+      realClock,
+      {
+        kubernetes: environment.kubernetes !== undefined,
+        namespaces: "readable",
+      },
+      stop,
+    );
+    const others = otherPlatform(environment, identity);
+    if (others.length > 0) throw new Refused(others);
+    const { refusals } = await checkMarks({ world, clock: realClock, out: options.out, usesReach: false });
+    const lost = await lostRuns(await recordsIn([lockStore(environment, world, realClock)]).catch(withoutLock));
+    const marked = [
+      ...refusals.map((finding) => markFindingInWords(finding, platform)),
+      ...lost.map((record) =>
+        statusWords.broken({ what: statusWords.lost(record), todo: `firedrill recover --sweep ${platform}` }),
+      ),
+    ].map((why) => ({ what: environment.name, why, isError: true as const, mayBeMeant: false }));
+    return { lacks: [...lacksOf(inventory), ...(await failingMembers(inventory, world, stop)), ...marked], inventory };
+  });
+}

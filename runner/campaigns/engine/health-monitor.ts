@@ -1,0 +1,63 @@
+import { messageOf, withDeadline, type Inventory } from "../../core/index.ts";
+import { newLacks, withoutOthersReleases, type Lack, type Unhealthy } from "../health.ts";
+import type { CampaignHost, Policy } from "./contract.ts";
+
+const checkEveryMs = 2_000;
+/** A hung check must not hold up a campaign for ever. */
+const checkTimeoutMs = 300_000;
+/** The check after one run also serves as the one before the next, unless that begins later than this. */
+const freshForMs = 10_000;
+
+/** An environment's health during one campaign. What was already so at its first check may be intentional. */
+export function healthMonitor(environment: string | null, host: CampaignHost, policy: Policy, interrupt: AbortSignal) {
+  const { clock } = host;
+  let atStart: readonly Lack[] | undefined;
+  let first: Inventory | undefined;
+  let healthyAtMs = -Infinity;
+
+  async function check(): Promise<Unhealthy[]> {
+    try {
+      const ask = (signal: AbortSignal) => host.checkHealth(environment, signal);
+      const { lacks: all, inventory: now } = await withDeadline(
+        clock,
+        checkTimeoutMs,
+        "the health check",
+        ask,
+        interrupt,
+      );
+      const lacks = now
+        ? withoutOthersReleases(all, { first: (first ??= now), now }, host.environments.get(environment)!)
+        : all;
+      const before = (atStart ??= lacks.filter(({ what }) => !policy.unresolved?.includes(what)));
+      return newLacks(lacks, before).flatMap((lack) =>
+        policy.tolerates?.(lack, before) ? [] : { code: "lack", lack },
+      );
+    } catch (error) {
+      return [{ code: "unchecked", of: "health", why: messageOf(error) }];
+    }
+  }
+
+  return {
+    wasHealthy: (): boolean => healthyAtMs > -Infinity,
+    isFresh: (): boolean => clock.now() - healthyAtMs <= freshForMs,
+    /** Polls until it is healthy or the time is up. An interrupt ends the wait, and blames nothing. */
+    async settle(withinMs: number, onWait: (found: Unhealthy[]) => Promise<void>): Promise<Unhealthy[]> {
+      const untilMs = clock.now() + withinMs;
+      for (let isFirst = true; ; isFirst = false) {
+        const found = await check();
+        if (interrupt.aborted) return [];
+        if (found.length === 0) healthyAtMs = clock.now();
+        if (found.length === 0 || clock.now() >= untilMs) return found;
+        if (isFirst) await onWait(found);
+        await clock.sleep(checkEveryMs);
+      }
+    },
+    async leftovers(): Promise<Unhealthy[]> {
+      try {
+        return (await host.leftovers(environment)).map((text) => ({ code: "left", text }));
+      } catch (error) {
+        return [{ code: "unchecked", of: "leftovers", why: messageOf(error) }];
+      }
+    },
+  };
+}

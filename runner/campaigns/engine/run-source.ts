@@ -1,0 +1,188 @@
+/** The loop of every campaign: approval and health before a run, health after it, retries, the time limit, stopping. */
+import { exitCodes, ExpectedError, mostSevere } from "../../core/index.ts";
+import { approvalRule } from "../../environment/index.ts";
+import { runId } from "../../journal/index.ts";
+import { isSpoiledByStall } from "../../judging/index.ts";
+import { longestDrillMs, withLag } from "../../planning/index.ts";
+import { Stopped } from "../../recovery/index.ts";
+import type { Unhealthy } from "../health.ts";
+import type {
+  ApprovalState,
+  CampaignHost,
+  DrillCall,
+  Outcome,
+  Planner,
+  RunReport,
+  RunRequest,
+  RunResult,
+  Source,
+  Stop,
+} from "./contract.ts";
+import { healthMonitor } from "./health-monitor.ts";
+
+/** How long a resumed campaign waits for a healthy platform before it has a plan, which knows better. */
+const resumeWithinMs = 60_000;
+
+/** Whether a run has touched nothing, going by its exit code. */
+export const isUntouched = (exitCode: number): boolean =>
+  exitCode === exitCodes.refused || exitCode === exitCodes.badInput;
+
+/** What a drill has left unhealthy: to be recorded, and given to the campaign that follows as `unresolved`. */
+export function leftUnhealthy(stop: Stop | null): { unhealthy?: string[] } {
+  if (stop?.code !== "unhealthy" || stop.after === null) return {};
+  return { unhealthy: stop.found.flatMap((one) => (one.code === "lack" ? one.lack.what : [])) };
+}
+
+export async function approvalOf(call: DrillCall, host: CampaignHost): Promise<ApprovalState | undefined> {
+  return approvalRule(host.environments.get(call.environment ?? null)!) && host.approval(call);
+}
+
+/** Runs what `source` asks for until it has nothing more or the campaign must stop. No run outlasts it. */
+export async function runSource<Item>(
+  source: Source<Item>,
+  host: CampaignHost,
+  signal: AbortSignal,
+): Promise<Outcome<Item>> {
+  const { clock } = host;
+  const { withinMs, retries = 0, launch = host.launch, mayBegin, onEvent, onEntry } = source;
+  const runs: (Item & RunResult)[] = [];
+  const retried: (Item & RunResult)[] = [];
+  const unhealthy: Unhealthy[] = [];
+  const stops: Stop[] = [];
+  const stop = (why: Stop): void => void stops.push(why);
+
+  // Whoever interrupts one run doesn't want the next.
+  const runInterrupted = new AbortController();
+  const interrupt = AbortSignal.any([signal, source.interrupt ?? signal, runInterrupted.signal]);
+  const budget = new AbortController();
+  const spend = (): void => budget.abort(new ExpectedError("the time limit ran out", exitCodes.inconclusive));
+  const cancelBudget = withinMs === undefined ? () => {} : clock.schedule(clock.now() + withinMs, spend);
+  const ending = AbortSignal.any([interrupt, budget.signal]);
+  const monitors = new Map(
+    [...host.environments.keys()].map((key) => [key, healthMonitor(key, host, source, interrupt)]),
+  );
+
+  function hasStopped(): boolean {
+    const reason: unknown = signal.reason;
+    const why = reason instanceof Stopped && { why: reason.message };
+    if (interrupt.aborted) stop({ code: "interrupted", ...why, exitCode: exitCodes.interrupted });
+    return stops.length > 0;
+  }
+
+  function mayStart(): boolean {
+    if (!hasStopped() && budget.signal.aborted)
+      stop({ code: "out-of-time", withinMs: withinMs!, exitCode: exitCodes.inconclusive });
+    return stops.length === 0;
+  }
+
+  async function settle(environment: string | null, forMs: number): Promise<Unhealthy[]> {
+    const onWait = async (lacks: Unhealthy[]) => onEvent({ type: "waiting", environment, lacks, done: runs.length });
+    const found = await monitors.get(environment)!.settle(forMs, onWait);
+    unhealthy.push(...found);
+    return found;
+  }
+
+  /** @param forMs how long it may wait, if an earlier run can be the cause */
+  async function checkBefore({ environment = null }: DrillCall, label: string, forMs: number): Promise<void> {
+    const monitor = monitors.get(environment)!;
+    if (monitor.isFresh()) return;
+    const found = await settle(environment, monitor.wasHealthy() || source.isResumed ? forMs : 0);
+    const before = (runs.length > 0 || source.isResumed) && { before: label };
+    if (found.length > 0) stop({ code: "unhealthy", after: null, ...before, found, exitCode: exitCodes.inconclusive });
+  }
+
+  async function checkApproval(request: RunRequest): Promise<void> {
+    try {
+      const why = (await approvalOf(request, host))?.refusals.join("; ");
+      if (why) stop({ code: "unapproved", why, exitCode: exitCodes.refused });
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error;
+      stop({ code: "unapproved", why: error.message, exitCode: error.exitCode });
+    }
+  }
+
+  async function checkAfter(request: RunRequest, { run, exitCode }: RunResult): Promise<void> {
+    const { environment = null, label, healthyWithinMs } = request;
+    if (exitCode === exitCodes.notUndone) return stop({ code: "not-undone", run, exitCode });
+    const left = await monitors.get(environment)!.leftovers();
+    unhealthy.push(...left);
+    if (left.length > 0) return stop({ code: "left-broken", run, exitCode: exitCodes.notUndone });
+    if (isUntouched(exitCode)) return;
+    const found = await settle(environment, healthyWithinMs);
+    if (found.length === 0) return;
+    const why: Stop = { code: "unhealthy", after: label, found, exitCode: exitCodes.notUndone };
+    stop(why);
+    await host.notify(request, why);
+  }
+
+  let lastWithinMs = resumeWithinMs;
+  const plan: Planner = async (call, label) => {
+    await checkBefore(call, label, lastWithinMs);
+    const report = mayStart() ? await host.plan(call, interrupt) : undefined;
+    if (!report || !mayStart()) throw new ExpectedError("the campaign has stopped");
+    if (!report.planned || report.exitCode !== exitCodes.held) return report;
+    const { scenario, hash } = report.planned;
+    lastWithinMs = scenario.recovery.timeout;
+    const request = { ...call, label, name: scenario.name, plan: hash, healthyWithinMs: lastWithinMs };
+    const takesMs = longestDrillMs(withLag(scenario, report.planned), report.planned.plan.faults);
+    return { ...report, ready: { request, takesMs } };
+  };
+
+  /** A run cut off by the time limit proves nothing; one that its user ended counts as interrupted. */
+  function asCounted(report: RunReport): RunReport & Pick<RunResult, "stalled" | "cutShortAfterMs"> {
+    const { judged, exitCode } = report;
+    if (judged?.verdict.exitCode === exitCode && isSpoiledByStall(judged)) return { ...report, stalled: true };
+    if (exitCode !== exitCodes.interrupted || interrupt.aborted || !budget.signal.aborted) return report;
+    return { ...report, exitCode: exitCodes.inconclusive, cutShortAfterMs: withinMs! };
+  }
+
+  /** @param spoiled the run that this one is to replace */
+  async function attempt(request: RunRequest<Item>, spoiled?: Item & RunResult): Promise<void> {
+    // A plan was agreed for this moment, and within certain hours: it doesn't wait.
+    if (mayStart()) await checkBefore(request, request.label, request.plan === undefined ? request.healthyWithinMs : 0);
+    if (mayStart()) await checkApproval(request);
+    if (!mayStart()) return;
+    const retry = spoiled && (spoiled.retry ?? 0) + 1;
+    if (spoiled) {
+      retried.push(...runs.splice(runs.indexOf(spoiled), 1));
+      await onEvent({ type: "retry", spoiled, retry: retry!, of: retries, done: runs.length });
+    }
+    const planned = { ...request.item, run: runId(request.name, clock.wall()), ...(spoiled && { retry }) };
+    await onEvent({ type: "begun", planned, done: runs.length });
+    const [startedAt, startMs] = [new Date(clock.wall()).toISOString(), clock.now()];
+    const report = asCounted(await launch(request, { id: planned.run, signal: ending, onEntry }));
+    const ended = { ...planned, ...report, startedAt, tookMs: clock.now() - startMs };
+    const { exitCode } = ended;
+    if (exitCode === exitCodes.interrupted) runInterrupted.abort();
+    runs.push(ended);
+    await onEvent({ type: "ended", ended, done: runs.length });
+    await checkAfter(request, ended);
+    if (ended.stalled && (retry ?? 0) < retries) return attempt(request, ended);
+    if (!hasStopped() && source.failFast && exitCode !== exitCodes.held)
+      stop({ code: "fail-fast", drill: request.label, exitCode });
+  }
+
+  const running = new Map<Item, Promise<void>>();
+  const requests = source.runs(plan);
+  try {
+    while (!hasStopped()) {
+      const { done, value: request } = await requests.next();
+      if (done) break;
+      while (mayBegin && !mayBegin(request.item, [...running.keys()])) await Promise.race(running.values());
+      const run = attempt(request).then(() => void running.delete(request.item));
+      running.set(request.item, run);
+      // An error is thrown by whichever wait comes next.
+      await (mayBegin ? Promise.race([run, Promise.resolve()]) : run);
+    }
+    await Promise.all(running.values());
+  } catch (error) {
+    // A source that is waiting for a plan or a person is ended by an error.
+    if (running.size > 0 || !hasStopped()) throw error;
+  } finally {
+    await Promise.allSettled(running.values());
+    cancelBudget();
+  }
+  hasStopped();
+  const exitCode = mostSevere([...runs, ...stops].map((one) => one.exitCode));
+  return { runs, retried, unhealthy, exitCode, stopped: stops[0] ?? null };
+}

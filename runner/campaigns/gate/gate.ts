@@ -1,0 +1,96 @@
+import { exitCodes, mostSevere, seeded } from "../../core/index.ts";
+import type { Campaign } from "../engine/campaign.ts";
+import type { CampaignEvent, DrillCall, Outcome, Policy } from "../engine/contract.ts";
+import type { Comparison, GateDrill, PlannedRun } from "./result.ts";
+
+export type GateEvent = CampaignEvent<PlannedRun>;
+
+export interface GateInput extends Policy {
+  readonly calls: ReadonlyMap<GateDrill, DrillCall>;
+  /** The targets of all runs are drawn from it. */
+  readonly seed: number;
+  /** How long an environment may take to be healthy again after a drill. */
+  readonly healthyWithinMs: number;
+  onEvent(event: GateEvent): void | Promise<void>;
+}
+
+export interface GateOutcome extends Outcome<PlannedRun> {
+  readonly notRun: readonly PlannedRun[];
+}
+
+/** Runs the drills of a gate or a survey in rounds. */
+export async function runGate(campaign: Campaign, input: GateInput): Promise<GateOutcome> {
+  const { calls, healthyWithinMs } = input;
+  const rng = seeded(input.seed);
+  // A retry keeps its seed: it must not draw an easier target, nor shift those of later runs.
+  const requests = roundsOf([...calls.keys()]).map((item) => {
+    const { id: label, name } = item.drill;
+    return { ...calls.get(item.drill)!, seed: Math.floor(rng.next() * 2 ** 32), item, label, name, healthyWithinMs };
+  });
+  const outcome = await campaign.run({ ...input, mayBegin, runs: () => requests.values() });
+  const notRun = requests.flatMap(({ item }) =>
+    outcome.runs.some(({ drill, round }) => drill === item.drill && round === item.round) ? [] : item,
+  );
+  return { ...outcome, notRun };
+}
+
+/**
+ * Runs go in rounds, so that drift over time affects every drill alike. Within a round they go as listed, subject to
+ * `after`.
+ */
+export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
+  const inOrder = ordered(drills);
+  const rounds = Math.max(0, ...drills.map(({ repeat }) => repeat));
+  return Array.from({ length: rounds }, (_, index) => index + 1).flatMap((round) =>
+    inOrder.filter(({ repeat }) => repeat >= round).map((drill) => ({ drill, round })),
+  );
+}
+
+/** In listed order, but after the drills in `after`; any of those that aren't in the list are ignored. */
+function ordered(drills: readonly GateDrill[]): GateDrill[] {
+  const result: GateDrill[] = [];
+  const place = (drill: GateDrill): void => {
+    if (result.includes(drill)) return;
+    for (const other of drills) if (drill.after.includes(other.id)) place(other);
+    result.push(drill);
+  };
+  for (const drill of drills) place(drill);
+  return result;
+}
+
+/** Whether the next run may begin now; runs never overtake each other. */
+export function mayBegin({ drill, round }: PlannedRun, running: readonly PlannedRun[]): boolean {
+  return running.every(
+    (other) =>
+      other.drill.environment !== drill.environment &&
+      (drill.beside.includes(other.drill.id) || other.drill.beside.includes(drill.id)) &&
+      !(drill.after.includes(other.drill.id) && other.round === round),
+  );
+}
+
+export interface Conclusion {
+  readonly exitCode: number;
+  /** It had a baseline, but nothing could be compared with it. */
+  readonly sawNothing: boolean;
+}
+
+/** A gate's result: the worst of its drills, the comparison with the baseline, and how it ended. */
+export function conclude(outcome: GateOutcome, comparison: Comparison | null): Conclusion {
+  const slower = comparison?.times.filter((time) => time.slower) ?? [];
+  // A gate that should have compared, but couldn't compare anything, has checked nothing.
+  const sawNothing =
+    comparison !== null &&
+    outcome.exitCode === exitCodes.held &&
+    outcome.runs.some(({ drill }) => !comparison.missing.some((one) => one.drill === drill.id && one.waived)) &&
+    comparison.times.every(({ finding }) => finding === "too few runs");
+  const hasOmission =
+    outcome.exitCode === exitCodes.held &&
+    (comparison?.missing.some(({ fails }) => fails) ||
+      comparison?.times.some(({ finding }) => finding === "too few runs"));
+  const exitCode = mostSevere([
+    outcome.exitCode,
+    ...(slower.length > 0 ? [exitCodes.broken] : []),
+    ...(sawNothing || hasOmission ? [exitCodes.inconclusive] : []),
+  ]);
+  return { exitCode, sawNothing };
+}

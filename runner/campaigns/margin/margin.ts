@@ -1,0 +1,169 @@
+import { exitCodes, mostSevere, type ExitCode } from "../../core/index.ts";
+import type { Campaign } from "../engine/campaign.ts";
+import type { DrillCall, Launcher, RunRequest, RunResult, Stop } from "../engine/contract.ts";
+import { isUntouched } from "../engine/run-source.ts";
+import type { Unhealthy } from "../health.ts";
+import type { Proposal } from "./propose.ts";
+import type { Range } from "./range.ts";
+import { confidence, mostNoise, startSearch, type Interval } from "./search.ts";
+import { trialOf, type Trial } from "./trial.ts";
+
+export interface MarginRun {
+  /** From 1. */
+  readonly number: number;
+  readonly value: number;
+}
+
+/** Why a margin ended. */
+export type MarginStop =
+  | { readonly code: "settled" | "out-of-runs" | "out-of-time" | "interrupted" | "inconclusive" }
+  | { readonly code: "stuck" | "not-undone"; readonly run: string }
+  /** `isOurs`: a run of this margin came before. */
+  | { readonly code: "unhealthy"; readonly isOurs: boolean; readonly found: readonly Unhealthy[] }
+  | { readonly code: "no-run"; readonly value: number; readonly why: string; readonly exitCode: ExitCode };
+
+export type MarginEvent =
+  | ({ readonly type: "begun"; readonly run: string } & MarginRun)
+  | { readonly type: "ended"; readonly number: number; readonly trial: Trial }
+  | { readonly type: "waiting"; readonly lacks: readonly Unhealthy[] };
+
+export interface MarginInput {
+  readonly call: DrillCall & Pick<RunRequest, "name">;
+  /** Those that may be run, in ascending order. */
+  readonly values: readonly number[];
+  readonly isLoad: boolean;
+  readonly proposal: Interval | null;
+  /** The runs from before a kill or an interruption. They count towards `mostRuns`. */
+  readonly earlier: readonly Trial[];
+  readonly mostRuns: number;
+  /** What is left of the time budget. */
+  readonly withinMs: number | undefined;
+  /** How long the platform may take to be healthy after a run. */
+  readonly healthyWithinMs: number;
+  readonly launch: Launcher<MarginRun>;
+  onEvent(event: MarginEvent): void;
+}
+
+export interface MarginOutcome extends Interval {
+  readonly trials: readonly Trial[];
+  readonly stopped: MarginStop;
+}
+
+/** After this many in a row, breaking things again is unlikely to help. */
+const mostInconclusive = 4;
+
+/** Runs the drill until its edge is known or a budget is spent. */
+export async function runMargin(campaign: Campaign, input: MarginInput): Promise<MarginOutcome> {
+  const { call, values, proposal, earlier, withinMs, healthyWithinMs, launch, onEvent } = input;
+  const proposed = values.filter((value) => value === proposal?.holdsUpTo || value === proposal?.breaksFrom);
+  const search = startSearch(values, proposed);
+  const trials = [...earlier];
+  for (const { value, result } of trials) search.record(value, result);
+  let end: MarginStop | undefined;
+
+  function* runs(): Generator<RunRequest<MarginRun>> {
+    while (!end) {
+      const value = search.next();
+      const inconclusive = trials.length - 1 - trials.findLastIndex(({ result }) => result !== "inconclusive");
+      if (value === undefined) end = { code: "settled" };
+      else if (trials.length >= input.mostRuns) end = { code: "out-of-runs" };
+      else if (inconclusive >= mostInconclusive) end = { code: "inconclusive" };
+      else yield { ...call, label: call.name, healthyWithinMs, item: { number: trials.length + 1, value } };
+    }
+  }
+
+  function record({ number, value, run, judged, exitCode, error, cutShortAfterMs }: MarginRun & RunResult): void {
+    if (!judged) {
+      if (exitCode !== exitCodes.interrupted && cutShortAfterMs === undefined)
+        end = { code: "no-run", value, why: error, exitCode: mostSevere([exitCode]) };
+      return;
+    }
+    const trial = trialOf(judged, value, input.isLoad && (trials.at(-1)?.backAt ?? null) !== null);
+    trials.push(trial);
+    search.record(value, trial.result);
+    onEvent({ type: "ended", number, trial });
+    if (trial.isStuck) end = { code: number === 1 && trial.after === null ? "inconclusive" : "stuck", run };
+  }
+
+  const { stopped } = await campaign.run({
+    withinMs,
+    isResumed: earlier.length > 0,
+    launch,
+    runs,
+    onEvent(event) {
+      if (event.type === "begun") onEvent({ type: "begun", ...event.planned });
+      if (event.type === "ended") record(event.ended);
+      if (event.type === "waiting") onEvent(event);
+    },
+  });
+
+  /** The search's own reason to end may say more than the engine's. */
+  function stopOf(stop: Stop | null): MarginStop {
+    if (!stop || (end?.code === "no-run" && isUntouched(end.exitCode))) return end!;
+    if (stop.code === "not-undone" || stop.code === "left-broken") return { code: "not-undone", run: stop.run };
+    if (end?.code === "stuck") return end;
+    if (stop.code === "unhealthy") return { code: "unhealthy", isOurs: trials.length > 0, found: stop.found };
+    if (stop.code === "unapproved")
+      return { code: "no-run", value: search.next()!, why: stop.why, exitCode: exitCodes.refused };
+    return { code: stop.code === "out-of-time" ? "out-of-time" : "interrupted" };
+  }
+
+  return { ...search.interval(), trials, stopped: stopOf(stopped) };
+}
+
+/** What a margin was asked. */
+export interface Question {
+  readonly margin: string;
+  readonly drill: string;
+  readonly title: string;
+  readonly environment: string;
+  /** The command that runs it again. */
+  readonly command: string;
+  readonly startedAt: string;
+  readonly range: Range;
+  /** The probes and loads whose request rate is the value. */
+  readonly loads: readonly string[];
+  /** The highest value that the guard allows, and why it refuses the next; no reasons if it allows all. */
+  readonly allowed: { readonly upTo: number; readonly refusals: readonly string[] };
+  /** The value in production today. */
+  readonly peak: number | null;
+  readonly proposal: Proposal | null;
+}
+
+/** What a margin found. */
+export interface MarginFacts extends Question, MarginOutcome {
+  readonly finding: "edge" | "holds-throughout" | "breaks-throughout" | "unknown";
+  readonly confidence: number;
+  readonly mostNoise: number;
+  readonly tookMs: number;
+  readonly exitCode: ExitCode;
+}
+
+export function concludeMargin(question: Question, outcome: MarginOutcome, tookMs: number): MarginFacts {
+  const finding = findingOf(question, outcome);
+  const exitCode = exitCodeOfStop(outcome.stopped) ?? exitCodeOfFinding(finding, question, outcome);
+  return { ...question, ...outcome, finding, confidence, mostNoise, tookMs, exitCode };
+}
+
+function findingOf({ range, allowed }: Question, { holdsUpTo, breaksFrom }: Interval): MarginFacts["finding"] {
+  if (holdsUpTo === allowed.upTo) return "holds-throughout";
+  if (breaksFrom === range.from) return "breaks-throughout";
+  return holdsUpTo !== null && breaksFrom !== null ? "edge" : "unknown";
+}
+
+function exitCodeOfStop(stop: MarginStop): ExitCode | undefined {
+  if (stop.code === "stuck" || stop.code === "not-undone") return exitCodes.notUndone;
+  if (stop.code === "unhealthy") return stop.isOurs ? exitCodes.notUndone : exitCodes.inconclusive;
+  if (stop.code === "no-run") return stop.exitCode;
+  return stop.code === "interrupted" ? exitCodes.interrupted : undefined;
+}
+
+/** An edge is an answer, not a failure, unless today's peak is beyond it. */
+function exitCodeOfFinding(
+  finding: MarginFacts["finding"],
+  { peak }: Question,
+  { holdsUpTo, breaksFrom }: Interval,
+): ExitCode {
+  if (finding === "breaks-throughout" || (peak !== null && peak >= (breaksFrom ?? Infinity))) return exitCodes.broken;
+  return finding === "unknown" || (peak ?? 0) > holdsUpTo! ? exitCodes.inconclusive : exitCodes.held;
+}
