@@ -56,7 +56,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
   const here = { scenario, environment, kinds, platform: platformWords(options) };
   const rights = [name, ...optionWords("--set", ...set), "--env", file];
-  const { prepared, bounds, lock } = await lookOnly(
+  const { prepared, bounds, lock, approval } = await lookOnly(
     { scenario, kinds, environment, seed, allowProtected },
     async (seen, world) => {
       // The refusal may be about a permission that reading the lock needs.
@@ -82,12 +82,28 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
         ...(leftHere.length > 0 ? leftHere : standing.left.map(obstacleInWords)),
         ...checked.refusals,
       ];
+      const state = await approvalState({
+        scenario,
+        environment,
+        planHash: seen.planHash,
+        drill: { drill: name, set },
+        platform: platformWords(options),
+        allowProtected,
+        out: options.out,
+      });
       const [addresses, probes] = await Promise.all([
         resolveNames(seen.scenario, kinds, world),
         options.skipProbes
           ? []
           : import("../../runner/execution/index.ts").then(({ tryProbes }) =>
-              tryProbes({ ...seen, refusals: reasons, world, kinds, clock: realClock }),
+              tryProbes({
+                ...seen,
+                refusals: reasons,
+                isApproved: state.by !== undefined,
+                world,
+                kinds,
+                clock: realClock,
+              }),
             ),
       ]);
       return {
@@ -100,6 +116,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
         },
         bounds: await proposedBounds({ ...seen, scenarios: [scenario], world, kinds, seed }),
         lock: standing,
+        approval: state,
       };
     },
   ).catch((error: unknown) => withHints(error, { ...here, rights }));
@@ -108,15 +125,6 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
     ...(prepared.warnings ?? []),
     ...(lock.busy === undefined ? [] : [`it can't be run right now: ${obstacleInWords(lock.busy)}`]),
   ];
-  const approval = await approvalState({
-    scenario,
-    environment,
-    planHash: hash,
-    drill: { drill: name, set },
-    platform: platformWords(options),
-    allowProtected,
-    out: options.out,
-  });
   const powers = powersFor(prepared.scenario, kinds, environment, prepared.plan);
   const needed = approvalRule(environment)?.needsTwo
     ? `${approval.lacks.join("; ")}. You may be one of the two; each types`
@@ -188,7 +196,7 @@ function planJson(
   const { planHash: hash, plan, expects, untried, refusals, powers, bounds, lagMs, addresses, routes } = prepared;
   const warnings = warningsOf(prepared);
   const probes = withRemedies(prepared.probes ?? []);
-  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals, warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, probes }, null, 2)}\n`;
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals, warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, probes }, null, 2)}\n`;
 }
 
 export function powersFor(
@@ -252,6 +260,7 @@ export function planText(
     observing = [],
     routes = [],
     writes = [],
+    logins = [],
     asks,
     addresses = [],
     probes = [],
@@ -260,7 +269,16 @@ export function planText(
     ...worth
   }: Pick<
     Prepared,
-    "plan" | "refusals" | "expects" | "untried" | "observing" | "routes" | "writes" | "warnings" | "unverified"
+    | "plan"
+    | "refusals"
+    | "expects"
+    | "untried"
+    | "observing"
+    | "routes"
+    | "writes"
+    | "logins"
+    | "warnings"
+    | "unverified"
   > & {
     readonly addresses?: readonly ResolvedName[];
     readonly probes?: readonly ProbeTrial[];
@@ -300,6 +318,7 @@ export function planText(
       ...addressLines(addresses, observing.length > 0).map((line, index) => [index === 0 ? "addresses" : "", line]),
       ...trialLines(probes).map((line, index) => [index === 0 ? "probes" : "", line]),
       ...writes.map((line, index) => [index === 0 ? "writes" : "", line]),
+      ...logins.map((line, index) => [index === 0 ? "logins" : "", line]),
       ...observing.map((line, index) => [index === 0 ? "observers" : "", line]),
       [
         "limits",

@@ -53,7 +53,12 @@ export function trialLines(trials: readonly ProbeTrial[]): string[] {
 function linesOf({ probe, address, timeoutMs, skipped, sideEffect = "writes", answers }: ProbeTrial): string[] {
   const at = address === undefined ? "" : ` (${listed(address.split(/, (?=https?:)/), 1)})`;
   if (skipped) {
-    const why = { writes: `it ${sideEffect}`, observers: "it runs in observers", refused: "the drill is refused" };
+    const why = {
+      writes: `it ${sideEffect}`,
+      observers: "it runs in observers",
+      refused: "the drill is refused",
+      unapproved: "it logs in, and the plan is not approved yet",
+    };
     return [`${probe}: not tried, as ${why[skipped]}`];
   }
   if (answers.length === 0) return [`${probe}${at}: nothing to check before the fault`];

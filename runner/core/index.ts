@@ -106,7 +106,7 @@ export {
   type MeshKind,
   type PodMesh,
 } from "./inventory.ts";
-export { createMask, masked, maskForProgram, whyNotMaskable, type Mask } from "./mask.ts";
+export { createMask, hidden, masked, maskForProgram, quoteFor, whyNotMaskable, type Mask, type Quote } from "./mask.ts";
 export {
   appendHere,
   branchCopyAround,

@@ -3,6 +3,17 @@ import { ExpectedError } from "./errors.ts";
 
 export const masked = "***";
 
+/** What records have in place of a private response's words. It names the key that would show them. */
+// Not about a run: a placeholder, like the one above.
+export const hidden = "[hidden, see quoteResponses]";
+
+/** Any text of a response goes through this on its way into a message. */
+export type Quote = (text: string) => string;
+
+export function quoteFor({ isPrivate }: { readonly isPrivate: boolean }): Quote {
+  return (text) => (isPrivate && text !== "" ? hidden : text);
+}
+
 /** Shorter values occur in almost any text: masking them would leave nothing readable. */
 const fewestCharacters = 4;
 /** A PEM key has a few thousand characters, as does a session token. */

@@ -24,7 +24,10 @@ const oauth2 = z.strictObject({
     .describe("The token endpoint")
     .register(keys, { is: "address", proxy: "preferred" }),
   clientId: text().describe("The client's id").register(keys, { is: "username" }),
-  clientSecret: text().describe("The client's secret").register(keys, { is: "secret" }),
+  clientSecret: text()
+    .optional()
+    .describe("The client's secret, unless it is a public client")
+    .register(keys, { is: "secret" }),
   clientAuth: z
     .enum(["basic", "body"])
     .optional()
@@ -34,8 +37,8 @@ const oauth2 = z.strictObject({
   params: z
     .record(z.string(), z.string())
     .optional()
-    .describe("More form fields, such as `audience`")
-    .register(keys, { is: "plain" }),
+    .describe("More form fields, such as `audience`, or `grant_type: password` with `username` and `password`")
+    .register(keys, { is: "plain", orSecret: true }),
 });
 
 const sigv4 = z
@@ -61,6 +64,10 @@ const sigv4 = z
   .refine(({ profile, credentials }) => profile === undefined || !credentials, {
     error: "give profile or credentials, not both",
   });
+
+const allowedRequest = z.string().regex(/^(?:[A-Z][A-Z_-]*|\*) (?=\/)(?:\/(?:(?!\*\*)[^\s/?#{}])*)*(?:\/\*\*)?$/, {
+  error: "give one method or *, and a path without a query, such as GET /health, GET /orders/* or POST /test/**",
+});
 
 const tokenSources = ["token", "tokenFile", "tokenCommand", "oauth2"] as const;
 
@@ -97,7 +104,7 @@ const hostSchema = z
       .optional()
       .describe("A program and its arguments. It prints a bearer token, or JSON with `access_token` and `expires_in`")
       .register(keys, { is: "command" }),
-    oauth2: oauth2.optional().describe("Gets bearer tokens with OAuth 2 client credentials"),
+    oauth2: oauth2.optional().describe("Gets bearer tokens from an OAuth 2 issuer"),
     tokenLifetime: positiveDuration
       .optional()
       .describe("How long a token from `tokenCommand` or `oauth2` lasts, if it doesn't say so itself")
@@ -127,6 +134,19 @@ const hostSchema = z
         "The proxies that may see these credentials, for a drill's `proxy` or `via`, such as `10.0.*:4140`; by default none",
       )
       .register(keys, { is: "address", proxy: "never" }),
+    allow: z
+      .array(allowedRequest)
+      .min(1)
+      .optional()
+      .describe(
+        "The only requests that may use this login, such as `GET /health`. `*` matches within a segment, and `/**` at the end everything below; by default any",
+      )
+      .register(keys, { is: "plain" }),
+    quoteResponses: z
+      .boolean()
+      .optional()
+      .describe("Whether journals, reports and output may quote responses to requests with a login; by default not")
+      .register(keys, { is: "plain" }),
   })
   .superRefine((host, context) => {
     const refuse = (key: string, message: string): void => context.addIssue({ code: "custom", path: [key], message });
@@ -147,13 +167,14 @@ export const credentialsSchema = z
   .record(z.string(), hostSchema)
   .superRefine((hosts, context) => {
     const seen = new Set<string | undefined>();
-    for (const [host, { tls }] of Object.entries(hosts)) {
+    for (const [host, settings] of Object.entries(hosts)) {
       const refuse = (message: string): void => context.addIssue({ code: "custom", path: [host], message });
       const origin = originOf(host);
       if (origin === undefined)
         refuse("name one host, without a path or *, such as api.example.com or http://shop:8080");
       else if (seen.has(origin)) refuse(`${origin} is listed twice: merge the two`);
-      else if (tls && origin.startsWith("http:")) refuse("http has no certificates: use https, or remove tls");
+      else if (settings.tls && origin.startsWith("http:")) refuse("http has no certificates: use https, or remove tls");
+      else if (settings.allow && !hasLogin(settings)) refuse("allow limits a login: give one, or remove allow");
       seen.add(origin);
     }
   })
@@ -164,7 +185,26 @@ export function loginKey(settings: HostCredentials): string | undefined {
   return ([...tokenSources, "sigv4", "password", "headers"] as const).find((key) => settings[key]);
 }
 
+/** The entries under `credentials` for a `host:port`, whatever their scheme. */
+export function credentialsAt(
+  address: string,
+  credentials: Readonly<Record<string, HostCredentials>> = {},
+): [name: string, settings: HostCredentials][] {
+  const origins = ["https", "http"].map((scheme) => originOf(`${scheme}://${address}`));
+  return Object.entries(credentials).filter(([name]) => origins.includes(originOf(name)));
+}
+
 /** A CA alone is no secret. */
 export function hasLogin(settings: HostCredentials): boolean {
   return (loginKey(settings) ?? settings.tls?.cert) !== undefined;
+}
+
+/**
+ * Whether the responses of a host have to stay out of all records. What a login can read may be anybody's data, which
+ * no mask would recognise.
+ *
+ * @param logsIn true if the request has a login that isn't the host's
+ */
+export function hasPrivateResponses(settings: HostCredentials = {}, logsIn = hasLogin(settings)): boolean {
+  return logsIn && settings.quoteResponses !== true;
 }

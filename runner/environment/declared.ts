@@ -102,7 +102,7 @@ export function addressesIn(environment: Environment): NamedAddress[] {
 
 /** A value as journals and messages may have it. */
 export function shownAs(value: string, declared: Declaration): string {
-  if (declared.is === "secret") return masked;
+  if (declared.is === "secret" || "orSecret" in declared) return masked;
   if (declared.is !== "address" || !declared.secretPath) return value;
   const { origin, href } = new URL(value);
   return href === `${origin}/` ? value : `${origin}/${masked}`;
@@ -137,11 +137,21 @@ export function isLocalCode({ is }: Declaration): boolean {
   return is === "command" || is === "command-group" || is === "modules";
 }
 
+const literals = new WeakMap<object, Section>();
+
+/** Notes which values of the `orSecret` records were written in the file, as only those count for approvals. */
+export function rememberLiterals(environment: Environment, isLiteral: (path: Path) => boolean): void {
+  for (const { declared, path, section, value } of settingsIn(environment))
+    if ("orSecret" in declared)
+      literals.set(section, { ...literals.get(section), ...(isLiteral(path) && { [path.at(-1)!]: value }) });
+}
+
 /** The environment without what is personal, and with digests for its code: the same for everyone in a team. */
 export function sharedSettings(environment: Environment): Section {
   return project(environment, environmentKeys(), (value, { declared, children }) => {
     const { is, personal } = declared;
     if (personal || is === "secret" || is === "username" || is === "path") return undefined;
+    if ("orSecret" in declared) return literals.get(value as object) ?? value;
     return isLocalCode(declared) && !children.has("*") ? commandDigest(value as object) : descend;
   }) as Section;
 }

@@ -1,12 +1,12 @@
 import { dirname } from "node:path";
 import { check, refusalOf } from "../../scenarios/problem.ts";
-import { isMapping, pathText, readYaml, type Finding, type Report } from "../../scenarios/yaml-tree.ts";
+import { isMapping, pathText, readYaml, type Finding, type Path, type Report } from "../../scenarios/yaml-tree.ts";
 import { withoutPasswords } from "../../scenarios/passwords.ts";
 import { readText } from "../../scenarios/read-file.ts";
 import { rememberFile } from "../../scenarios/schema.ts";
 import { asBadFile, branchCopyAround } from "../core/index.ts";
 import { inOwnFolder, rememberDigest, scriptDigests } from "./command-settings.ts";
-import { keyAt, maskedNames, settingsIn } from "./declared.ts";
+import { keyAt, maskedNames, rememberLiterals, settingsIn } from "./declared.ts";
 import { eachValue, isSecret, isSecretPlace, lacking, resolveValues, type ValueSources } from "./environment-values.ts";
 import { environmentSchema, type Environment } from "./environment.ts";
 import { moduleDigests } from "./module-files.ts";
@@ -68,11 +68,16 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
     for (const [name, one] of Object.entries(receivers))
       if (Object.values(one).includes(lacking)) delete receivers[name];
   rememberFile(limits, file);
+  rememberLiterals(environment!, (path) => !String(valueAt(tree.value, path)).startsWith("${"));
   if (sources.withoutPlugins) delete environment!.plugins;
   await readCode(environment!, tree.value, dirname(file));
   return commands
     ? { ...environment!, commands: await inOwnFolder(commands, (tree.value as Environment).commands!, file) }
     : environment!;
+}
+
+function valueAt(data: unknown, path: Path): unknown {
+  return path.reduce((part, step) => (part as Record<PropertyKey, unknown> | undefined)?.[step], data);
 }
 
 const folders = new WeakMap<readonly string[], string>();
@@ -88,8 +93,7 @@ export async function readCode(environment: Environment, written: unknown, folde
     if (declared.is !== "command" && declared.is !== "modules") continue;
     const resolved = value as string[];
     folders.set(resolved, folder);
-    const given = path.reduce((part, step) => (part as Record<PropertyKey, unknown> | undefined)?.[step], written);
-    const words = (given as string[] | undefined) ?? resolved;
+    const words = (valueAt(written, path) as string[] | undefined) ?? resolved;
     await rememberDigest(resolved, words, async () => [
       declared.is === "command"
         ? await scriptDigests(words, { program: folder, args: folder })

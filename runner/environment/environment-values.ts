@@ -31,8 +31,8 @@ const reference = /^\$\{(env|file):([^{}]*)\}$/;
 /** A secret is one line; anything larger than this is the wrong file. */
 const secretLimitBytes = 64 * 1024;
 
-function isCredential({ is }: Declaration): boolean {
-  return is === "secret" || is === "username";
+function isCredential(declared: Declaration): boolean {
+  return declared.is === "secret" || declared.is === "username" || "orSecret" in declared;
 }
 
 /** @param source `env` or `file` */

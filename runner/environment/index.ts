@@ -25,7 +25,14 @@ export {
   type Setting,
 } from "./declared.ts";
 export { hideDrillSecrets, maskDrillSecrets, requireReadableNames, secretParameters } from "./drill-secrets.ts";
-export { hasLogin, loginKey, originOf, type HostCredentials } from "./credential-settings.ts";
+export {
+  credentialsAt,
+  hasLogin,
+  hasPrivateResponses,
+  loginKey,
+  originOf,
+  type HostCredentials,
+} from "./credential-settings.ts";
 export { commandFolder, environmentLimitBytes, parseEnvironment, readEnvironment } from "./environment-file.ts";
 export { eachValue, hideSecrets, lacking, maskSecrets, takesReference } from "./environment-values.ts";
 export {

@@ -5,7 +5,11 @@ type Section = Readonly<Record<string, unknown>>;
 /** What a key holds. For a list or a record, what each of its values holds. */
 type Kind =
   /** None of the others. Includes addresses that get no secret of this file, such as the targets of probes. */
-  | { readonly is: "plain" }
+  | {
+      readonly is: "plain";
+      /** For a record: a value may come from a variable or a file instead, and is then a secret. */
+      readonly orSecret?: true;
+    }
   /** Never shown. May come from a variable or a file. */
   | {
       readonly is: "secret";

@@ -14,7 +14,7 @@ import {
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { Kinds, OpenProbe, Probe, ProbeContext, ProbeStream } from "../kinds/index.ts";
-import { focusOf, withZones } from "../planning/index.ts";
+import { focusOf, needsApproval, withZones } from "../planning/index.ts";
 import { watchCluster, type PlatformWatch, type Sender, type World } from "../platform/index.ts";
 import { watchPlatform } from "./platform-watch.ts";
 
@@ -39,7 +39,7 @@ export interface ProbeTrial {
   readonly kind: string;
   readonly address: string | undefined;
   readonly timeoutMs: number;
-  readonly skipped?: "writes" | "observers" | "refused";
+  readonly skipped?: "writes" | "observers" | "refused" | "unapproved";
   readonly sideEffect?: string;
   /** One for each stream; empty if it was skipped. */
   readonly answers: readonly TrialAnswer[];
@@ -52,6 +52,8 @@ interface TrialInput {
   readonly inventory?: Inventory;
   /** If the guard has any, nothing is sent. */
   readonly refusals: readonly string[];
+  /** A second person has approved the drill. Where that is required, no login is used without it. */
+  readonly isApproved?: boolean;
   readonly world: World;
   readonly kinds: Kinds;
   readonly clock: Clock;
@@ -107,7 +109,7 @@ export async function tryProbes(input: TrialInput): Promise<ProbeTrial[]> {
 function whySkipped(
   name: string,
   spec: ProbeSpec,
-  { kinds, plan, refusals, world }: TrialInput,
+  { kinds, plan, refusals, world, isApproved }: TrialInput,
 ): Pick<ProbeTrial, "skipped" | "sideEffect"> | undefined {
   const kind = kinds.probes[spec.kind]!;
   const sideEffect = kind.sideEffect?.(spec, world.environment);
@@ -116,7 +118,8 @@ function whySkipped(
   if (kind.undo) return { skipped: "writes" };
   const observers = observersOf(name, plan);
   if (observers.length > 0 && !observers.includes("here")) return { skipped: "observers" };
-  return refusals.length > 0 ? { skipped: "refused" } : undefined;
+  if (refusals.length > 0) return { skipped: "refused" };
+  return !isApproved && needsApproval(spec, kinds, world.environment) ? { skipped: "unapproved" } : undefined;
 }
 
 function addressOf(spec: ProbeSpec, { kinds, world: { environment } }: TrialInput): string | undefined {

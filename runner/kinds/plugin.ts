@@ -41,6 +41,8 @@ export interface ConnectContext {
    * @throws when the login fails; the check is then unknown, whatever it returns
    */
   credentials(address: string, options?: { readonly tls?: boolean }): Promise<Credentials>;
+  /** The service's own words, for a reason. If they may not be recorded, it returns a note that says so. */
+  quote(text: string): string;
 }
 
 export interface CheckContext<Connection> extends ConnectContext {
@@ -64,6 +66,8 @@ export interface ProbePlugin<Schema extends z.ZodObject = z.ZodObject, Connectio
   close?(connection: Connection): unknown;
   /** The `host:port`s that it contacts, which the environment's `traffic` must then allow. */
   addresses?(settings: z.output<Schema>): readonly string[];
+  /** The HTTP requests that it sends with credentials. It has to list them to use a login that has `allow`. */
+  requests?(settings: z.output<Schema>): readonly { readonly method: string; readonly url: string }[] | undefined;
   /** Whether it changes anything. If so, `plan` doesn't try it, and a drill with it is guarded like one with faults. */
   readonly writes?: boolean | ((settings: z.output<Schema>) => boolean);
   /** What it can't see with these settings, completing "probe <name> …". `plan` and a held verdict say it. */

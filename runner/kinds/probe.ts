@@ -15,7 +15,15 @@ import type {
 } from "../core/index.ts";
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { EntryBodies, JournalSink, Milestone } from "../journal/index.ts";
-import type { AwsService, Change, PlatformWatch, RequestWindow, Sender, World } from "../platform/index.ts";
+import type {
+  AwsService,
+  Change,
+  Destination,
+  PlatformWatch,
+  RequestWindow,
+  Sender,
+  World,
+} from "../platform/index.ts";
 import type { EventRight } from "./event-rights.ts";
 import type { FaultContext, Permissions } from "./fault.ts";
 import type { ServiceSupport } from "./service-requests.ts";
@@ -307,6 +315,8 @@ interface Guarded<P> {
    * environment.
    */
   traffic?(spec: P, observers?: number): Omit<TrafficDemand, "who">;
+  /** Those of its traffic that may carry a login. Without them, it can't go to a host whose login is limited. */
+  requests?(spec: P): readonly Destination[] | undefined;
   /**
    * What it does beyond reading, such as `publishes events`: a drill with it is then guarded like one with faults. Keys
    * and Leases of its own, which it removes again, don't count.

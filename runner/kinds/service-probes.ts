@@ -118,6 +118,7 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
         host.startsWith(`${clusterIp}:`) ? host.replace(clusterIp, name) : host;
       return { ...traffic, hosts: traffic.hosts.map(byName) };
     },
+    requests: (spec) => kind.requests?.(provisional(spec)),
     sideEffect: (spec, environment) => kind.sideEffect?.(provisional(spec), environment),
   };
 }

@@ -70,6 +70,8 @@ export interface GuardInput {
   readonly asksEtcd?: readonly EtcdDemand[];
   /** What its probes do beyond reading; it matters only for a drill without faults. */
   readonly probeChanges?: readonly string[];
+  /** Which of its probes log in; likewise. */
+  readonly probeLogins?: readonly string[];
   /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
   /** Now, and how long it may take from now until everything has recovered. */
@@ -216,12 +218,15 @@ function notAsApproved({ approved, faults }: GuardInput): string[] {
   });
 }
 
-/** If the time is unknown, an approval counts as expired. */
+/**
+ * If the time is unknown, an approval counts as expired. A login needs one even to read, as it may read anybody's data.
+ * Protection and hours guard against breaking things, and a freeze is when one most wants to watch.
+ */
 function approvedByNobodyElse(input: GuardInput): string[] {
   const { written: scenario = input.scenario, environment, planHash, approval, span } = input;
   const again = `a second person has to approve it: firedrill approve ${planHash ?? "<hash>"} <drill>, as firedrill plan prints it; then add --plan and --approval${scenario.faults.length === 0 ? " to firedrill run" : ""}`;
   return unlessOnlyLooking(
-    input,
+    { ...input, probeChanges: [...(input.probeChanges ?? []), ...(input.probeLogins ?? [])] },
     whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map(
       (why) => `${why}; ${again}`,
     ),
@@ -459,8 +464,8 @@ export function changesByProbes(
 }
 
 /**
- * A drill that only measures needs no confirmation, and protection, hours and approvals don't apply to it. A load
- * counts as breaking.
+ * A drill that only measures needs no confirmation, and protection and hours don't apply to it, nor approvals unless it
+ * logs in. A load counts as breaking.
  *
  * @param probeChanges from {@link changesByProbes}
  */

@@ -20,7 +20,7 @@ export { discover, patiently, prepare, requireVerifiedTls, responseRefusals, typ
 export { proposeLimits } from "./propose-limits.ts";
 export { addHarnessRules, bindingsFor, rolesFor, RuleSet, type Account, type Role, type Subject } from "./roles.ts";
 export { namespacesHit, optInCommandsFor, targetPolicyRefusals } from "./target-policy.ts";
-export { credentialsUsed, sendsTo } from "./logins.ts";
+export { credentialsUsed, needsApproval, sendsTo } from "./logins.ts";
 export { hostsToConnectTo, matchesHost, partsOf, trafficRefusals, type LoadPart } from "./traffic.ts";
 export { clusterLister } from "./preflight.ts";
 export { resolveService } from "./service-route.ts";

@@ -1,15 +1,21 @@
-import type { Scenario } from "../../scenarios/schema.ts";
+import { pathAndQuery } from "../../scenarios/placeholders.ts";
+import { writtenIn, type ProbeSpec, type Scenario } from "../../scenarios/schema.ts";
+import { pathText } from "../../scenarios/yaml-tree.ts";
 import { Refused, type Plan } from "../core/index.ts";
-import { hasLogin, originOf, type Environment, type HostCredentials } from "../environment/index.ts";
+import { approvalRule, hasLogin, originOf, type Environment, type HostCredentials } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
-import { hostsOfRequest, type Destination, type World } from "../platform/index.ts";
+import { isAllowed, overrideIn, type Destination, type World } from "../platform/index.ts";
 import { demandsOf, partsOf } from "./traffic.ts";
 
 type Senders = Pick<Scenario, "probes" | "load">;
 
 export function sendsTo(origin: string, senders: Senders, kinds: Kinds): boolean {
-  const [host] = hostsOfRequest({ url: origin, headers: {} });
-  return demandsOf(senders, kinds).some(({ hosts }) => hosts.some((one) => one.toLowerCase() === host));
+  const scheme = new URL(origin).protocol;
+  return (
+    demandsOf(senders, kinds).some(({ hosts }) => hosts.some((host) => originOf(`${scheme}//${host}`) === origin)) ||
+    // A Service's demand has its name, even if it is asked by its address.
+    requestsOf(senders, kinds).some(([, { url }]) => URL.parse(url)?.origin === origin)
+  );
 }
 
 /** The entries under `credentials` that these probes and loads use. */
@@ -23,16 +29,91 @@ export function credentialsUsed(
   );
 }
 
-function requestsOf({ probes, load = {} }: Senders): [who: string, request: Destination][] {
+function requestsOf({ probes, load = {} }: Senders, kinds: Kinds): [who: string, request: Destination][] {
+  const by =
+    (who: string) =>
+    (request: Destination): [string, Destination] => [who, request];
   return [
-    // A probe is a request, or has some as its keys.
     ...Object.entries(probes).flatMap(([name, spec]) =>
-      [spec, ...Object.values(spec)].map((request) => [`probe ${name}`, request]),
+      (kinds.probes[spec.kind]?.requests?.(spec) ?? []).map(by(`probe ${name}`)),
     ),
     ...Object.entries(load).flatMap(([name, one]) =>
-      partsOf(name, one).flatMap(({ spec, copy }) => [spec, copy].map((request) => [`load ${name}`, request])),
+      partsOf(name, one).flatMap(({ spec, copy }) => (copy ? [spec, copy] : [spec]).map(by(`load ${name}`))),
     ),
-  ].filter((pair): pair is never => /^https?:\/\//i.test(String((pair[1] as Partial<Destination> | undefined)?.url)));
+  ];
+}
+
+/** The origins at which a probe uses a login of the environment. */
+export function loginsOf(spec: ProbeSpec, kinds: Kinds, environment: Environment): string[] {
+  const { prometheus, credentials = {} } = environment;
+  if (!prometheus || !kinds.probes[spec.kind]?.needs?.includes("prometheus"))
+    return credentialsUsed({ probes: { spec } }, kinds, environment).flatMap(([origin, settings]) =>
+      hasLogin(settings) ? [origin] : [],
+    );
+  const { origin } = new URL(prometheus.url);
+  const isListed = Object.entries(credentials).some(([name, one]) => originOf(name) === origin && hasLogin(one));
+  return isListed || prometheus.token !== undefined ? [origin] : [];
+}
+
+/** Whether a probe has to wait for an approval before it sends anything, even as a trial. */
+export function needsApproval(spec: ProbeSpec, kinds: Kinds, environment: Environment): boolean {
+  return approvalRule(environment) !== undefined && loginsOf(spec, kinds, environment).length > 0;
+}
+
+/** One phrase for each probe with a login: `probe pay logs in to https://pay.example.com`. */
+export function loginsByProbes({ probes }: Senders, kinds: Kinds, environment: Environment): string[] {
+  return Object.entries(probes).flatMap(([name, spec]) => {
+    const origins = loginsOf(spec, kinds, environment);
+    return origins.length > 0 ? [`probe ${name} logs in to ${origins.join(", ")}`] : [];
+  });
+}
+
+/** For whoever approves the plan: what is done with each login, one line each. */
+export function loginsInWords(scenario: Senders, kinds: Kinds, environment: Environment): string[] {
+  const origins = credentialsUsed(scenario, kinds, environment).flatMap(([origin, one]) =>
+    hasLogin(one) ? origin : [],
+  );
+  const requests = requestsOf(scenario, kinds).filter(([, { url }]) => origins.includes(new URL(url).origin));
+  const others = Object.entries(scenario.probes).filter(([name]) => !requests.some(([who]) => who === `probe ${name}`));
+  return [
+    ...requests.map(([who, { method = "GET", url }]) => `${who} sends ${method} ${url}`),
+    ...loginsByProbes({ probes: Object.fromEntries(others) }, kinds, environment),
+  ];
+}
+
+/** The requests that their hosts' `allow` leaves out, and the probes that don't say which they send. */
+export function allowRefusals(
+  scenario: Senders & Partial<Pick<Scenario, "faults">>,
+  kinds: Kinds,
+  environment: Environment,
+): string[] {
+  const { credentials = {}, limits } = environment;
+  const ofFaults = (scenario.faults ?? []).flatMap((spec): [string, Destination][] =>
+    "url" in spec ? [[`fault ${spec.id}`, { url: String(spec.url) }]] : [],
+  );
+  const refusals = Object.entries(credentials).flatMap(([name, { allow }]) => {
+    if (!allow) return [];
+    const origin = originOf(name)!;
+    const file = writtenIn(limits) ?? `environment ${environment.name}`;
+    const limit = `${pathText(["credentials", name, "allow"])} in ${file} is ${allow.join(", ")}`;
+    const unlisted = Object.entries(scenario.probes).flatMap(([probe, spec]) =>
+      sendsTo(origin, { probes: { spec } }, kinds) && !kinds.probes[spec.kind]?.requests?.(spec)
+        ? `probe ${probe} could send anything with the login for ${origin}, but ${limit}; use an http or grpc probe, or a plugin that lists its requests`
+        : [],
+    );
+    const excluded = [...requestsOf(scenario, kinds), ...ofFaults].flatMap(
+      ([who, { url, method = "GET", headers }]) => {
+        const request = { method, path: pathAndQuery(url), headers };
+        if (new URL(url).origin !== origin || isAllowed(request, allow)) return [];
+        const override = overrideIn(request);
+        return override === undefined
+          ? `${who} would send ${method} ${request.path} with the login for ${origin}, but ${limit}; send one of those, or add this one there`
+          : `${who} has the ${override}, which may stand for another request, but ${limit}; remove the ${override}`;
+      },
+    );
+    return [...unlisted, ...excluded];
+  });
+  return [...new Set(refusals)];
 }
 
 /**
@@ -46,7 +127,7 @@ export async function logIn(scenario: Scenario, plan: Plan, kinds: Kinds, world:
   if (used.length === 0) return [];
   const credentials = await world.credentials();
   const refusals = observerRefusals(scenario, plan, kinds, world.environment);
-  for (const [who, request] of requestsOf(scenario)) {
+  for (const [who, request] of requestsOf(scenario, kinds)) {
     try {
       credentials.for(request);
     } catch (error) {
@@ -79,9 +160,13 @@ function observerRefusals(
 }
 
 /** Requests that get no credentials although their host has some, as the scheme or port differs. */
-export function loginWarnings(scenario: Senders, { credentials = {} }: Pick<Environment, "credentials">): string[] {
+export function loginWarnings(
+  scenario: Senders,
+  kinds: Kinds,
+  { credentials = {} }: Pick<Environment, "credentials">,
+): string[] {
   const listed = Object.keys(credentials).map((name) => new URL(originOf(name)!));
-  const warnings = requestsOf(scenario).flatMap(([who, { url }]) => {
+  const warnings = requestsOf(scenario, kinds).flatMap(([who, { url }]) => {
     const to = URL.parse(url);
     const near = listed.find(({ hostname }) => hostname === to?.hostname);
     return to && near && !listed.some(({ origin }) => origin === to.origin)

@@ -6,12 +6,18 @@ import { wallsOf } from "../environment/index.ts";
 import type { ProbeLimits } from "../kinds/index.ts";
 import { watchCluster, type World } from "../platform/index.ts";
 import { callBudgetWarnings, listingWarnings, type ProbeCalls } from "./call-budget.ts";
+import { needsApproval } from "./logins.ts";
 import { withZones, type PlanInput } from "./plan.ts";
 import { mentioningScope } from "./scope.ts";
 
+interface PreflightInput extends Required<Pick<PlanInput, "scenario" | "world" | "kinds" | "clock">> {
+  /** A second person has approved the drill. */
+  readonly isApproved?: boolean;
+}
+
 /** Returns what the probes see late or not at all. Throws ExpectedError if a probe can't work as configured. */
 export async function preflightProbes(
-  { scenario, world, kinds, clock }: Required<Pick<PlanInput, "scenario" | "world" | "kinds" | "clock">>,
+  { scenario, world, kinds, clock, isApproved }: PreflightInput,
   plan: Plan,
   inventory: Inventory,
   walls = wallsOf(world.environment).probes,
@@ -22,6 +28,8 @@ export async function preflightProbes(
   const rates = new Map<string, number>();
   for (const [name, spec] of Object.entries({ ...scenario.probes, ...walls })) {
     const kind = kinds.probes[spec.kind];
+    // Its preflight sends the drill's query.
+    if (!isApproved && kind?.needs?.includes("prometheus") && needsApproval(spec, kinds, world.environment)) continue;
     const { timeout: timeoutMs = kind?.defaults.timeoutMs ?? 0, every: everyMs = kind?.defaults.everyMs ?? 0 } = spec;
     const {
       delayMs = 0,

@@ -30,7 +30,7 @@ import {
   withOneManifest,
 } from "../platform/index.ts";
 import { mayStandIn } from "./affected-resources.ts";
-import { fingerprint, isSameFault, type GivenApproval } from "./approval.ts";
+import { fingerprint, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
@@ -45,7 +45,7 @@ import { planFaults, resolveProbes } from "./resolve-probes.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
 import { lockHostWarnings } from "./lock-warnings.ts";
-import { logIn, loginWarnings } from "./logins.ts";
+import { allowRefusals, logIn, loginsByProbes, loginsInWords, loginWarnings } from "./logins.ts";
 import { preflightLookups } from "./lookup-preflight.ts";
 import { meshedPortCaveats } from "./meshed-ports.ts";
 import { namespacedWarnings } from "./namespaced.ts";
@@ -75,6 +75,8 @@ export interface Prepared {
   readonly routes?: readonly string[];
   /** The data that its probes write: one line each. */
   readonly writes?: readonly string[];
+  /** What it does with the environment's logins: one line each. */
+  readonly logins?: readonly string[];
   /** Where its observers will run, and what they will send: one line each. */
   readonly observing?: readonly string[];
   readonly identity: Identity;
@@ -161,6 +163,8 @@ export async function prepare(input: {
         deniedBy: [],
       },
   );
+  const toApprove = { scenario: written, environment: world.environment, planHash, approval, nowMs: clock.wall() };
+  const isApproved = approval !== "later" && whyNotApproved(toApprove).length === 0;
   // Until that is fixed, probes have nothing to look at, or no permission to.
   const {
     lagMs,
@@ -168,7 +172,7 @@ export async function prepare(input: {
     caveats: ofProbes,
     probeWarnings,
   } = !input.described && absent.length + lacks.says.length + resolved.refusals.length === 0
-    ? await patiently(world, clock, () => preflightProbes({ ...input, scenario }, plan, inventory))
+    ? await patiently(world, clock, () => preflightProbes({ ...input, scenario, isApproved }, plan, inventory))
     : { lagMs: 0, extraMs: 0, caveats: [], probeWarnings: [] };
   const caveats = [...resolved.caveats, ...ofProbes, ...(input.described ? [] : await meshedPortCaveats(plan, world))];
   const atEtcd = await lacksAtEtcd(input.described ? [] : [scenario], world, kinds);
@@ -205,11 +209,13 @@ export async function prepare(input: {
       approval,
       traffic: input.described ? demands : await forAllAddresses(demands, world),
       probeChanges: changesByProbes(scenario, kinds, world.environment),
+      probeLogins: loginsByProbes(scenario, kinds, world.environment),
       asksEtcd: etcdDemandsOf(scenario, kinds, plan),
       ownPlace: world.ownPlace,
       span,
     }),
     ...ofResponses,
+    ...allowRefusals(scenario, kinds, world.environment),
     ...observerRefusals(scenario, plan, world.environment, inventory, kinds),
   ];
   if (refusals.length === 0 && !input.described) refusals.push(...(await logIn(scenario, plan, kinds, world)));
@@ -220,7 +226,7 @@ export async function prepare(input: {
   const warnings = [
     ...plan.faults.flatMap((fault) => fault.warnings ?? []),
     ...namespacedWarnings(inventory),
-    ...loginWarnings(scenario, world.environment),
+    ...loginWarnings(scenario, kinds, world.environment),
     ...vantageWarnings(scenario, plan),
     ...durationWarnings(scenario, plan, kinds),
     ...leaderWarnings(scenario, plan),
@@ -235,9 +241,11 @@ export async function prepare(input: {
     ...ofCredentials.warnings,
   ];
   const untried = untriedOf(plan, kinds, lacks);
+  const logins = loginsInWords(scenario, kinds, world.environment);
   return {
     scenario,
     written,
+    ...(logins.length > 0 && { logins }),
     ...(routes.length > 0 && { routes }),
     ...footprints(scenario, kinds, world.environment, span.takesMs),
     identity,

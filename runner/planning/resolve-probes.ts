@@ -22,6 +22,7 @@ import { isForbidden } from "../platform/index.ts";
 import { longestDrillMs } from "./calendar.ts";
 import { examine, shortcomings } from "./doctor.ts";
 import { changesByProbes, onlyLooks } from "./guard.ts";
+import { allowRefusals, needsApproval } from "./logins.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
 import { placeObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
@@ -198,6 +199,9 @@ async function requireRunnable(name: string, probes: Scenario["probes"], plan: P
   const isGuarded = (environment.protected && !input.allowProtected) || requireApproval || windows || blackouts;
   if (isGuarded && onlyLooks(scenario, []) && changesByProbes(alone, kinds, environment).length > 0)
     refuseFor([`it would do more than read, which environment ${environment.name} restricts`]);
+  if (onlyLooks(scenario, []) && needsApproval(probes[name]!, kinds, environment))
+    refuseFor([`it would log in, which needs an approval in environment ${environment.name}`]);
+  refuseFor(allowRefusals({ probes: alone.probes }, kinds, environment));
   if (input.isDescribed) return;
   if (input.checksRights) refuseFor(shortcomings(await examine(rights, world)));
   await preflightProbes({ ...input, scenario: alone }, plan, inventory, {});

@@ -3,10 +3,16 @@ import { jsonOf, whyNotMaskable } from "../core/index.ts";
 
 export interface Token {
   readonly value: string;
+  /** 0 may mean that it is about to expire, or that it never does. */
   readonly lastsMs?: number | undefined;
 }
 
-const seconds = z.coerce.number().positive().optional().catch(undefined);
+const seconds = z
+  .union([z.number(), z.string().min(1)])
+  .transform(Number)
+  .pipe(z.number())
+  .optional()
+  .catch(undefined);
 const text = z.string().optional().catch(undefined);
 const responseSchema = z.object({
   access_token: text,
@@ -31,7 +37,7 @@ export function parseToken(given: string, from: string): Token {
   const why = whyNotMaskable(value);
   if (why !== undefined) throw new Error(`the token from ${from} ${why}`);
   const lifetime = json?.expires_in ?? json?.expiresIn;
-  return { value, lastsMs: lifetime && lifetime * 1_000 };
+  return { value, lastsMs: lifetime && Math.max(0, lifetime) * 1_000 };
 }
 
 /** @returns milliseconds since 1970; infinity if it isn't a JWT or has no expiry */

@@ -10,6 +10,7 @@ const statusCodes = `OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT
 /** A flag for compression, and the message's length. */
 const prefixBytes = 5;
 const maxResponseBytes = 4096;
+const path = "/grpc.health.v1.Health/Check";
 
 export default defineProbe({
   name: "grpc",
@@ -33,14 +34,15 @@ export default defineProbe({
     tls: z.boolean().optional().describe("Uses TLS, with the environment's CA and client certificate for this host"),
   }),
   addresses: ({ address }) => [address],
+  requests: ({ address, tls }) => [{ method: "POST", url: `${tls ? "https" : "http"}://${address}${path}` }],
 
-  async check({ address, service = "", tls = false }, { signal, lookup, credentials }) {
+  async check({ address, service = "", tls = false }, { signal, lookup, credentials, quote }) {
     const { connect } = await import("node:http2");
     const login = await credentials(address, { tls });
     const options = { lookup, signal, ...(tls && login.tls) };
     const session = connect(`${tls ? "https" : "http"}://${address}`, options);
     try {
-      return resultOf(await call(session, login.headers, requestFor(service)));
+      return resultOf(await call(session, login.headers, requestFor(service)), quote);
     } catch (error) {
       const { code = "", message, cause } = error as NodeJS.ErrnoException;
       if (cause || !/^ERR_HTTP2_(ERROR|STREAM_|SESSION_|GOAWAY_)/.test(code)) throw error;
@@ -63,7 +65,7 @@ function call(session: ClientHttp2Session, metadata: object, message: Buffer): P
     const stream = session.on("error", reject).request({
       ...metadata,
       ":method": "POST",
-      ":path": "/grpc.health.v1.Health/Check",
+      ":path": path,
       "content-type": "application/grpc",
       te: "trailers",
     });
@@ -88,16 +90,16 @@ function requestFor(service: string): Buffer {
 }
 
 /** `HealthCheckResponse { ServingStatus status = 1; }` */
-function resultOf({ headers, body }: Response): CheckResult {
+function resultOf({ headers, body }: Response, quote: (text: string) => string): CheckResult {
   const { ":status": http, "grpc-status": code, "grpc-message": message } = headers;
   const unauthenticated = String(http) === "401" || statusCodes[Number(code)] === "UNAUTHENTICATED";
   const bad = (why: string): CheckResult => ({ value: "bad", why, unauthenticated });
   if (http === undefined) return bad("closed without a reply");
   if (code === undefined) return bad(`HTTP ${String(http)} without a gRPC status`);
   if (code !== "0") {
-    const name = statusCodes[Number(code)] ?? `status ${String(code)}`;
+    const name = statusCodes[Number(code)] ?? `status ${quote(String(code))}`;
     if (name === "NOT_FOUND" && !message) return bad(`${name}: the server knows no such service`);
-    return bad(message ? `${name}: ${unescape(String(message))}` : name);
+    return bad(message ? `${name}: ${quote(unescape(String(message)))}` : name);
   }
   const isWhole = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
   // A field that is zero is left out.

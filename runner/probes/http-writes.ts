@@ -19,6 +19,7 @@ export default defineWritesProbe<Settings>({
   },
   schema,
   hosts: ({ write, read }) => [...new Set([...hostsOfRequest(write), ...hostsOfRequest(read)])],
+  requests: ({ write, read }) => [write, read],
   address: ({ write }) => write.url,
   leaves: ({ write }) => `by ${write.method} ${write.url}, which firedrill does not remove`,
 

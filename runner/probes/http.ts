@@ -76,6 +76,7 @@ const probe = defineProbe<Spec>({
     hosts: hostsOfRequest(spec, spec.via === "node-local" || spec.proxy !== undefined),
     perSecond: spec.rate,
   }),
+  requests: (spec) => [spec],
   sideEffect: ({ method }) => (isReadOnly(method) ? undefined : `sends ${method} requests`),
   defaults,
   address: ({ url }) => url,

@@ -38,6 +38,8 @@ export default defineProbe({
       error: "with send, give text that the reply must contain",
     }),
   addresses: ({ address }) => [address],
+  // What it sends with a client certificate could be any request.
+  requests: ({ tls, send }) => (tls && send !== undefined ? undefined : []),
   writes: ({ send }) => send !== undefined,
   caveat: ({ tls, expect }) =>
     tls || expect

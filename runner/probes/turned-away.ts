@@ -38,6 +38,7 @@ export default defineProbe<Spec>({
     hosts: hostsOfRequest({ url, proxy: undefined, headers: {} }),
     perSecond: marked + ordinary,
   }),
+  requests: ({ url }) => [{ url }],
   defaults,
   streamRate: (spec) => Math.min(spec.rate, spec.ordinary),
 

@@ -68,7 +68,7 @@ const machines = inFolder(
 );
 const workflows = inFolder(
   "e2e",
-  "ci-* contributing credentials during gameday margin-runs package plugins survey-page tutorial watch",
+  "ci-* contributing credentials credentials-{issuer,policy} during gameday margin-runs package plugins survey-page tutorial watch",
 );
 const servers = inFolder(
   "e2e",

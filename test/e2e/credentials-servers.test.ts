@@ -12,7 +12,11 @@ const bcrypt = "$2b$04$abcdefghijklmnopqrstuuag0.YlF7tv7WKWN7rgqJ5KkJ9XU2wny";
 
 function worldWith(url: string, settings: object) {
   const traffic = { hosts: ["127.0.0.1"], maxRate: "10/s", maxRequests: 100 };
-  const world = worldOf({ traffic, prometheus: { url }, credentials: { [new URL(url).origin]: settings } });
+  const world = worldOf({
+    traffic,
+    prometheus: { url },
+    credentials: { [new URL(url).origin]: { ...settings, quoteResponses: true } },
+  });
   afterTest(() => world.close());
   return world;
 }

@@ -218,6 +218,9 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", function () {
       "a token for TLS went in clear text",
     );
     assert.equal(await ask("grpc", { address }), "bad: UNAUTHENTICATED: who is it?");
+    const wrong = { token: "a-wrong-token" };
+    assert.equal(await askWith(wrong), "bad: UNAUTHENTICATED: [hidden, see quoteResponses]");
+    assert.equal(await askWith({ ...wrong, quoteResponses: true }), "bad: UNAUTHENTICATED: who is it?");
     assert.match(await askWith({ tokenFile: join(folder, "none") }), /^unknown: can't log in/);
     reply = [8, 2];
     assert.equal(await askWith(token), "bad: NOT_SERVING");

@@ -33,12 +33,19 @@ export async function credentialsForObservers(
 ): Promise<Environment["credentials"]> {
   const hosts: Record<string, HostCredentials> = {};
   for (const [index, [origin, settings]] of used.entries()) {
-    const { proxies, sigv4 } = settings;
+    const { proxies, sigv4, allow, quoteResponses } = settings;
     const tls = { ...settings.tls };
     for (const key of ["ca", "cert", "key"] as const) tls[key] = await along(`host-${index}-${key}.pem`, tls[key]);
     // The headers come with each call.
     const headers = hasLogin(settings) ? {} : undefined;
-    hosts[origin] = { headers, tls, proxies, sigv4: sigv4 && { service: sigv4.service, region: sigv4.region } };
+    hosts[origin] = {
+      headers,
+      tls,
+      proxies,
+      allow,
+      quoteResponses,
+      sigv4: sigv4 && { service: sigv4.service, region: sigv4.region },
+    };
   }
   return hosts;
 }

@@ -153,7 +153,8 @@ export class Comparison {
       const normalised =
         first.status === copy.status && first.body !== copy.body ? this.#normalised(bodies) : Promise.resolve(bodies);
       this.#counted = this.#counted.then(async () => {
-        if (first.status === copy.status) await this.#count(n, bodies, await normalised);
+        if (first.status === copy.status)
+          await this.#count(n, bodies, await normalised, first.isPrivate ?? copy.isPrivate);
         else this.#differ(n, { code: "status", statuses: [first.status, copy.status] });
       });
     }
@@ -181,10 +182,10 @@ export class Comparison {
   }
 
   /** @param normalised undefined on timeout */
-  async #count(n: number, bodies: Bodies, normalised: Bodies | undefined): Promise<void> {
+  async #count(n: number, bodies: Bodies, normalised: Bodies | undefined, isPrivate = false): Promise<void> {
     if (!normalised) this.#unanswered += 1;
     else if (normalised[0] === normalised[1]) this.#same += 1;
-    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies) : { code: "body" });
+    else this.#differ(n, this.#isTold() ? await this.#whatDiffers(bodies, isPrivate) : { code: "body" });
   }
 
   /** @returns undefined on timeout */
@@ -200,7 +201,7 @@ export class Comparison {
   }
 
   /** Secrets are masked in the whole bodies first: a fragment of one couldn't be recognised. */
-  async #whatDiffers(bodies: Bodies): Promise<ShadowDifference> {
+  async #whatDiffers(bodies: Bodies, isPrivate: boolean): Promise<ShadowDifference> {
     const { mask } = this.#options;
     const masked = await this.#normalised([mask.text(bodies[0]), mask.text(bodies[1])]);
     if (!masked) return { code: "body" };
@@ -208,8 +209,8 @@ export class Comparison {
     if (first === copy) return { code: "masked" };
     let at = 0;
     while (first[at] === copy[at]) at += 1;
-    // The cut may have split a secret.
-    if (bodies.some((body) => body.length >= mostHeard)) return { code: "body", index: at };
+    // If one is private, the other has much the same data. The cut may have split a secret.
+    if (isPrivate || bodies.some((body) => body.length >= mostHeard)) return { code: "body", index: at };
     return { code: "body", index: at, excerpts: [around(first, at), around(copy, at)] };
   }
 }

@@ -2,7 +2,8 @@
 import { z } from "zod";
 import { observersSchema } from "../../../scenarios/observers.ts";
 import type { Path } from "../../../scenarios/yaml-tree.ts";
-import { ExpectedError, messageOf, truncated, type ProbeWording } from "../../core/index.ts";
+import { ExpectedError, messageOf, quoteFor, truncated, type ProbeWording } from "../../core/index.ts";
+import { credentialsAt, hasPrivateResponses } from "../../environment/index.ts";
 import { workingFamilies } from "../../platform/index.ts";
 import { hostPort, splitHostPort, type CheckResult, type ProbePlugin } from "../plugin.ts";
 import { defineProbe, type Probe, type ProbeContext } from "../probe.ts";
@@ -36,7 +37,8 @@ interface Implementation extends Omit<Description, "schema"> {
   readonly runsInObservers: boolean;
   readonly asksEachAddress?: true;
   inspect(settings: Settings, path: Path): Inspection;
-  open(settings: Settings, context: ProbeContext): Promise<OpenSession>;
+  /** @param isPrivate one of its addresses gives responses that must not be recorded */
+  open(settings: Settings, context: ProbeContext, isPrivate: boolean): Promise<OpenSession>;
 }
 
 /** One of firedrill's own, which runs in this process. Its settings are parsed twice, so its schema has no transforms. */
@@ -49,8 +51,9 @@ export function builtInKind(probe: ProbePlugin<any>): Probe {
     runsInObservers: true,
     inspect: (settings, path) => inspect(probe, settings, path),
     asksEachAddress: true,
-    async open(settings, { world, clock }) {
-      const session = openSession(probe, settings, world.environment.dns?.server);
+    async open(settings, { world, clock }, isPrivate) {
+      const dnsServer = world.environment.dns?.server;
+      const session = openSession(probe, settings, { dnsServer, quote: quoteFor({ isPrivate }) });
       const server = hostPort.safeParse(inspect(probe, settings, []).addresses[0]).data;
       return server ? askingEachAddress(session, workingFamilies(splitHostPort(server).port, clock)) : session;
     },
@@ -75,14 +78,18 @@ export function asKind(probe: Implementation): Probe {
     example,
     schema: z.strictObject({ ...shape, ...(probe.runsInObservers && { observers: observersSchema }) }),
     validate: (spec: object, path: Path) => probe.inspect(settingsOf(spec), path).problems,
+    requests: (spec: object) => inspected(spec).requests,
     preflight: async (spec: object) => ({ caveats: [inspected(spec).caveat ?? []].flat() }),
   };
   async function open(spec: object, context: ProbeContext): Promise<OpenPlugin> {
-    const { name, traffic } = context.world.environment;
+    const { name, traffic, credentials } = context.world.environment;
     if (probe.hasAddresses && !traffic)
       throw new ExpectedError(`environment ${name} has no traffic section, which this needs`);
     const { addresses } = inspected(spec);
-    const session = await probe.open(settingsOf(spec), context);
+    const isPrivate = addresses.some((one) =>
+      credentialsAt(one, credentials).some(([, host]) => hasPrivateResponses(host)),
+    );
+    const session = await probe.open(settingsOf(spec), context, isPrivate);
     const access = { addresses, logIn: credentialSource(context.world) };
     return {
       call: (signal, operation, minTimeoutMs = 0) =>

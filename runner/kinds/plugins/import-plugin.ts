@@ -19,6 +19,7 @@ const pluginSchema = z.strictObject({
   connect: aFunction.optional(),
   close: aFunction.optional(),
   addresses: aFunction.optional(),
+  requests: aFunction.optional(),
   writes: z.union([z.boolean(), aFunction], { error: "give true, false or a function" }).optional(),
   caveat: aFunction.optional(),
   summary: z.string().optional(),

@@ -65,12 +65,15 @@ function kindOf(
       if (found.problems.length === 0) inspections.set(key, found);
       return found;
     },
-    async open(settings, context) {
+    async open(settings, context, isPrivate) {
       // Its other answers can't be believed either, and stop conditions may depend on them.
       const onBug = (error: unknown): void =>
         context.failRun?.(new ExpectedError(`the plugin of probe ${context.name} failed: ${messageOf(error)}`));
       const dnsServer = context.world.environment.dns?.server;
-      return { ...(await startPlugin(plugin, { ...context, settings, dnsServer, onFailure: onBug })), onBug };
+      return {
+        ...(await startPlugin(plugin, { ...context, settings, dnsServer, isPrivate, onFailure: onBug })),
+        onBug,
+      };
     },
   });
 }

@@ -34,6 +34,10 @@ new Worker(
 const end = (): void => void process.kill(-process.pid, "SIGKILL");
 
 const task = (await json(process.stdin)) as Task & PluginFile;
+const filter =
+  task.type === "serve" && task.isPrivate
+    ? (await import("./own-words.ts")).onlyOwnWords(task)
+    : (text: string) => text;
 const channel = process.send?.bind(process);
 // Some libraries talk to a parent if they find one.
 delete process.send;
@@ -60,7 +64,8 @@ function unlessStray(result: OperationResult): OperationResult {
 
 try {
   const probe = await importPlugin(task);
-  if (task.type === "serve") serve(openSession(probe, task.settings, task.dnsServer));
+  if (task.type === "serve")
+    serve(openSession(probe, task.settings, { dnsServer: task.dnsServer, quote: filter, filter }));
   else reply({ value: task.type === "describe" ? describe(probe) : inspect(probe, task.settings, task.path) });
 } catch (error) {
   fail(error);
@@ -78,13 +83,13 @@ function fail(error: unknown): void {
 
 /** An error's message, with the line of the plugin that it came from. */
 function located(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!(error instanceof Error)) return filter(String(error));
   const own = Object.keys(task.hashes).filter((path) => !path.includes("/node_modules/"));
   const line = error.stack
     ?.split("\n")
     .find((one) => own.some((path) => one.includes(`${path}:`) || one.includes(`${pathToFileURL(path).href}:`)));
   const place = line && /([^/]+?:\d+)(?::\d+)?\)?$/.exec(line)?.[1];
-  return place ? `${error.message} (${place})` : error.message;
+  return place ? `${filter(error.message)} (${place})` : filter(error.message);
 }
 
 /** Client libraries report outages with errors of their own. */

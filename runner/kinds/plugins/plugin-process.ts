@@ -6,6 +6,7 @@ import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { ExpectedError, hasCode, jsonOf, messageOf, scheduleOnceRead, time } from "../../core/index.ts";
 import type { ProbeContext } from "../probe.ts";
+import { onlyOwnWords } from "./own-words.ts";
 import { replyFd, type FromPlugin, type PluginFile, type Reply, type Task, type ToPlugin } from "./protocol.ts";
 import type { OperationResult, Services, Session, Settings } from "./session.ts";
 
@@ -61,13 +62,16 @@ export interface PluginSession extends Session {
 interface PluginInput extends Pick<ProbeContext, "clock" | "name" | "note" | "timeoutMs"> {
   readonly settings: Settings;
   readonly dnsServer: string | undefined;
+  /** It may see responses that must not be recorded. */
+  readonly isPrivate: boolean;
   /** Called when the process has failed, outside of any check. */
   onFailure(error: Error): void;
 }
 
 /** @throws ExpectedError when the plugin doesn't load */
 export async function startPlugin(plugin: PluginFile, input: PluginInput): Promise<PluginSession> {
-  const { clock, settings, dnsServer } = input;
+  const { clock, settings, dnsServer, isPrivate } = input;
+  const filter = isPrivate ? onlyOwnWords(plugin) : (text: string) => text;
   const child = spawn(process.execPath, nodeArguments(), {
     ...spawnOptions(plugin),
     stdio: ["pipe", "pipe", "pipe", "ipc"],
@@ -130,8 +134,11 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   // It must not inherit the run's raised priority.
   if (child.pid && getPriority() < 0) setPriority(child.pid, 0);
   const outputs = [child.stdout!, child.stderr!];
-  for (const output of outputs) firstLines(output, (line) => input.note(`probe ${input.name} printed: ${line}`));
-  child.stdin!.on("error", kill).end(JSON.stringify({ type: "serve", settings, dnsServer, ...plugin } satisfies Task));
+  for (const output of outputs)
+    firstLines(output, (line) => input.note(`probe ${input.name} printed: ${filter(line)}`));
+  child
+    .stdin!.on("error", kill)
+    .end(JSON.stringify({ type: "serve", settings, dnsServer, isPrivate, ...plugin } satisfies Task));
   await ready.promise;
 
   return {

@@ -24,7 +24,12 @@ export interface Description extends Pick<
 export type Task =
   | { readonly type: "describe" }
   | { readonly type: "inspect"; readonly settings: Settings; readonly path: Path }
-  | { readonly type: "serve"; readonly settings: Settings; readonly dnsServer: string | undefined };
+  | {
+      readonly type: "serve";
+      readonly settings: Settings;
+      readonly dnsServer: string | undefined;
+      readonly isPrivate: boolean;
+    };
 
 export const replyFd = 3;
 

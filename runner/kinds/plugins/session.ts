@@ -3,6 +3,7 @@ import { isIP, type LookupFunction } from "node:net";
 import { z } from "zod";
 import { check, describeOther } from "../../../scenarios/problem.ts";
 import type { Report } from "../../../scenarios/yaml-tree.ts";
+import type { Quote } from "../../core/index.ts";
 import type { CheckContext, CheckResult, ConnectContext, ProbePlugin, WritesPlugin } from "../plugin.ts";
 import { serviceFailure } from "./service-errors.ts";
 
@@ -13,6 +14,7 @@ export type Settings = Readonly<Record<string, unknown>>;
 export interface Inspection {
   readonly problems: readonly Parameters<Report>[];
   readonly addresses: readonly string[];
+  readonly requests?: z.output<typeof requestsSchema>;
   readonly writes: boolean;
   readonly caveat?: string;
 }
@@ -36,6 +38,8 @@ export interface Session {
   close(): Promise<void>;
 }
 
+const requestsSchema = z.array(z.object({ method: z.string(), url: z.url({ protocol: /^https?$/ }) })).optional();
+
 /** @param path where the settings are in the drill, for messages */
 export function inspect(probe: AnyPlugin, settings: Settings, path: Parameters<Report>[0]): Inspection {
   const problems: Parameters<Report>[] = [];
@@ -43,10 +47,19 @@ export function inspect(probe: AnyPlugin, settings: Settings, path: Parameters<R
   if (problems.length > 0) return { problems, addresses: [], writes: false };
   const addresses = z.array(z.string()).safeParse(probe.addresses ? probe.addresses(parsed as Settings) : []).data;
   if (!addresses) throw new TypeError('addresses must return a list of strings, such as ["db.example.com:5432"]');
+  const expected = 'a list such as [{ method: "GET", url: "https://api.example.com/health" }]';
+  const listed = probe.requests?.(parsed as Settings);
+  const requests = listed && parseReturned("requests", listed, requestsSchema, expected);
   const writes =
     !("check" in probe) || (typeof probe.writes === "function" ? probe.writes(parsed as Settings) : probe.writes);
   const caveat = probe.caveat?.(parsed as Settings);
-  return { problems, addresses, writes: Boolean(writes), ...(typeof caveat === "string" && { caveat }) };
+  return {
+    problems,
+    addresses,
+    ...(requests && { requests }),
+    writes: Boolean(writes),
+    ...(typeof caveat === "string" && { caveat }),
+  };
 }
 
 const resultSchema = z.union([
@@ -95,7 +108,17 @@ async function call(
   return { ...failure, value: "bad", isRefused: outcome === "refused" };
 }
 
-export function openSession(probe: AnyPlugin, written: Settings, dnsServer: string | undefined): Session {
+interface SessionOptions extends Pick<ConnectContext, "dnsServer"> {
+  readonly quote: Quote;
+  /** For the reasons of a probe that can't be relied on to call `quote`. */
+  readonly filter?: Quote;
+}
+
+export function openSession(
+  probe: AnyPlugin,
+  written: Settings,
+  { dnsServer, quote, filter = (text) => text }: SessionOptions,
+): Session {
   const settings = probe.schema.parse(written);
   // Only one is kept: after an outage, each stale connection would fail another check.
   let idle: { readonly connection: unknown } | undefined;
@@ -120,7 +143,7 @@ export function openSession(probe: AnyPlugin, written: Settings, dnsServer: stri
       signal.throwIfAborted();
       const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
       result = await Promise.race([aborted, call(probe, settings, { ...context, connection }, operation)]);
-      return result;
+      return result.value === "good" ? result : { ...result, why: filter(result.why) };
     } finally {
       if (result?.value === "good" && !idle && !isClosed) idle = { connection };
       else discard(connection);
@@ -130,12 +153,12 @@ export function openSession(probe: AnyPlugin, written: Settings, dnsServer: stri
   return {
     async check(signal, { resolve, credentials }, operation) {
       try {
-        return await checkOnce({ signal, dnsServer, credentials, lookup: lookupWith(resolve) }, operation);
+        return await checkOnce({ signal, dnsServer, credentials, quote, lookup: lookupWith(resolve) }, operation);
       } catch (error) {
         if (signal.aborted) return { value: "unknown", why: "cancelled" };
         const why = serviceFailure(error);
         if (operation && "ids" in operation)
-          return { value: "bad", why: why ?? (error instanceof Error ? error.message : String(error)) };
+          return { value: "bad", why: why ?? filter(error instanceof Error ? error.message : String(error)) };
         if (why === undefined) throw error;
         return { value: "bad", why };
       }

@@ -3,8 +3,16 @@ import { isSecretName } from "../../../scenarios/passwords.ts";
 import { readText } from "../../../scenarios/read-file.ts";
 import { pathText } from "../../../scenarios/yaml-tree.ts";
 import { asBadFile, ExpectedError, Refused, type Clock, type Mask } from "../../core/index.ts";
-import { hasLogin, loginKey, originOf, type Environment, type HostCredentials } from "../../environment/index.ts";
+import {
+  hasLogin,
+  hasPrivateResponses,
+  loginKey,
+  originOf,
+  type Environment,
+  type HostCredentials,
+} from "../../environment/index.ts";
 import { pemLimitBytes, whyUnusable } from "../tls.ts";
+import { isAllowed } from "./allow.ts";
 import { whyExposed } from "./destination.ts";
 import { LoginFailed, type Credentials, type Destination, type Login } from "./login.ts";
 import { watchRejections, type RejectionWatch } from "./rejections.ts";
@@ -30,6 +38,8 @@ interface Host {
 
 const noHeaders = {};
 const anonymous = {
+  isPrivate: false,
+  whyNotAllowed: () => undefined,
   ready: async () => {},
   headers: () => noHeaders,
   answered: () => true,
@@ -67,14 +77,20 @@ export async function openCredentials(
     return host.session;
   };
 
-  const loginTo = (host: Host, tls: Login["tls"]): Login => {
+  const loginTo = (host: Host, tls: Login["tls"], logsIn = hasLogin(host.settings)): Login => {
     const { sigv4 } = host.settings;
+    const listed = hosts.get(host.origin)?.settings;
     const [session, url] = [sessionOf(host), new URL(host.origin)];
     const watch = watchRejections(session, clock);
     watched.push({ host, watch });
     return {
       tls,
       setting: host.setting,
+      isPrivate: hasPrivateResponses(listed, logsIn),
+      whyNotAllowed: (request) =>
+        isAllowed(request, listed?.allow)
+          ? undefined
+          : `the login for ${host.origin} is not allowed for this ${request.method} request; add its path to that host's allow in the environment file`,
       async ready() {
         await session.settled();
         if (!session.valid && sourceOf) throw new LoginFailed({ ...host, why: session.failure! });
@@ -93,7 +109,7 @@ export async function openCredentials(
     const session = new Session(undefined, clock, mask);
     session.take({ headers: noHeaders, secrets: [] }, Infinity);
     const setting = `the drill's ${header} header`;
-    return loginTo({ origin: new URL(url).origin, setting, settings: {}, tls: defaultTls, session }, tls);
+    return loginTo({ origin: new URL(url).origin, setting, settings: {}, tls: defaultTls, session }, tls, true);
   };
 
   return {

@@ -1,3 +1,4 @@
+export { isAllowed, overrideIn } from "./allow.ts";
 export {
   LoginFailed,
   type Credentials,

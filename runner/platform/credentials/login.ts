@@ -28,6 +28,10 @@ export interface SignableRequest {
 export interface Login {
   /** Where it is configured; undefined if there are no credentials. */
   readonly setting?: string;
+  /** No text of its responses may reach a record: pass each through `quoteFor(login)`. */
+  readonly isPrivate: boolean;
+  /** Call it for each request, and send none that it gives a reason for. That leaves out the path: a response may have chosen it. */
+  whyNotAllowed(request: SignableRequest): string | undefined;
   /** Options for `tls.connect`, in PEM. Includes `traffic.ca`, and the destination's `serverName`. */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string; readonly servername?: string };
   /**
@@ -72,6 +76,8 @@ export interface Grant {
   readonly secrets: readonly string[];
   /** How long it is valid from when it was asked for, if that is known. */
   readonly lastsMs?: number | undefined;
+  /** For this long before the end of `lastsMs`, it may have expired already. */
+  readonly doubtfulMs?: number | undefined;
   /** Its issuer says so, and not only the environment file. */
   readonly isStated?: boolean;
 }

@@ -65,7 +65,8 @@ export function watchRejections(session: Session, clock: Clock): RejectionWatch 
         return true;
       }
       const nowMs = clock.now();
-      if (nowMs >= session.grantOf(sent)!.expiresMs || (!streak && session.isSuperseded(sent))) return false;
+      const { expiresMs, doubtfulMs = 0 } = session.grantOf(sent)!;
+      if (nowMs >= expiresMs - doubtfulMs || (!streak && session.isSuperseded(sent))) return false;
       streak ??= { first: sent, status, fromMs: nowMs, toMs: nowMs, isGeneral: false, acceptedMs: -Infinity };
       streak.toMs = nowMs;
       streak.isGeneral ||= sent !== streak.first;

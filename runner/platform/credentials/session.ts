@@ -119,11 +119,11 @@ export class Session {
     const timeoutMs = Math.min(loginTimeoutMs, Math.max(minTimeoutMs, 3 * this.#slowestMs, leftMs / 3));
     try {
       const grant = await withDeadline(this.#clock, Math.round(timeoutMs), "the login", obtain, this.#closing.signal);
-      const { lastsMs = Infinity } = grant;
+      const { lastsMs = Infinity, doubtfulMs = 0 } = grant;
       const tookMs = this.#clock.now() - this.#askedMs;
       this.#slowestMs = Math.max(this.#slowestMs, tookMs);
       this.take(grant, this.#askedMs + lastsMs - Math.min(maxMarginMs, lastsMs / 10));
-      return Math.min(everyMs, lastsMs / 3 - tookMs);
+      return Math.min(everyMs, (lastsMs - doubtfulMs) / 3 - tookMs);
     } catch (error) {
       this.failure = this.#mask.text(messageOf(error));
       const pauseMs = leftMs === Infinity ? retryMs : Math.min(maxPauseMs, Math.max(retryMs / 2, leftMs / 20));

@@ -1,11 +1,18 @@
 import { X509Certificate } from "node:crypto";
 import type { LookupFunction } from "node:net";
 import { readText } from "../../../scenarios/read-file.ts";
-import { asBadFile, type Clock, type Mask } from "../../core/index.ts";
-import { commandFolder, hasChangedScripts, type Environment, type HostCredentials } from "../../environment/index.ts";
+import { asBadFile, quoteFor, type Clock, type Mask } from "../../core/index.ts";
+import {
+  commandFolder,
+  hasChangedScripts,
+  hasPrivateResponses,
+  type Environment,
+  type HostCredentials,
+} from "../../environment/index.ts";
 import type { AwsLink } from "../aws/index.ts";
 import type { CommandsClient } from "../machines/index.ts";
 import type { Variables } from "../proxy.ts";
+import { followingCountdown } from "./countdown.ts";
 import type { Grant, Login } from "./login.ts";
 import { oauth2Tokens } from "./oauth2.ts";
 import type { GrantSource } from "./session.ts";
@@ -74,20 +81,20 @@ function basic({ username, password }: HostCredentials): Obtain {
 
 function bearer(settings: HostCredentials, tlsFor: TlsFor, options: SourceOptions): Obtain | undefined {
   const { tokenHeader, tokenLifetime = Infinity } = settings;
-  const next = tokens(settings, tlsFor, options);
-  if (!next) return undefined;
+  const source = tokens(settings, tlsFor, options);
+  if (!source) return undefined;
+  const next = followingCountdown(source, options.clock);
   return async (signal) => {
-    const { value, lastsMs } = await next(signal);
+    const { value, lastsMs, doubtfulMs } = await next(signal);
     options.mask.add(value, { of: "the token" });
-    // expires_in is right even if the issuer's clock isn't, but a file may have been written long ago.
-    const statedMs =
-      (settings.tokenFile === undefined ? lastsMs : undefined) ??
-      timeLeft("the token", endOfToken(value), options.clock);
+    // expires_in is right even if the issuer's clock isn't.
+    const statedMs = lastsMs ?? timeLeft("the token", endOfToken(value), options.clock);
     return {
       headers:
         tokenHeader === undefined ? { authorization: `Bearer ${value}` } : { [tokenHeader.toLowerCase()]: value },
       secrets: [value],
       lastsMs: Math.min(statedMs, tokenLifetime),
+      ...(doubtfulMs !== undefined && statedMs <= tokenLifetime && { doubtfulMs }),
       // Whoever rotates a file may revoke the old token first.
       isStated: statedMs < Infinity && settings.tokenFile === undefined,
     };
@@ -95,18 +102,24 @@ function bearer(settings: HostCredentials, tlsFor: TlsFor, options: SourceOption
 }
 
 function tokens(
-  { token, tokenFile, tokenCommand, oauth2 }: HostCredentials,
+  settings: HostCredentials,
   tlsFor: TlsFor,
   options: SourceOptions,
 ): ((signal: AbortSignal) => Promise<Token>) | undefined {
+  const { token, tokenFile, tokenCommand, oauth2 } = settings;
   if (token !== undefined) return async () => ({ value: token });
   if (tokenFile !== undefined)
-    return async () => parseToken(await readText(tokenFile, tokenLimitBytes).catch(asBadFile(tokenFile)), tokenFile);
+    return async () => {
+      const text = await readText(tokenFile, tokenLimitBytes).catch(asBadFile(tokenFile));
+      // Its expires_in says nothing, as it may have been written long ago.
+      return { value: parseToken(text, tokenFile).value };
+    };
   if (tokenCommand) return (signal) => runTokenCommand(tokenCommand, options, signal);
   if (!oauth2) return undefined;
   const connection = async () => ({ ...tlsFor(oauth2.tokenUrl), lookup: await options.lookup() });
+  const quote = quoteFor({ isPrivate: hasPrivateResponses(settings) });
   // A proxy doesn't ask the platform's resolver, so the same name could lead it to another server.
-  return oauth2Tokens(oauth2, connection, { ...options, ...(options.environment.dns && { variables: {} }) });
+  return oauth2Tokens(oauth2, connection, { ...options, quote, ...(options.environment.dns && { variables: {} }) });
 }
 
 async function runTokenCommand(words: readonly string[], options: SourceOptions, signal: AbortSignal): Promise<Token> {

@@ -8,7 +8,7 @@ import {
 } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { readsBody } from "../../../scenarios/traffic.ts";
-import { messageOf, type Clock, type Mask } from "../../core/index.ts";
+import { messageOf, quoteFor, type Clock, type Mask } from "../../core/index.ts";
 import type { Credentials, Login, LoginHeaders } from "../credentials/index.ts";
 import { hostOf, lookupBy, portOf, workingFamilies, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
@@ -87,7 +87,11 @@ export function httpSender(spec: RequestSpec, options: SenderOptions): Sender {
   function hear(response: HttpResponse): HeardAnswer {
     const body = bodyOf(response);
     const text = "text" in body ? body.text : response.body;
-    return { status: response.status, body: login.redact(text).slice(0, mostHeard) };
+    return {
+      status: response.status,
+      body: login.redact(text).slice(0, mostHeard),
+      ...(login.isPrivate && { isPrivate: true }),
+    };
   }
 
   return {
@@ -148,6 +152,8 @@ function openChannel(spec: RequestSpec, options: SenderOptions) {
     isRead ? maxBodyBytes : expectation.allows(status) ? 0 : maxErrorBytes,
   );
   let isClosed = false;
+  /** Most senders repeat one request, which then needs only one check. */
+  let allowed: HttpRequest | undefined;
 
   function check(result: HttpResponse | Failure, sent: LoginHeaders): Checked {
     if (!("outcome" in result))
@@ -158,7 +164,7 @@ function openChannel(spec: RequestSpec, options: SenderOptions) {
     if (!error) return { outcome };
     return {
       outcome,
-      explain: () => explainFailure(result, spec, mask),
+      explain: () => explainFailure(result, spec, mask, quoteFor(login)),
       ...(outcome === "unknown" && { why: "not sent" }),
     };
   }
@@ -174,6 +180,11 @@ function openChannel(spec: RequestSpec, options: SenderOptions) {
       const sent = login.headers();
       if (!sent) return (done(noLogin), () => {});
       const request = build(sent);
+      // The login's own headers come from the environment file.
+      const refusal = request === allowed ? undefined : login.whyNotAllowed({ ...request, headers: spec.headers });
+      if (refusal !== undefined)
+        return (done({ outcome: "unknown", why: "the login is not allowed", explain: () => refusal }), () => {});
+      allowed = request;
       const onResult: OnResult = (result, wasResent) => {
         const checked = check(result, sent);
         const response = "status" in result && checked !== noLogin ? result : undefined;

@@ -1,6 +1,6 @@
 /** Why a request failed: its kind, the words of the server, of TLS or of the system, and what to do. */
 import { isSecretName } from "../../../scenarios/passwords.ts";
-import { masked, type Mask } from "../../core/index.ts";
+import { masked, type Mask, type Quote } from "../../core/index.ts";
 import { isOfTls } from "../tls.ts";
 import { bodyOf } from "./body.ts";
 import type { Outcome, RequestSpec } from "./request.ts";
@@ -54,12 +54,13 @@ export function explainFailure(
   { outcome, error, received }: Failure,
   { http2 }: Pick<RequestSpec, "http2">,
   mask: Pick<Mask, "text">,
+  quote: Quote,
 ): string {
   if (received !== undefined) {
     // The first frame of HTTP/2 is short, and a TLS alert is record type 21.
     if (received.startsWith("\0\0")) return `the response is not HTTP/1.1; ${useHttp2}`;
     if (received.startsWith("\u0015\u0003")) return `the response is not HTTP/1.1; ${useHttps}`;
-    return error?.message || `the response is not valid HTTP/1.1: “${excerpt(received.split("\n")[0]!, mask)}”`;
+    return error?.message || `the response is not valid HTTP/1.1: “${quote(excerpt(received.split("\n")[0]!, mask))}”`;
   }
   const { code = "", message = outcome } = (error ?? {}) as Partial<NodeJS.ErrnoException>;
   // OpenSSL wraps its reason in thread ids and source lines, and Node appends advice on its own flags.
@@ -73,17 +74,17 @@ export function explainFailure(
   return withRemedy(excerpt(reason, mask), remedy);
 }
 
-export function explainStatus(response: HttpResponse, mask: Pick<Mask, "text">): string {
+export function explainStatus(response: HttpResponse, mask: Pick<Mask, "text">, quote: Quote): string {
   const { status } = response;
   // The query of a redirect to a login often has a ticket.
   const location = status < 400 && status >= 300 && headerOf(response, "location")?.replace(/[?#].*/, "");
   if (location)
-    return `${status} to ${excerpt(location, mask)}; redirects are not followed, so use that URL or set expect.status`;
+    return `${status} to ${quote(excerpt(location, mask))}; redirects are not followed, so use that URL or set expect.status`;
   const body = bodyOf(response);
   // The body of a success is the service's data, and no error message.
   const text = "text" in body && status >= 300 ? body.text : "";
   const said = excerpt(text || (headerOf(response, "www-authenticate") ?? ""), mask);
-  return withRemedy(said ? `${status} “${said}”` : `${status}`, remedyForStatus(status, said));
+  return withRemedy(said ? `${status} “${quote(said)}”` : `${status}`, remedyForStatus(status, said));
 }
 
 function remedyForStatus(status: number, said: string): string | undefined {

@@ -1,6 +1,6 @@
 import { isSecretName } from "../../../scenarios/passwords.ts";
 import { readsBody } from "../../../scenarios/traffic.ts";
-import { jsonOf, masked, type Mask } from "../../core/index.ts";
+import { jsonOf, masked, quoteFor, type Mask } from "../../core/index.ts";
 import type { Login } from "../credentials/index.ts";
 import type { Patterns } from "../patterns.ts";
 import { bodyOf, tooLarge } from "./body.ts";
@@ -28,7 +28,7 @@ export function expectationOf(
   { expect }: Pick<RequestSpec, "expect">,
   patterns: Pick<Patterns, "matches">,
   mask: Pick<Mask, "text">,
-  login: Pick<Login, "redact">,
+  login: Pick<Login, "redact" | "isPrivate">,
 ): Expectation {
   const statuses = [expect.status].flat();
   const headers = Object.entries(expect.headers ?? {});
@@ -40,10 +40,13 @@ export function expectationOf(
     ),
   );
   const allows = (status: number): boolean => allowed.has(status);
+  const quote = quoteFor(login);
+  const expected = (name: string, value: unknown): string =>
+    isSecretName(name) ? masked : excerpt(JSON.stringify(value), mask);
   const shown = (name: string, value: unknown): string => {
     if (value === undefined) return "missing";
     if (typeof value === "object" && value !== null) return Array.isArray(value) ? "a list" : "an object";
-    return isSecretName(name) ? masked : excerpt(JSON.stringify(value), mask);
+    return quote(expected(name, value));
   };
 
   function checkBody(response: HttpResponse): Checked {
@@ -52,7 +55,7 @@ export function expectationOf(
     const { isTruncated } = body;
     const text = login.redact(body.text);
     const instead = (problem: string): string =>
-      `${isTruncated ? "the first MiB of the body, which is all that is read," : "the body"} ${problem}: “${excerpt(text, mask)}”`;
+      `${isTruncated ? "the first MiB of the body, which is all that is read," : "the body"} ${problem}: “${quote(excerpt(text, mask))}”`;
     if (expect.body !== undefined && !text.includes(expect.body))
       return wrong(() => instead("does not contain expect.body"));
     if (fields.length > 0) {
@@ -62,7 +65,7 @@ export function expectationOf(
       for (const { path, keys, value } of fields) {
         const found = keys.reduce<unknown>(fieldOf, json);
         if (found !== value)
-          return wrong(() => `the JSON field ${path} is ${shown(path, found)}, expected ${shown(path, value)}`);
+          return wrong(() => `the JSON field ${path} is ${shown(path, found)}, expected ${expected(path, value)}`);
       }
     }
     if (expect.bodyMatches === undefined) return ok;
@@ -81,14 +84,14 @@ export function expectationOf(
       if (!allows(status))
         return {
           outcome: status >= 500 ? "5xx" : `${status}, expected ${statuses.join(" or ")}`,
-          explain: () => explainStatus(response, mask),
+          explain: () => explainStatus(response, mask, quote),
         };
       for (const [name, value] of headers) {
         const found = headerOf({ head: login.redact(response.head) }, name);
         if (!headerMatches(found, value))
           return wrong(
             () =>
-              `the header ${name} is ${shown(name, found)}, expected ${value === null ? "none" : shown(name, value)}`,
+              `the header ${name} is ${shown(name, found)}, expected ${value === null ? "none" : expected(name, value)}`,
           );
       }
       return checksBody ? checkBody(response) : ok;

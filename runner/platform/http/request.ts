@@ -57,6 +57,8 @@ export interface HeardAnswer {
   readonly status: number;
   /** At most its first {@link mostHeard} characters. */
   readonly body: string;
+  /** The body may be compared, but not quoted. */
+  readonly isPrivate?: true;
 }
 
 /** Responses are held until their counterparts arrive, and there may be many. */
@@ -102,7 +104,7 @@ export interface Sender {
   close(): void;
 }
 
-/** A response, without any secrets that it echoes. */
+/** A response, without any secrets that it echoes. It may be private, so put none of its text into a message. */
 export interface Reply {
   readonly status: number;
   header(name: string): string | undefined;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { jsonOf } from "../../core/index.ts";
+import { jsonOf, type Quote } from "../../core/index.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -40,10 +40,10 @@ const responseSchema = z.object({
 });
 
 /** The alerting rules in a response of `/api/v1/rules`. Throws if it is something else, or incomplete. */
-export function parseAlertRules(text: string): AlertRule[] {
+export function parseAlertRules(text: string, quote: Quote): AlertRule[] {
   const { data: response, error } = responseSchema.safeParse(jsonOf(text));
   if (error) throw new Error("the response is not a list of rules; check prometheus.url", { cause: error });
-  if (response.warnings?.length) throw new Error(`partial response: ${response.warnings[0]!.slice(0, 200)}`);
+  if (response.warnings?.length) throw new Error(`partial response: ${quote(response.warnings[0]!.slice(0, 200))}`);
   return (response.data.groups ?? []).flatMap(({ interval, rules }) =>
     (rules ?? [])
       .filter(({ type }) => type === "alerting")
@@ -55,7 +55,7 @@ export function parseAlertRules(text: string): AlertRule[] {
         intervalMs: 1_000 * interval,
         evaluatedMs: Date.parse(rule.lastEvaluation) || 0,
         health: rule.health,
-        error: rule.lastError,
+        error: quote(rule.lastError),
         alerts: rule.alerts ?? [],
       })),
   );

@@ -1,7 +1,7 @@
 import type { LookupFunction } from "node:net";
 import { z } from "zod";
 import { parseDuration } from "../../../scenarios/duration.ts";
-import { ascending, jsonOf } from "../../core/index.ts";
+import { ascending, jsonOf, quoteFor, type Quote } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { Credentials } from "../credentials/index.ts";
 import { getText } from "../get-text.ts";
@@ -33,11 +33,15 @@ export interface PrometheusClient {
   freshness(selector: string, maxAgeMs: number, signal: AbortSignal): Promise<{ fresh: number; stale: number }>;
   /** The alerting rules with this name, or all of them. */
   alertRules(name: string | undefined, signal: AbortSignal): Promise<AlertRule[]>;
+  /** For any text of a rule that goes into a message. */
+  readonly quote: Quote;
   close(): void;
 }
 
 const checkUrl = "check prometheus.url, which ends before /api/v1";
 const unauthorized: ReadonlySet<number> = new Set([401, 403]);
+
+const errorTypes = /^(?:timeout|canceled|execution|internal|unavailable|not_found|not_acceptable)$/;
 
 const point = z.tuple([z.number(), z.string()]);
 const configSchema = z.object({ data: z.object({ yaml: z.string() }) });
@@ -77,12 +81,24 @@ export function connectPrometheus(
 ): PrometheusClient {
   const login = credentials.forSection(base, { setting: "prometheus.token", token });
   const agent = agentFor("prometheus.url", base, variables, { keepAlive: true, lookup, ...login.tls });
+  const quote = quoteFor(login);
+  const numbers = new Map<string, number>();
+
+  /** Private labels are numbered, so that a series can still be told from the others. */
+  function named({ labels, value }: Sample): Sample {
+    if (!login.isPrivate || labels === "") return { labels, value };
+    if (!numbers.has(labels)) numbers.set(labels, numbers.size + 1);
+    return { labels: `series ${numbers.get(labels)!}`, value };
+  }
 
   async function get(path: string, signal: AbortSignal): Promise<string> {
     const url = new URL(`${base.replace(/\/$/, "")}/api/v1/${path}`);
+    const request = { method: "GET", path: url.pathname + url.search };
+    const refusal = login.whyNotAllowed(request);
+    if (refusal !== undefined) throw new QueryRefused(`${url.pathname}: ${refusal}`);
     const sent = login.headers() ?? (await login.ready().then(() => login.headers()));
     if (!sent) throw new Error("there is no valid login");
-    const signature = await login.sign?.({ method: "GET", path: url.pathname + url.search });
+    const signature = await login.sign?.(request);
     const headers = { "user-agent": userAgent, ...sent, ...signature };
     const { status, text, headers: received } = await getText(url, { agent, signal, headers });
     login.answered(status, sent);
@@ -90,11 +106,11 @@ export function connectPrometheus(
       const said = /^[^<\n]{1,200}$/.exec(login.redact(text).trim())?.[0];
       const advice = login.setting === undefined ? `list ${url.origin} under credentials` : `check ${login.setting}`;
       throw new QueryRefused(
-        `Prometheus answers ${status}${said ? ` (${said})` : ""}; ${advice} in the environment file`,
+        `Prometheus answers ${status}${said ? ` (${quote(said)})` : ""}; ${advice} in the environment file`,
       );
     }
     if (status >= 300 && !answerSchema.safeParse(jsonOf(text)).success)
-      throw new Error(notPrometheus(status, received.location));
+      throw new Error(notPrometheus(status, received.location, quote));
     return text;
   }
 
@@ -103,8 +119,10 @@ export function connectPrometheus(
       await get(`query?${new URLSearchParams({ query }).toString().replaceAll("+", "%20")}`, signal),
     );
     if (answer.status === "success") return answer;
-    if (answer.errorType === "bad_data") throw new QueryRefused(`Prometheus refuses ${query}: ${answer.error}`);
-    throw new Error(`${answer.errorType}: ${answer.error}`);
+    if (answer.errorType === "bad_data") throw new QueryRefused(`Prometheus refuses ${query}: ${quote(answer.error)}`);
+    throw new Error(
+      `${errorTypes.test(answer.errorType) ? answer.errorType : quote(answer.errorType)}: ${quote(answer.error)}`,
+    );
   }
 
   async function vector(query: string, signal: AbortSignal) {
@@ -118,7 +136,7 @@ export function connectPrometheus(
       // Thanos and remote reads warn of stores they can't reach. The engine's own remarks are about the expression.
       const warning = answer.warnings?.find((text) => !/^PromQL (info|warning):/.test(text));
       const isPartial = answer.isPartial === true || warning !== undefined;
-      return { samples: samplesOf(answer, promql), ...(isPartial && { partial: warning ?? "" }) };
+      return { samples: samplesOf(answer, promql).map(named), ...(isPartial && { partial: quote(warning ?? "") }) };
     },
     async sampleIntervalMs(selector, signal) {
       let longestMs: number | undefined;
@@ -160,18 +178,19 @@ export function connectPrometheus(
     async alertRules(name, signal) {
       const filter = name === undefined ? "" : `&rule_name%5B%5D=${encodeURIComponent(name)}`;
       // Older servers ignore the filter.
-      return parseAlertRules(await get(`rules?type=alert${filter}`, signal)).filter(
+      return parseAlertRules(await get(`rules?type=alert${filter}`, signal), quote).filter(
         (rule) => rule.name === (name ?? rule.name),
       );
     },
+    quote,
     close: () => agent.destroy(),
   };
 }
 
-function notPrometheus(status: number, location: string | undefined): string {
+function notPrometheus(status: number, location: string | undefined, quote: Quote): string {
   // A login page's query string differs each time, and may hold a token.
   if (location !== undefined)
-    return `it redirects to ${location.replace(/[?#].*/, "")} (HTTP ${status}); use the API's own address, or give credentials if that is a login`;
+    return `it redirects to ${quote(location.replace(/[?#].*/, ""))} (HTTP ${status}); use the API's own address, or give credentials if that is a login`;
   return status === 404 ? `HTTP 404; ${checkUrl}` : `HTTP ${status}`;
 }
 

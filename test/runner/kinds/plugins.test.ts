@@ -21,19 +21,19 @@ async function environmentWith(files: Record<string, string>, folder = tempFolde
 const kindsWith = async (text: string): Promise<Kinds> => loadKinds(await environmentWith({ "mine.ts": text }));
 
 async function open(text: string, { spec = { kind: "mine" }, sections = {}, timeoutMs = 20_000 } = {}) {
-  const failures: string[] = [];
+  const [failures, notes]: [string[], string[]] = [[], []];
   const world = worldFor(sections);
   const context: Partial<ProbeContext> = {
     world,
     clock: realClock,
     name: "p",
     timeoutMs,
-    note() {},
+    note: (line) => void notes.push(line),
     failRun: ({ message }) => failures.push(message),
   };
   const probe = await (await kindsWith(text)).probes[spec.kind]!.open(spec, context as ProbeContext);
   afterTest(() => Promise.all([probe.close(), world.close()]));
-  return { failures, check: (signal = new AbortController().signal) => probe.streams[0]!.check(signal) };
+  return { failures, notes, check: (signal = new AbortController().signal) => probe.streams[0]!.check(signal) };
 }
 
 describe("a plugin", function () {
@@ -122,6 +122,31 @@ describe("a plugin", function () {
       assert.equal((await probe.check()).value, "unknown");
       assert.match(probe.failures[0]!, message);
     });
+
+  it("keeps only its own words and a status if it logs in, unless the environment allows quotes", async () => {
+    const text = plugin(
+      `addresses: () => ["bank.test:443"],
+      check() {
+        const reply = String.fromCharCode(88, 88, 48, 48);
+        console.log("got " + reply);
+        const why = ["no such key", "status " + (500 + 3) + ": " + reply, reply][count++];
+        return why ? { value: "bad", why } : JSON.parse(reply);
+      }`,
+      "let count = 0;",
+    );
+    const saidWith = async (login: object): Promise<string> => {
+      const traffic = { hosts: ["bank.test"], maxRate: "9/s", maxRequests: 9 };
+      const { check, failures, notes } = await open(text, {
+        sections: { traffic, credentials: { "bank.test": login } },
+      });
+      const reasons = [await check(), await check(), await check(), await check()].map(({ why }) => why);
+      await eventually("its output", () => notes.length > 0);
+      return [...reasons, ...failures, notes[0]].join("\n").replaceAll("[hidden, see quoteResponses]", "…");
+    };
+    const said = await saidWith({ token: "a-token" });
+    assert.match(said, /^no such key\nstatus 503 …\n…\n… \(mine.ts:\d\).*\n.*failed: … .*\nprobe p printed: got …$/);
+    assert.equal((await saidWith({ token: "a-token", quoteResponses: true })).match(/^.*XX00/gm)!.length, 5);
+  });
 
   it("doesn't stay good if it forgets to wait for what fails", async () => {
     const refused = 'Object.assign(new Error("refused"), { code: "ECONNREFUSED" })';

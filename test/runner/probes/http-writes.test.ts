@@ -6,11 +6,11 @@ import { worldFor } from "../../world.ts";
 import { PaymentsApi } from "./payments-api.ts";
 import { openWriting } from "./writing.ts";
 
-async function start(path: string, { read = {}, write = {}, retries = 0 } = {}) {
+async function start(path: string, { read = {}, write = {}, retries = 0, login = {} } = {}) {
   const api = await PaymentsApi.start();
   const world = worldFor({
     traffic: { hosts: ["127.0.0.1"], maxRate: "5000/s", maxRequests: 1e6 },
-    credentials: { [api.url]: { username: "drills", password: "a-long-password" } },
+    credentials: { [api.url]: { username: "drills", password: "a-long-password", ...login } },
   });
   afterTest(() => world.close());
   const settings = {
@@ -89,6 +89,14 @@ describe("http-writes, against a real server", function () {
       await probe.send();
     }
     assert.equal((await probe.close()).outcomes, "aaarruuuuu");
+  });
+
+  it("follows no link to a page that its login is not allowed for", async () => {
+    const { api, probe } = await start("/payments", { login: { allow: ["* /payments"] } });
+    api.intercept = ({ method }) => (method === "GET" ? [200, [], { link: '</XX00TEST>; rel="next"' }] : undefined);
+    const { error = "" } = await probe.finish();
+    assert.match(error, /a read failed: the login for .* is not allowed for this GET request/);
+    assert.doesNotMatch(error + api.requests.map(({ url }) => url).join(), /XX00TEST/);
   });
 
   it("reads by a server's id of 64 bits", async () => {

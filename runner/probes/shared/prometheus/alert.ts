@@ -59,9 +59,9 @@ async function rulesFor(
     const names = [...new Set((await prometheus.alertRules(undefined, signal)).map(({ name }) => name))];
     const known =
       names.length > 0
-        ? `it has ${listed(names, 5)}`
+        ? prometheus.quote(meant(alert, names) ?? `it has ${listed(names, 5)}`)
         : "it has none at all, so check that prometheus.url is the server that evaluates them";
-    throw new QueryRefused(`Prometheus has no alerting rule named ${alert}; ${meant(alert, names) ?? known}`);
+    throw new QueryRefused(`Prometheus has no alerting rule named ${alert}; ${known}`);
   }
   // Labels that a rule doesn't set, or sets from a template, are only known once it is active.
   const conflictsOf = (rule: AlertRule): string[] =>
@@ -71,7 +71,7 @@ async function rulesFor(
   const rules = named.filter((rule) => conflictsOf(rule).length === 0);
   if (rules.length === 0)
     throw new QueryRefused(
-      `alert ${alert} never has these labels, as its rule sets ${listed(named.flatMap(conflictsOf), 5)}; change labels`,
+      `alert ${alert} never has these labels, as its rule sets ${prometheus.quote(listed(named.flatMap(conflictsOf), 5))}; change labels`,
     );
   return rules;
 }

@@ -3,9 +3,11 @@ import { programsOf } from "../../../../cli/trust/programs.ts";
 import { secretsSentBy } from "../../../../cli/trust/secrets-sent.ts";
 import { createMask, realClock, Refused } from "../../../../runner/core/index.ts";
 import { readEnvironment } from "../../../../runner/environment/index.ts";
+import { drillFingerprint } from "../../../../runner/planning/index.ts";
 import { connect, unverifiedLinks } from "../../../../runner/platform/index.ts";
 import { eventually } from "../../../eventually.ts";
 import { afterTest, put, tempFolder } from "../../../scratch.ts";
+import { sampleScenario } from "../../sample-scenario.ts";
 import { startServer } from "../http/server.ts";
 
 const url = "https://api.test/pay";
@@ -82,6 +84,20 @@ describe("a host's credentials", () => {
     assert.match((await unverifiedLinks(world, {}))[0]!.says, /http:\/\/api.test, without TLS/);
   });
 
+  it("keep a referenced form field secret and out of approvals, and a literal one in them", async () => {
+    const folder = tempFolder();
+    const hashWith = async (password: string, audience: string) => {
+      put(folder, "password", password);
+      const params = { audience, token_format: "jwt", password: "${file:password}" };
+      const { environment, world } = await open({ oauth2: { tokenUrl: url, clientId: "me", params } }, { folder });
+      assert.equal(world.mask.text(`${password} ${audience}`), `\${file:password} ${audience}`);
+      return drillFingerprint(sampleScenario(), environment);
+    };
+    const hash = await hashWith("canary-one", "payments");
+    assert.equal(await hashWith("canary-two", "payments"), hash);
+    assert.notEqual(await hashWith("canary-one", "ledger"), hash);
+  });
+
   it("are checked when the file is read, without quoting a secret", async () => {
     for (const [settings, says, host] of [
       [{ token: "canary-a", tokenFile: "b" }, "only one of token and tokenFile"],
@@ -152,7 +168,10 @@ describe("a token", () => {
       issuer.requests[1]!.body,
       "grant_type=client_credentials&scope=a+b&client_id=me&client_secret=canary%26secret",
     );
-    await assert.rejects(loggedIn({ oauth2: { ...oauth2, clientAuth: "basic" } }), /answered 401 \(not \*\*\*\)/);
+    await assert.rejects(
+      loggedIn({ oauth2: { ...oauth2, clientAuth: "basic" }, quoteResponses: true }),
+      /answered 401 \(not \*\*\*\)/,
+    );
     await assert.rejects(loggedIn({ oauth2: { ...oauth2, tokenUrl: `${issuer.url}/moved` } }), /answered 307/);
   });
 });

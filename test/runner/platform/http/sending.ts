@@ -14,6 +14,8 @@ export function withLogin(login: Partial<Login> = {}): Pick<SenderOptions, "cred
     mask: createMask(),
     credentials: {
       for: ({ serverName }) => ({
+        isPrivate: false,
+        whyNotAllowed: () => undefined,
         ready: async () => {},
         headers: () => none,
         answered: () => true,

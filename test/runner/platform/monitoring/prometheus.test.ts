@@ -49,7 +49,9 @@ describe("the Prometheus client", () => {
     assert.equal(server.requests.at(-1)!.headers.authorization, undefined);
     await assert.rejects(
       asked("wrong"),
-      new QueryRefused("Prometheus answers 403 (no); check prometheus.token in the environment file"),
+      new QueryRefused(
+        "Prometheus answers 403 ([hidden, see quoteResponses]); check prometheus.token in the environment file",
+      ),
     );
   });
 });
