@@ -256,6 +256,7 @@ function judge(path: string, found: Import, dependencies: string[], tools: strin
       rule.mayImport.length === 0 ? "nothing of ours" : rule.mayImport.map((name) => `${name}/`).join(", ");
     return `${from}/ may import ${allowed}, not ${target}: ${rule.why}`;
   }
+  if (from === "reports" && target === "runner/core/advice.ts") return undefined;
   if (from === "reports" && UNITS.files.includes(target)) return undefined;
   // The judge and the words must agree on what a kind was in an older run.
   if (from === "reports" && target === "runner/core/recorded-traits.ts") return undefined;

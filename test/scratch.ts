@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { adviseWith } from "../runner/core/advice.ts";
 
 /** The checkout. */
 export const root = join(import.meta.dirname, "..");
@@ -26,7 +27,11 @@ async function cleanUpTo(length: number): Promise<void> {
 
 /** Loaded by `.mocharc.json`. */
 export const mochaHooks = {
-  beforeEach: (): void => void (beforeTest = cleanUps.length),
+  beforeEach(): void {
+    beforeTest = cleanUps.length;
+    // An earlier test may have run a command in this process.
+    adviseWith({ env: undefined, lab: undefined, envFrom: undefined, out: undefined, drill: undefined });
+  },
   afterEach: (): Promise<void> => cleanUpTo(beforeTest),
   afterAll: (): Promise<void> => cleanUpTo(0),
 };

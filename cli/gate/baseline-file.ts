@@ -2,7 +2,14 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseBaseline, printBaseline, type Baseline } from "../../runner/history/index.ts";
-import { ExpectedError, messageOf, privateFolder, replaceFile, writeNamedFile } from "../../runner/core/index.ts";
+import {
+  advice,
+  ExpectedError,
+  messageOf,
+  privateFolder,
+  replaceFile,
+  writeNamedFile,
+} from "../../runner/core/index.ts";
 import { textOf } from "../../scenarios/read-file.ts";
 import { fileOn, hasBranch, repositoryTop } from "../git.ts";
 import { isFolder } from "../terminal/arguments.ts";
@@ -43,7 +50,7 @@ function textAt(path: string): string {
     return textOf(readFileSync(path));
   } catch (error) {
     throw new ExpectedError(
-      `the baseline ${path} can't be read: ${messageOf(error)}; make one with: firedrill baseline update`,
+      `the baseline ${path} can't be read: ${messageOf(error)}; make one with: ${advice("baseline update")}`,
       undefined,
       { cause: error },
     );

@@ -5,7 +5,7 @@ import { baselineWords, objectionsInWords } from "../../reports/words/gate.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { entryOf, objectionsTo } from "../../runner/campaigns/index.ts";
 import { drillBaseline, median, otherPlatform, printBaseline, type Baseline } from "../../runner/history/index.ts";
-import { count, exitCodes, ExpectedError, measuredTime, realClock, time } from "../../runner/core/index.ts";
+import { advice, count, exitCodes, ExpectedError, measuredTime, realClock, time } from "../../runner/core/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { OptionsOf } from "../options.ts";
 import { reportOf } from "../results/judged-run.ts";
@@ -99,7 +99,7 @@ export async function showCommand(source: string, { json = false }: { readonly j
     return exitCodes.held;
   }
   const text = baselineText(baseline, terminalColumns(process.stdout));
-  if (text === "") throw new ExpectedError(`${source} has no times in it; make one with: firedrill baseline update`);
+  if (text === "") throw new ExpectedError(`${source} has no times in it; make one with: ${advice("baseline update")}`);
   process.stdout.write(text);
   return exitCodes.held;
 }

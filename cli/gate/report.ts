@@ -8,6 +8,7 @@ import { gatePage } from "../../reports/gate/page.ts";
 import { gateText } from "../../reports/gate/text.ts";
 import type { ComparedTime, EndedRun, GateDrill, GateResult } from "../../runner/campaigns/index.ts";
 import {
+  advice,
   ExpectedError,
   jsonOf,
   list,
@@ -41,7 +42,7 @@ export async function reportGate(folder: string, format: string | undefined, out
   const path = join(folder, gateFile);
   if (!existsSync(path))
     throw new ExpectedError(
-      `gate ${folder} has no result: it is still running, or was killed; firedrill history lists its runs`,
+      `gate ${folder} has no result: it is still running, or was killed; ${advice("history")} lists its runs`,
     );
   const json = readFileSync(path, "utf8");
   const { data } = storedSchema.safeParse(jsonOf(json));

@@ -6,7 +6,7 @@ import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import { recordWords } from "../../reports/words/evidence.ts";
 import { listingOf, trendOf, type Filter, type Listing } from "../../runner/history/index.ts";
-import { exitCodes, ExpectedError, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
@@ -71,7 +71,7 @@ export async function trendCommand(drill: string, options: Options): Promise<num
   const own = runs.filter(({ summary }) => summary.drill === drill);
   if (own.length === 0) {
     if (incomplete !== undefined) throw new ExpectedError(incomplete, exitCodes.inconclusive);
-    const hint = (await drillMeant(drill, out)) ?? "firedrill history lists the existing runs";
+    const hint = (await drillMeant(drill, out)) ?? `${advice("history")} lists the existing runs`;
     throw new ExpectedError(`there is no run of ${drill} in ${out}; ${hint}`);
   }
   const trend = trendOf(

@@ -15,6 +15,7 @@ import {
   openFaults,
   ownJob,
   readLeftRun,
+  releaseUntilDone,
   sharedSecret,
   untilDone,
   untilGone,
@@ -61,7 +62,14 @@ export async function watchdogCommand(
   const ended = await watchOver({ hearing, clock: realClock, left: () => readLeftRun(folder), kill });
   if (ended === "farewell") return exitCodes.held;
   queueUpload(chosen.environment, dirname(folder), basename(folder));
-  return undoAllFaults(folder, chosen, isOver);
+  const exitCode = await undoAllFaults(folder, chosen, isOver);
+  const [{ environment }, run] = [chosen, basename(folder)];
+  await withWorld(
+    environment,
+    (world) => releaseUntilDone(lockStore(environment, world, realClock), run, realClock),
+    run,
+  );
+  return exitCode;
 }
 
 /** How often the harness gets a heartbeat, and how long one that lost its lock may take to undo. */

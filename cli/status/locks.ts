@@ -1,6 +1,6 @@
 import { recoveryWords } from "../../reports/words/endings.ts";
 import { lockWords, type LockState } from "../../reports/words/status.ts";
-import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { breakLock, endsAt, holdText, isOver, type LockRecord, type LockStore } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { heldLocks, lives, locksAndHolds, withStores } from "../platform/locks.ts";
@@ -33,7 +33,7 @@ async function breakLockOf(run: string, stores: readonly LockStore[]): Promise<n
       meant(
         run,
         held.map(({ record }) => record.run),
-      ) ?? "firedrill status --locks lists the current locks";
+      ) ?? `${advice("status --locks")} lists the current locks`;
     throw new ExpectedError(`run ${run} holds no lock here; ${hint}`);
   }
   const { where } = one.store;

@@ -12,7 +12,7 @@ import {
   type LastRun,
   type Status,
 } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { journalFileName, partsOfRunName, readJournal } from "../../runner/journal/index.ts";
 import {
   findMarks,
@@ -73,7 +73,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
       })),
     ...(chosen ? await lostRuns(locks) : []).map((record) => ({
       what: statusWords.lost(record),
-      todo: `firedrill recover --sweep --env ${quoted(chosen!.file)}`,
+      todo: advice("recover --sweep"),
     })),
     ...marks.broken,
   ];
@@ -162,7 +162,7 @@ function brokenBy({ run, folder, host }: LockRecord): Breaking[] {
  * @param underWay live runs and campaigns, whose tags are not leftovers
  */
 async function platformTags(
-  { environment, file }: ChosenEnvironment,
+  { environment }: ChosenEnvironment,
   underWay: readonly string[],
 ): Promise<{ broken: Broken[]; unknown: string[] }> {
   return withWorld(environment, async (world) => {
@@ -176,7 +176,7 @@ async function platformTags(
         ...observers.left.filter(({ run }) => !underWay.includes(run)).map(statusWords.observersLeft),
       ].map((what) => ({
         what,
-        todo: `firedrill recover --sweep --env ${quoted(file)}`,
+        todo: advice("recover --sweep"),
       })),
       unknown: [...unseen, ...observers.unseen].map(statusWords.notSearched),
     };
@@ -194,7 +194,7 @@ export function statusText(
     : "not running";
   const lines = Object.entries({
     "on hold":
-      holds?.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: firedrill stop --release`) ?? [],
+      holds?.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: ${advice("stop --release")}`) ?? [],
     ...(schedule && { scheduler: [running], "next slots": or(next.map(slotText), "none"), unfinished: open }),
     "last verdicts": or(last.map(statusWords.last), "no runs yet"),
     "under way": [...campaigns.map(statusWords.campaign), ...underWay.map((run) => `run ${run}`)],

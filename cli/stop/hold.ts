@@ -1,4 +1,4 @@
-import { exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { adviseWith, advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import {
   addHold,
@@ -17,7 +17,7 @@ import { defaultEnvironment } from "../platform/default-environment.ts";
 import { heldLocks, holdsIn, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { sharedLockLine } from "../platform/shared-lock.ts";
 import { userAtHost } from "../who-runs.ts";
-import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
+import { type NamedPlatform } from "../terminal/arguments.ts";
 import { mask, print } from "../terminal/output.ts";
 import { stop, theOneMeant } from "./stop.ts";
 
@@ -25,8 +25,10 @@ import { stop, theOneMeant } from "./stop.ts";
 export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
   if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
   return withStores(options, async (stores, environment) => {
-    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment("lock")))
+    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment("lock"))) {
+      adviseWith({ env: usualEnvironmentFile });
       return holdCommand(reason, { env: usualEnvironmentFile });
+    }
     const store = environment ? stores[0]! : await lockOfRun(stores);
     const stoppedHere = await stopHereIfDown(store);
     const own = { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };
@@ -36,9 +38,7 @@ export async function holdCommand(reason: string, options: NamedPlatform): Promi
       throw new ExpectedError(
         `the hold can't be written next to ${store.where}; add this to the environment file: ${sharedLockLine(environment)}`,
       );
-    print(
-      `on hold: ${holdText(own)}; nothing will start until you run: ${shellWords(["firedrill", "stop", "--release", ...platformWords(options)])}`,
-    );
+    print(`on hold: ${holdText(own)}; nothing will start until you run: ${advice("stop --release")}`);
     if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
     if (!environment?.lock?.lease && !localLockOf(store)) print(howFarItHolds(store, environment));
     const record = await store.read();

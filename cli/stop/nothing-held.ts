@@ -5,7 +5,6 @@ import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { findMarks, hasLocalLock, type LockStore } from "../../runner/recovery/index.ts";
 import { withWorld } from "../platform/connect.ts";
-import { platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { print, warn } from "../terminal/output.ts";
 
 /**
@@ -16,7 +15,6 @@ import { print, warn } from "../terminal/output.ts";
 export async function nothingHeld(
   stores: readonly LockStore[],
   environment: Environment | undefined,
-  named: NamedPlatform,
   isNamed: boolean,
 ): Promise<number> {
   if (stores.some((store) => store.others?.()?.isAtWork)) {
@@ -25,17 +23,17 @@ export async function nothingHeld(
   }
   // No other machine reaches a lab. A lock file may be on a disk that only this one has.
   if (environment && !environment.enter && (hasLocalLock(environment) || environment.lock?.file !== undefined))
-    return reportMarks(environment, named, isNamed ? exitCodes.inconclusive : exitCodes.held);
+    return reportMarks(environment, isNamed ? exitCodes.inconclusive : exitCodes.held);
   print(stopWords.nothingRuns(stores.map(({ where }) => where)));
   if (!environment) print(stopWords.onlyThisMachine);
   return exitCodes.held;
 }
 
-async function reportMarks(environment: Environment, named: NamedPlatform, ifUnknown: number): Promise<number> {
+async function reportMarks(environment: Environment, ifUnknown: number): Promise<number> {
   try {
     const { faults, unseen } = await withWorld(environment, findMarks);
     if (faults.length > 0) {
-      warn([...faults.map(stopWords.marked), stopWords.stopItThere(shellWords(platformWords(named)))].join("\n"));
+      warn([...faults.map(stopWords.marked), stopWords.stopItThere()].join("\n"));
       return exitCodes.notUndone;
     }
     if (unseen.length === 0) {

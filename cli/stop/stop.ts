@@ -5,7 +5,7 @@ import { undoneText } from "../../reports/words/cleanup.ts";
 import { stopWords } from "../../reports/words/stop.ts";
 import { obstacleInWords } from "../../reports/words/endings.ts";
 import { ActNames } from "../../reports/words/live.ts";
-import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import { adviseWith, advice, exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {
   freeDeadLock,
@@ -52,13 +52,16 @@ export async function stopCommand(options: StopOptions, isNamed = true): Promise
     const all = (await Promise.all(stores.map(readLock))).flat();
     const held = all.filter(({ record }) => run === undefined || namesIn(record).includes(run));
     if (held.length > 0) return stop(theOneMeant(held, await ownRuns()), run);
-    if (!environment && (await mayUseDefault())) return stopCommand({ ...options, env: usualEnvironmentFile }, false);
-    if (run === undefined) return nothingHeld(stores, environment, options, isNamed);
+    if (!environment && (await mayUseDefault())) {
+      adviseWith({ env: usualEnvironmentFile });
+      return stopCommand({ ...options, env: usualEnvironmentFile }, false);
+    }
+    if (run === undefined) return nothingHeld(stores, environment, isNamed);
     const hint =
       meant(
         run,
         all.flatMap(({ record }) => namesIn(record)),
-      ) ?? "firedrill status --locks lists the current locks";
+      ) ?? `${advice("status --locks")} lists the current locks`;
     throw new ExpectedError(`run ${run} is not under way here; ${hint}`);
   });
 }
@@ -131,7 +134,7 @@ export async function stop({ store }: Held, only?: string): Promise<number> {
   const exitCode = report(result, store, hasRecovered);
   for (const waiter of result.cancelled) print(stopWords.cancelled(waiter));
   for (const waiter of result.waiting) warn(stopWords.startsNext(waiter));
-  if (isCounterpart(store)) warn(stopWords.waitersUnseen);
+  if (isCounterpart(store)) warn(stopWords.waitersUnseen());
   return exitCode;
 }
 

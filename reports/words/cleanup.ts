@@ -1,4 +1,5 @@
 // What stop, recover, the sweep and the watchdog say about a run.
+import { advice } from "../../runner/core/advice.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { FoundFault, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
@@ -36,7 +37,7 @@ export function stuckInWords(stuck: Stuck): ForHuman {
       todo: "make it reachable or grant access (firedrill permissions), then sweep again",
     };
   const { thing, run, fault, untag } = stuck;
-  const journal = run && ` from its journal (firedrill recover ${quoted(run)}), with the version that ran it, or`;
+  const journal = run && ` from its journal (${advice("recover", run)}), with the version that ran it, or`;
   return {
     what: `${thing} (run ${run || "unknown"}, fault ${fault || "unknown"})`,
     why: whyUnswept(stuck),
@@ -88,7 +89,7 @@ export const recoverWords = {
   nothingLeft: (run: string) => `run ${run} has left nothing to undo`,
   notRecovered: (missing: readonly string[]) =>
     `when it ended, not everything it hit had recovered: ${visible(missing.join("; "))}`,
-  needsHuman: (run: string) => `run ${run}: a human is needed, then run firedrill recover again`,
+  needsHuman: (run: string) => `run ${run}: a human is needed, then run ${advice("recover")} again`,
   foreign: (folder: string, environment: string) =>
     `${visible(folder)} is not a run that you started on this machine. In environment ${environment}, its journal would undo:`,
   outOfReach: (what: string, folder: string) =>
@@ -126,7 +127,7 @@ export const sweepWords = {
   }: Record<"run" | "fault" | "host" | "folder" | "byHand", string>): ForHuman => ({
     what: `fault ${fault} of run ${run}`,
     why: "what it changed carries no tags, so whether it is undone can't be seen here",
-    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${byHand === "" ? "" : `, or by hand: ${byHand}`}; once it is undone: firedrill status --env <file> --break-lock ${quoted(run)}`,
+    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${byHand === "" ? "" : `, or by hand: ${byHand}`}; once it is undone: ${advice("status --break-lock", run)}`,
   }),
   deleted: (one: Remnant) =>
     `deleted the ${one.kind} ${one.name} in namespace ${one.namespace}, left by ${ownerOf(one)}`,
@@ -154,15 +155,16 @@ export const sweepWords = {
   tagsMayBeLate: (nowMs: number, lateMs: number) =>
     `${lateTags(lateMs)}: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`,
   dryRun: "dry run: nothing was changed",
-  runIsAlive:
-    "what a live run has broken is not swept; stop it first, and it will undo everything itself: firedrill stop",
+  get runIsAlive() {
+    return `what a live run has broken is not swept; stop it first, and it will undo everything itself: ${advice("stop")}`;
+  },
   notDue: ({ run, fault }: Record<"run" | "fault", string>, expiresMs: number) =>
     `left alone: fault ${fault} of run ${run} is not overdue before ${utc(expiresMs)}`,
   leftAlone: ({ things, run, environment }: Swept["elsewhere"][number]) =>
     `left alone: ${things.join(", ")}: run ${run} of environment ${environment}; sweep it with that environment's file`,
   forHuman: ({ what, why, todo }: ForHuman) => `A HUMAN IS NEEDED: ${what}: ${why}; ${todo}`,
   observersNotRemoved: (campaign: string, why: string): string =>
-    `warning: the observers of ${campaign} could not be removed: ${why}; they end by themselves, or with firedrill recover`,
+    `warning: the observers of ${campaign} could not be removed: ${why}; they end by themselves, or with ${advice("recover")}`,
   observersRemoved: (run: string, namespace: string): string =>
     `removed the observers of run ${run} from namespace ${namespace}`,
   keysLeft: (run: string, keys: number, todo: string) =>

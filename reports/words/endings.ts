@@ -1,4 +1,5 @@
 // How a run ended, what it noted on the way, and why what it left is in the way of others.
+import { advice } from "../../runner/core/advice.ts";
 import { markFindingInWords } from "./marks.ts";
 import { basename, dirname } from "node:path";
 import { count, listedInProse } from "../../runner/core/counts.ts";
@@ -330,10 +331,10 @@ export function obstacleInWords(obstacle: Obstacle): string {
   const lock = `holding the lock of environment ${environment} (${where})`;
   switch (obstacle.code) {
     case "in-progress":
-      return `${inProgress}; one drill at a time (${where}); end it with: firedrill stop`;
+      return `${inProgress}; one drill at a time (${where}); end it with: ${advice("stop")}`;
     case "campaign": {
       const campaign = held.campaign!;
-      return `${campaign.kind} ${campaign.run} (process ${campaign.pid} on ${campaign.host}, since ${campaign.since}) is in progress in environment ${environment}, and keeps the lock between its runs (${where}); end it with: firedrill stop`;
+      return `${campaign.kind} ${campaign.run} (process ${campaign.pid} on ${campaign.host}, since ${campaign.since}) is in progress in environment ${environment}, and keeps the lock between its runs (${where}); end it with: ${advice("stop")}`;
     }
     case "stopping":
       return `${held.stop?.by ?? "somebody"} has just stopped a drill in environment ${environment} (${where}); ask why before you try again`;
@@ -342,14 +343,14 @@ export function obstacleInWords(obstacle: Obstacle): string {
     case "left":
       return `${broken} has not been undone (${where}); undo it: ${recover}`;
     case "undoing":
-      return `${broken} is being undone by process ${pid} on ${host} (${where}); check progress: firedrill status`;
+      return `${broken} is being undone by process ${pid} on ${host} (${where}); check progress: ${advice("status")}`;
     case "no-journal":
-      return `run ${run} died on ${host} ${lock}, and there is no way to tell from here what it left behind without its journal in ${folder}; undo it there: ${recover}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill status --env <file> --break-lock ${quoted(run)}`;
+      return `run ${run} died on ${host} ${lock}, and there is no way to tell from here what it left behind without its journal in ${folder}; undo it there: ${recover}; if the journal is gone, use the tags: ${advice("recover --sweep")}; if you know that nothing is left: ${advice("status --break-lock", run)}`;
     case "died": {
       const died = `run ${run} died ${lock}, which expires at ${new Date(obstacle.expiresMs).toISOString()}`;
       if (obstacle.hasFolder) return `${died}; undo what it may have left: ${recover}`;
       if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
-      return `${died}; ${folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill status --break-lock ${quoted(run)}`;
+      return `${died}; ${folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: ${advice("recover --sweep")}, then ${advice("status --break-lock", run)}`;
     }
   }
 }

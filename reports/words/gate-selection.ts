@@ -1,4 +1,5 @@
 /** What a gate leaves out, and why. */
+import { advice } from "../../runner/core/advice.ts";
 import type { Uncompared } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 
@@ -31,9 +32,9 @@ export function notComparedInWords(because: Uncompared["because"]): string {
 
 /** How to make an intended change pass. */
 export function howToWaive({ drill, because, waiverKey }: Uncompared): string {
-  if (waiverKey === undefined) return "If that is intended, run: firedrill baseline update";
+  if (waiverKey === undefined) return `If that is intended, run: ${advice("baseline update")}`;
   const waive = `add this to the suite: waive: { ${waiverKey}: <why> }`;
   return because.code === "gone"
     ? `If it was renamed, give the new drill “formerly: ${drill}”. If it was removed on purpose, ${waive}`
-    : `If that is intended, run firedrill baseline update, and ${waive}`;
+    : `If that is intended, run ${advice("baseline update")}, and ${waive}`;
 }

@@ -1,8 +1,8 @@
+import { advice } from "../../runner/core/advice.ts";
 import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { NoticeWords } from "../../runner/notifying/index.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { noteInWords } from "./endings.ts";
 import { signed } from "./lengths.ts";
 import { because } from "./sentences.ts";
@@ -241,7 +241,7 @@ export const noticeWords: NoticeWords = {
       ({ fault, says, since, tried }) =>
         `fault ${fault} (${says}), since ${since}${tried === null ? "" : `: ${tried}`}`,
     );
-    return `Not undone in ${environment.name}: ${each.join("; ")}. Unless its watchdog gets there first, undo it with: firedrill recover ${quoted(run)}`;
+    return `Not undone in ${environment.name}: ${each.join("; ")}. Unless its watchdog gets there first, undo it with: ${advice("recover", run)}`;
   },
   verdict: ({ run, verdict }) =>
     [verdict.headline, verdict.notChecked, run.reportUrl && `Report: ${run.reportUrl}`].filter(Boolean).join(" "),

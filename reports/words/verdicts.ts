@@ -1,3 +1,4 @@
+import { advice } from "../../runner/core/advice.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import type {
   JudgedFault,
@@ -8,7 +9,6 @@ import type {
   ScoreFacts,
   VerdictValue,
 } from "../../runner/judging/index.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { because } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slos.ts";
@@ -61,7 +61,7 @@ export function effectInWords({ effect }: JudgedFault): string | null {
 }
 
 export function recoverCommand(run: JudgedRun): string {
-  return `firedrill recover ${quoted(run.run.id)}`;
+  return advice("recover", run.run.id);
 }
 
 export function reasonOf({ reason, cause }: JudgedSlo): string {

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -56,6 +57,7 @@ import {
   leftRuns,
   lockStore,
   nodesHitBy,
+  startWatchdog,
   takeLock,
   type Lock,
   type MarkFinding,
@@ -156,6 +158,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
     // Lock before taking the inventory, so that the plan is not based on what another run has broken.
     const heard = environment.watchdog ? { renewEveryMs: heartbeatMs } : {};
     const store = lockStore(environment, world, realClock);
+    let isLockStuck = false;
     const lock = await takeLock({
       environment,
       store,
@@ -163,14 +166,22 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       folder,
       clock: realClock,
       words: host.recoveryWords,
-      note,
+      note(fact) {
+        isLockStuck ||= fact.code === "lock-stays";
+        note(fact);
+      },
       campaign: input.campaign,
       timeoutMs: input.lockTimeoutMs,
       interrupt: input.interrupt,
       onWait: input.say,
       ...heard,
     });
-    const lockStep = teardown.defer("the lock", () => lock.release());
+    const lockStep = teardown.defer("the lock", async () => {
+      await lock.release();
+      // Until it is released, others must assume that the run left something. A Job sees that by itself.
+      if (isLockStuck && input.watchdog && !environment.watchdog?.job && existsSync(folder))
+        startWatchdog(input.watchdog, folder, world.variables, note).leave();
+    });
     return await runLocked(input, { teardown, world, unverified, lock, lockStep, folder, notes });
   } finally {
     notes.journal = undefined;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, listed } from "../core/index.ts";
+import { advice, ExpectedError, listed } from "../core/index.ts";
 import { defineFault, type FaultContext, type InjectContext } from "../kinds/index.ts";
 import { codeOf, type ZonalShift, type ZonalShiftClient } from "../platform/index.ts";
 import {
@@ -133,7 +133,7 @@ export default defineFault<z.output<typeof schema>>({
       effectWithinMs: Math.max(effectWithinMs, found.effectWithinMs ?? 0),
       objections: [
         ...marked,
-        ...(zoneId === undefined ? [`EC2 did not report the id of zone ${zone}; try again: firedrill plan`] : []),
+        ...(zoneId === undefined ? [`EC2 did not report the id of zone ${zone}; try again: ${advice("plan")}`] : []),
         ...found.objections,
       ],
     };

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { ExpectedError, hashOf, inKeyOrder } from "../core/index.ts";
+import { advice, ExpectedError, hashOf, inKeyOrder } from "../core/index.ts";
 import { ownLengths, type JudgedRun } from "../judging/index.ts";
 import { median, type Sample } from "./statistics.ts";
 
@@ -37,7 +37,7 @@ export type DrillBaseline = z.output<typeof drill>;
 
 export function parseBaseline(text: string, file: string): Baseline {
   const wrong = (why: string): ExpectedError =>
-    new ExpectedError(`${file} is not a baseline (${why}); make one with: firedrill baseline update`);
+    new ExpectedError(`${file} is not a baseline (${why}); make one with: ${advice("baseline update")}`);
   let value: unknown;
   try {
     value = JSON.parse(text);

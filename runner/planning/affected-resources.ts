@@ -1,4 +1,5 @@
 import {
+  advice,
   nameInRef,
   ownerRefsOf,
   shortName,
@@ -320,7 +321,7 @@ export function hitsItself(
   }
   if (isIn && kubernetes && !kubernetes.namespaced && !node)
     return [
-      `firedrill runs in the cluster that it breaks, but its node ${place.node} is not in that cluster; check NODE_NAME, and look again: firedrill plan`,
+      `firedrill runs in the cluster that it breaks, but its node ${place.node} is not in that cluster; check NODE_NAME, and look again: ${advice("plan")}`,
     ];
   if (!node && !machine && !kubernetes?.namespaced) return [];
   const zone = ownZone(place, inventory);
@@ -346,7 +347,7 @@ export function hitsItself(
       : []),
     ...(zone === undefined && zones.size > 0
       ? [
-          `fault ${fault.id} would hit zone ${[...zones].join(", ")}, and the zone that firedrill itself runs in is unknown; look again: firedrill plan`,
+          `fault ${fault.id} would hit zone ${[...zones].join(", ")}, and the zone that firedrill itself runs in is unknown; look again: ${advice("plan")}`,
         ]
       : []),
     ...(zone !== undefined && zones.has(zone)

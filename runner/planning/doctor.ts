@@ -1,5 +1,5 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import { messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
+import { advice, messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
 import type { Kinds, Probe } from "../kinds/index.ts";
 import {
   isLook,
@@ -74,7 +74,7 @@ export async function examine(
 
 /** Why a drill may not start, each with a remedy; empty if it may. {@link prepare} reports absent platforms itself. */
 export function shortcomings({ missing }: Omit<Diagnosis, "deniedBy">): string[] {
-  return missing.map((line) => `a permission is missing: ${line}; grant it, see firedrill permissions`);
+  return missing.map((line) => `a permission is missing: ${line}; grant it, see ${advice("permissions")}`);
 }
 
 export interface Lacks extends Pick<Diagnosis, "deniedBy" | "untried"> {

@@ -2,6 +2,7 @@ import { observersNeed } from "../../scenarios/observers.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
+  advice,
   count,
   listed,
   managedKinds,
@@ -118,7 +119,7 @@ const refusals: readonly Refusal[] = [
 ];
 
 const selectFewer = "select fewer members";
-const lookAgain = "look again: firedrill plan";
+const lookAgain = (): string => `look again: ${advice("plan")}`;
 
 /** Why these faults must not be injected now; empty if they may. */
 export function refusalsFor(input: GuardInput): string[] {
@@ -213,7 +214,7 @@ function notAsApproved({ approved, faults }: GuardInput): string[] {
       : was && isSameFault(was, fault);
     if (isApproved) return [];
     return [
-      `fault ${fault.id} no longer matches what was approved: it would now ${fault.says}; approved: ${was?.says ?? "no such fault"}; ${lookAgain}`,
+      `fault ${fault.id} no longer matches what was approved: it would now ${fault.says}; approved: ${was?.says ?? "no such fault"}; ${lookAgain()}`,
     ];
   });
 }
@@ -361,7 +362,7 @@ function quorumLost({ scenario, environment, faults, inventory }: GuardInput): s
   const takes = targetsOf(faults).length > 0;
   if (!environment.etcd || !takes || scenario.limits.quorumLoss === "expected") return undefined;
   const sum = quorumSum(faults.flatMap(takenAtOnce), inventory);
-  if (!sum) return `quorum could not be calculated: etcd did not list its members; ${lookAgain}`;
+  if (!sum) return `quorum could not be calculated: etcd did not list its members; ${lookAgain()}`;
   const unless =
     environment.limits.quorumLoss === "never" ? selectFewer : "if that is intended, set limits.quorumLoss: expected";
   if (!sum.holds) return `etcd would lose quorum: ${describeSum(sum)}; ${membersUnlisted(inventory) ?? unless}`;
@@ -388,7 +389,7 @@ function mayHostMembers(targets: readonly Target[], inventory: Inventory): numbe
 
 function clusterNotKnown({ inventory, faults }: GuardInput): string[] {
   return faults.flatMap(({ id, targets }) =>
-    missingTargets(targets, inventory.kubernetes).map((what) => `fault ${id} would hit ${what}; ${lookAgain}`),
+    missingTargets(targets, inventory.kubernetes).map((what) => `fault ${id} would hit ${what}; ${lookAgain()}`),
   );
 }
 
@@ -446,7 +447,7 @@ function unknownFor(
   says: string,
 ): string | undefined {
   const limit = scenario.limits[key] ?? environment.limits[key];
-  return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; ${lookAgain}`;
+  return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; ${lookAgain()}`;
 }
 
 /** What a drill's probes do beyond reading, one phrase each: `probe pay sends POST requests`. */

@@ -1,6 +1,7 @@
 /** `select.optedIn` for instances and groups: what the guard would refuse is left out. */
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
+  advice,
   isStranger,
   listed,
   matchesPatterns,
@@ -84,5 +85,7 @@ export function droppedSincePlan(
   const isStillThere = ({ kind, id }: Target): boolean =>
     kind === "database" || kind === "cache" || instances.some((one) => one.id === id && one.state === "running");
   const names = planned.filter((one) => !ids.has(one.id) && isStillThere(one)).map(({ name }) => name);
-  return names.length === 0 ? [] : [`${listed(names, 3)} can no longer be hit as planned; see why with firedrill plan`];
+  return names.length === 0
+    ? []
+    : [`${listed(names, 3)} can no longer be hit as planned; see why with ${advice("plan")}`];
 }

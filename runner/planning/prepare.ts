@@ -3,6 +3,7 @@ import { suggest } from "../../scenarios/nearest.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isWall } from "../../scenarios/values.ts";
 import {
+  advice,
   exitCodes,
   ExpectedError,
   messageOf,
@@ -425,7 +426,7 @@ export function responseRefusals({
       ...(isApproved
         ? []
         : [
-            `response ${id} no longer matches what was approved: it would now ${says}; approved: ${was?.says ?? "no such response"}; look again: firedrill plan`,
+            `response ${id} no longer matches what was approved: it would now ${says}; approved: ${was?.says ?? "no such response"}; look again: ${advice("plan")}`,
           ]),
       ...objections.map((objection) => `response ${id}: ${objection}`),
       ...tooLong(id, scenario, environment),

@@ -1,6 +1,7 @@
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import {
+  advice,
   isManaged,
   listed,
   matchesPattern,
@@ -153,7 +154,7 @@ function isMarked(
 const marksOf = (thing: Pick<AffectedResource, "kind">): "tags" | "labels" => (hasTags(thing) ? "tags" : "labels");
 
 function unknown(what: string, asksFor: string): string {
-  return `${what} not known, and the environment file depends on it (${asksFor}); look again: firedrill plan`;
+  return `${what} not known, and the environment file depends on it (${asksFor}); look again: ${advice("plan")}`;
 }
 
 /** Everything else has labels. */

@@ -3,7 +3,7 @@ import { pathAndQuery } from "../../scenarios/placeholders.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Load } from "../../scenarios/traffic.ts";
 import { formatRate } from "../../scenarios/values.ts";
-import { matchesPattern, observersOf, time, type Plan } from "../core/index.ts";
+import { advice, matchesPattern, observersOf, time, type Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { routeOf, serviceNamedBy, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import { hostsOfRequest, requestWarnings, type RequestSpec, type World } from "../platform/index.ts";
@@ -49,7 +49,7 @@ export function trafficRefusals(
 function tooMany(who: string, perSecond: number, most: number, name: string, takesMs: number | undefined): string[] {
   if (takesMs === undefined)
     return [
-      `cannot tell how many requests ${who} would send, and traffic.maxRequests of environment ${name} is ${most}; look again: firedrill plan`,
+      `cannot tell how many requests ${who} would send, and traffic.maxRequests of environment ${name} is ${most}; look again: ${advice("plan")}`,
     ];
   const count = Math.ceil((perSecond * takesMs) / 1_000);
   if (count <= most) return [];

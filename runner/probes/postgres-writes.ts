@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { suggest } from "../../scenarios/nearest.ts";
-import { exitCodes, ExpectedError, listed, messageOf, withDeadline, type Target } from "../core/index.ts";
+import { advice, exitCodes, ExpectedError, listed, messageOf, withDeadline, type Target } from "../core/index.ts";
 import { parsePostgresUrl, type Environment } from "../environment/index.ts";
 import { defineWritesProbe } from "../kinds/index.ts";
 import { PostgresRefusal, schemaOf } from "../platform/index.ts";
@@ -58,7 +58,7 @@ export default defineWritesProbe<Settings>({
       warnings:
         world.environment.watchdog?.job && (tls?.ca ?? tls?.cert)
           ? [
-              `needs the files of postgres.${name}.tls, which the watchdog's Job may lack; after a crash, drop its table with firedrill recover --sweep`,
+              `needs the files of postgres.${name}.tls, which the watchdog's Job may lack; after a crash, drop its table with ${advice("recover --sweep")}`,
             ]
           : [],
     };

@@ -42,6 +42,7 @@ export {
 } from "./recover.ts";
 export { deleteLeftJobs, deleteLeftLeases, deleteLeftSecrets, findLeftKeys, type LeftLeases } from "./remnants.ts";
 export { sweepUntagged } from "./sweep-untagged.ts";
+export { releaseUntilDone } from "./watchdog/release.ts";
 export { lockForSweep, sweepPrefix } from "./sweep-lock.ts";
 export {
   previewSweep,

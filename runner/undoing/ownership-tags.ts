@@ -1,6 +1,5 @@
-import { byName, jsonOf, shortName, type Clock, type Group } from "../core/index.ts";
+import { advice, byName, jsonOf, shortName, type Clock, type Group } from "../core/index.ts";
 import { z } from "zod";
-import { quoted } from "../../scenarios/shell.ts";
 import type { FaultContext, InjectContext, TaggedResource, PlanContext } from "../kinds/index.ts";
 import { codeOf, type World } from "../platform/index.ts";
 
@@ -176,7 +175,7 @@ export function alreadyTagged(name: string, tags: Tags | undefined): string | un
   const run = tags?.[ownershipTagKeys.run];
   return run === undefined
     ? undefined
-    : `${name} carries the tags of run ${run}; undo that first: firedrill recover ${quoted(run)}, or without its journal: firedrill recover --sweep`;
+    : `${name} carries the tags of run ${run}; undo that first: ${advice("recover", run)}, or without its journal: ${advice("recover --sweep")}`;
 }
 
 /**

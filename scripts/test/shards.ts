@@ -85,7 +85,10 @@ const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-p
 
 /** Too slow for `quick`; CI runs them in `safety`. */
 const slowSimulations = inFolder("simulation", "catalogue matrix released-catalogue");
-const slowEndToEnd = inFolder("e2e", "hostile-pull-request lock-servers schedule-processes store trust unhealthy");
+const slowEndToEnd = inFolder(
+  "e2e",
+  "advice hostile-pull-request lock-released lock-servers schedule-processes store trust unhealthy",
+);
 
 /** `faults` and `safety` run these whole. */
 const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/killed-run");

@@ -64,6 +64,42 @@ describe("a store in a bucket", function () {
       assert.equal((await fetch(objectUrl("small.json"))).status, 404);
     });
 
+  it("is refused before it keeps a lock if its server rejects a correct If-Match", async () => {
+    intercept = ({ headers }, response) => headers["if-match"] && fail(response, 412, "PreconditionFailed");
+    await assert.rejects(takeIn(lockOf({ store }), "run-1"), /its server rejects a correct If-Match, /);
+    assert.equal((await fetch(objectUrl("small.json"))).status, 404);
+  });
+
+  it("may have Object Lock with a default retention", async () => {
+    await fetch(`${seaweed}/locked`, { method: "PUT", headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+    const retention = "<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule>";
+    const body = `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>${retention}</ObjectLockConfiguration>`;
+    assert.equal((await fetch(`${seaweed}/locked?object-lock`, { method: "PUT", body })).status, 200);
+    // SeaweedFS verifies a checksum, but unlike S3 doesn't insist on one.
+    intercept = ({ method, headers }, response) =>
+      method === "PUT" && !headers["content-md5"] && fail(response, 400, "InvalidRequest");
+    const locked = lockOf({ store: { ...store, url: "s3://locked" } });
+    const lock = await takeIn(locked, "run-1");
+    await assert.rejects(takeIn(locked, "run-2"), /is in progress/);
+    await lock.release();
+    assert.equal(await locked.read(), undefined);
+    const { headers } = await fetch(`${seaweed}/locked/locks/small.json`, { method: "HEAD" });
+    assert.equal(headers.get("x-amz-object-lock-mode"), "COMPLIANCE");
+  });
+
+  it("may require encryption, and names the setting if that is missing", async () => {
+    const header = "x-amz-server-side-encryption";
+    const deny = { Effect: "Deny", Principal: "*", Action: "s3:PutObject", Resource: "arn:aws:s3:::sealed/*" };
+    const Statement = [{ ...deny, Condition: { Null: { [`s3:${header}`]: "true" } } }];
+    await fetch(`${seaweed}/sealed`, { method: "PUT" });
+    const body = JSON.stringify({ Version: "2012-10-17", Statement });
+    assert.ok((await fetch(`${seaweed}/sealed?policy`, { method: "PUT", body })).ok);
+    const sealed = { ...store, url: "s3://sealed" };
+    await assert.rejects(takeIn(lockOf({ store: sealed }), "run-1"), /requires encryption, set store\.encryption/);
+    await (await takeIn(lockOf({ store: { ...sealed, encryption: "AES256" } }), "run-1")).release();
+    assert.equal((await fetch(`${seaweed}/sealed/locks/small.json`)).headers.get(header), "AES256");
+  });
+
   for (const lost of [1, Infinity])
     it(`gives the lock to a writer that misses ${lost === 1 ? "one answer" : "every answer"}`, async () => {
       let seen = 0;

@@ -99,7 +99,7 @@ describe("a harness's permissions in a cluster, in the lab", () => {
     const { stderr } = await expectExit(3, "run", "pod-kill", "--env", env, "--out", cluster.runs.path);
     assert.match(
       stderr,
-      /^refused: a permission is missing: Kubernetes: may not delete pods in namespace shop; grant it, see firedrill permissions$/m,
+      /^refused: a permission is missing: Kubernetes: may not delete pods in namespace shop; grant it, see firedrill permissions pod-kill .*--env \S+$/m,
     );
     assert.equal(await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name"), before);
     const plan = await expectExit(3, "plan", "pod-kill", "--env", env);

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { exitCodes, ExpectedError, listed, messageOf, shortName, type Volume } from "../../core/index.ts";
+import { advice, exitCodes, ExpectedError, listed, messageOf, shortName, type Volume } from "../../core/index.ts";
 import type { FaultContext } from "../../kinds/index.ts";
 import { isConflict, isDenied, isGone, isPassing, missingRight, type MachineRef } from "../../platform/index.ts";
 
@@ -53,7 +53,7 @@ export async function requireToUndo<T extends { readonly name: string }>(
       )}`,
   );
   throw new ExpectedError(
-    `refused: its undo needs ${needs.join(" and ")}, which these credentials lack; grant it, see firedrill permissions`,
+    `refused: its undo needs ${needs.join(" and ")}, which these credentials lack; grant it, see ${advice("permissions")}`,
     exitCodes.refused,
   );
 }

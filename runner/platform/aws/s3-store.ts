@@ -1,5 +1,5 @@
 import { getFips, hash } from "node:crypto";
-import { ExpectedError, messageOf } from "../../core/index.ts";
+import { advice, ExpectedError, messageOf } from "../../core/index.ts";
 import type { StoreBucket } from "../../environment/index.ts";
 import { codeOf, isDenied } from "./api.ts";
 import { configuredRegion, profileName } from "./config-files.ts";
@@ -56,8 +56,8 @@ export async function s3Store(
       return undefined;
     } catch (error) {
       if (conflicts.includes(codeOf(error))) return codeOf(error);
-      const advice = `if the bucket's policy requires encryption, ${encryption ? "check" : "set"} store.encryption and store.kmsKeyId`;
-      throw explain(error, Bucket, "s3:PutObject", advice);
+      const hint = `if the bucket's policy requires encryption, ${encryption ? "check" : "set"} store.encryption and store.kmsKeyId`;
+      throw explain(error, Bucket, "s3:PutObject", hint);
     }
   };
   /** Some servers write whatever the headers say, which gives the lock to everyone. Others never let go of it. */
@@ -106,7 +106,7 @@ function noConditions(how: string): ExpectedError {
   return new ExpectedError(`its server ${how}, so it can't keep a second run out; upgrade it, or use another store`);
 }
 
-function explain(error: unknown, bucket: string, rights: string, advice?: string): unknown {
+function explain(error: unknown, bucket: string, rights: string, hint?: string): unknown {
   const expected = (text: string): ExpectedError => new ExpectedError(text, undefined, { cause: error });
   if (codeOf(error) === "NoSuchBucket") return expected(`there is no bucket ${bucket}; check its name, or create it`);
   if (codeOf(error) === "NotImplemented") return noConditions(`lacks a feature (${messageOf(error)})`);
@@ -117,6 +117,6 @@ function explain(error: unknown, bucket: string, rights: string, advice?: string
   // No grant overrides an explicit deny.
   const grant = /explicit deny/.test(said)
     ? "change the policy that denies it"
-    : `these credentials need ${rights}; see firedrill permissions --env <file>`;
-  return expected([said, ...(advice ? [advice, `otherwise ${grant}`] : [grant])].join("; "));
+    : `these credentials need ${rights}; see ${advice("permissions")}`;
+  return expected([said, ...(hint ? [hint, `otherwise ${grant}`] : [grant])].join("; "));
 }

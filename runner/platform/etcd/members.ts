@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import {
+  advice,
   byName,
   messageOf,
   shortName,
@@ -124,7 +125,7 @@ export function alarmTexts(
   const names = new Map(members.map(({ id, name }) => [id, name]));
   const says = (alarm: EtcdAlarm): string =>
     isOwnAlarm(alarm)
-      ? `has the alarm ${alarm.name} from a drill (etcd-space), and refuses writes: if that drill is no longer running, undo it with firedrill recover --sweep`
+      ? `has the alarm ${alarm.name} from a drill (etcd-space), and refuses writes: if that drill is no longer running, undo it with ${advice("recover --sweep")}`
       : `has raised the alarm ${alarm.name} at member ${names.get(alarm.memberId) || alarm.memberId}: ${means[alarm.name] ?? "see etcdctl alarm list"}`;
   return [...new Set(alarms.map(says))];
 }

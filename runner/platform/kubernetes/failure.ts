@@ -1,5 +1,13 @@
 import { formatDuration } from "../../../scenarios/duration.ts";
-import { DeadlineExceeded, exitCodes, ExpectedError, jsonOf, messageOf, type ExitCode } from "../../core/index.ts";
+import {
+  advice,
+  DeadlineExceeded,
+  exitCodes,
+  ExpectedError,
+  jsonOf,
+  messageOf,
+  type ExitCode,
+} from "../../core/index.ts";
 import { isOfTls } from "../tls.ts";
 
 export interface KubernetesCall {
@@ -159,7 +167,7 @@ export function refusal(
       if (/being terminated/.test(text))
         return failure(`Kubernetes: ${what}: the namespace is terminating, and nothing can be created in it (403)`);
       return failure(
-        `Kubernetes: ${what} is not allowed for these credentials (403): grant it, see firedrill permissions. ${text}`,
+        `Kubernetes: ${what} is not allowed for these credentials (403): grant it, see ${advice("permissions")}. ${text}`,
       );
     case 404:
       if (/could not find the requested resource|page not found/.test(text)) {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { jsonOf, Refused } from "../../core/index.ts";
+import { advice, jsonOf, Refused } from "../../core/index.ts";
 import type { Shared } from "./compare-and-swap.ts";
 
 const oneHold = z.object({
@@ -97,7 +97,7 @@ export function holdText({ reason, by, since, isInherited, earlier = [] }: Hold)
 export async function whyOnHold(place: HoldPlace): Promise<string | undefined> {
   const hold = await place.read();
   return (
-    hold && `the environment is on hold: ${holdText(hold)}; no drill starts until you run: firedrill stop --release`
+    hold && `the environment is on hold: ${holdText(hold)}; no drill starts until you run: ${advice("stop --release")}`
   );
 }
 

@@ -112,7 +112,7 @@ describe("etcd-space", () => {
       await one.inject(first);
       assert.match(
         await refusals(one.aws, { limits }),
-        /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes: .*firedrill recover --sweep$/,
+        /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes: .*firedrill recover --sweep --env <file>$/,
       );
       assert.match(await refusals(one.aws, { limits, hit: [first] }), /^etcd has the alarm NOSPACE from a drill/);
       const other = { ...first, id: "other", kind: "k", targets: [] };

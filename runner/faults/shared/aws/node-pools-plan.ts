@@ -1,5 +1,5 @@
 // Which of Karpenter's node pools are kept out of a zone, and whether they may be.
-import { count, listed, matchesPatterns, nodePoolKey, shortName, type Instance } from "../../../core/index.ts";
+import { advice, count, listed, matchesPatterns, nodePoolKey, shortName, type Instance } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { inCluster, type PlanContext, type RbacRule } from "../../../kinds/index.ts";
 import {
@@ -136,7 +136,7 @@ async function whyNoAccess({ world, signal }: PlanContext): Promise<string | und
     ),
   );
   if (denied.flat().length > 0)
-    return `these credentials may not ${denied.flat().join(", ")}; grant that (see firedrill permissions), ${instead}`;
+    return `these credentials may not ${denied.flat().join(", ")}; grant that (see ${advice("permissions")}), ${instead}`;
   return kubernetesRefusals(environment, { clusterUid: await client.clusterUid({ signal }) })[0];
 }
 

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
-import { count, ExpectedError, messageOf, type FaultPlan } from "../../../core/index.ts";
+import { advice, count, ExpectedError, messageOf, type FaultPlan } from "../../../core/index.ts";
 import { commandNamed, type Environment, type EtcdUse } from "../../../environment/index.ts";
 import {
   inventoryRules,
@@ -141,7 +141,7 @@ export async function requireHealthy(record: ChoreRecord, context: FaultContext)
   const state = await settle(record, context, isHealthy);
   if (isHealthy(state)) return state;
   throw new NeedsHuman(
-    `${record.command} did not leave etcd with its ${count(record.voters, "healthy voter")}; ${state.says}; finish the work by hand, then run firedrill recover`,
+    `${record.command} did not leave etcd with its ${count(record.voters, "healthy voter")}; ${state.says}; finish the work by hand, then run ${advice("recover")}`,
   );
 }
 

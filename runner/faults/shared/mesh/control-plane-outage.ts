@@ -1,6 +1,7 @@
 /** What faults do in addition when they stop or restart a part of a mesh's control plane. */
 import { z } from "zod";
 import {
+  advice,
   listed,
   matchesPatterns,
   time,
@@ -188,7 +189,7 @@ export async function endOutage(
   const { world, clock, signal } = context;
   const { namespace, name = "" } = deployment.metadata!;
   const risk =
-    unproxiedAfterMs === undefined ? "" : ", so new pods still get no proxy; once it has, run firedrill recover";
+    unproxiedAfterMs === undefined ? "" : `, so new pods still get no proxy; once it has, run ${advice("recover")}`;
   let readyMs = Infinity;
   await waitUntil(context, outageUndoMs, `deployment/${name} in ${namespace} has no ready pod${risk}`, async () => {
     readyMs = Math.min(...(await podsOf({ namespace, name }, context)).map(readySinceMs));

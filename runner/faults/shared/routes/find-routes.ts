@@ -1,5 +1,5 @@
 // Which routes a fault has to change or create, and what would keep it from working. Only reads.
-import { listed, matchesPattern, type MeshKind } from "../../../core/index.ts";
+import { advice, listed, matchesPattern, type MeshKind } from "../../../core/index.ts";
 import {
   groupOf,
   isForbidden,
@@ -69,7 +69,7 @@ export async function findRoutes(client: KubernetesClient, subject: Subject) {
   for (const { type, uid } of routes)
     for (const verb of uid === undefined ? ["create", "get", "delete"] : ["get", "patch"])
       if (!(await may(client, verb, type, namespace)))
-        objections.push(`these credentials may not ${verb} ${type} in ${namespace}; see firedrill permissions`);
+        objections.push(`these credentials may not ${verb} ${type} in ${namespace}; see ${advice("permissions")}`);
   const annotated = new Map([[`service/${name}`, subject.object.metadata?.annotations ?? {}]]);
   for (const { type, objects } of written)
     for (const { metadata } of objects) annotated.set(`${type}/${metadata?.name}`, metadata?.annotations ?? {});

@@ -1,6 +1,6 @@
 // The pod that a route fault places in the mesh: it sends the requests that show the effect, and may be its backend.
 import { serviceHost } from "../../../../scenarios/service.ts";
-import { messageOf, mostFrequent, type Labels, type PodMesh } from "../../../core/index.ts";
+import { advice, messageOf, mostFrequent, type Labels, type PodMesh } from "../../../core/index.ts";
 import { staysAnnotations, type FaultContext, type InjectContext, type ObserveContext } from "../../../kinds/index.ts";
 import {
   defaultPolicyAnnotation,
@@ -213,7 +213,7 @@ async function whyNotServed(record: RouteRecord, isBackend: boolean, context: Fa
     return `requests to Service ${record.service} are that slow even without the fault; give a longer delay, or another path`;
   const detour = isBackend && failureOf(await sendRequests(record, context, "detour"));
   if (detour === notVerified)
-    return `a policy of Linkerd's may deny the delayed requests to Service ${record.service}, and these credentials may not list Servers; see firedrill permissions`;
+    return `a policy of Linkerd's may deny the delayed requests to Service ${record.service}, and these credentials may not list Servers; see ${advice("permissions")}`;
   if (!detour || (record.delayMs === undefined && detour === String(errorStatus))) return undefined;
   return `requests through the ${record.delayMs === undefined ? "failing" : "slow"} backend fail (${detour}); ${remedy}`;
 }

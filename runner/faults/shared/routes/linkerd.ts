@@ -1,5 +1,5 @@
 // What Linkerd's policies, retries and circuit breakers mean for the helper pod. Only reads.
-import { callFailures, listed } from "../../../core/index.ts";
+import { advice, callFailures, listed } from "../../../core/index.ts";
 import type { FoundService } from "../../../kinds/index.ts";
 import {
   accountObjects,
@@ -57,7 +57,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
         unverified.push({ address: to.pod!.status!.podIP!, port: to.targetPort });
       if (unread.length > 0 && upstream.policy === "deny")
         objections.push(
-          `a policy of Linkerd's may deny the delayed requests to Service ${to.name}, and these credentials may not list ${listed(unread)}; see firedrill permissions`,
+          `a policy of Linkerd's may deny the delayed requests to Service ${to.name}, and these credentials may not list ${listed(unread)}; see ${advice("permissions")}`,
         );
       else relays.push({ port: firstSlowPort + index, to, upstream });
     }
@@ -84,7 +84,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     if (inbound.server && !admitsEverywhere(inbound, { identity: "*" })) objections.push(selectsHelper(inbound.server));
     if (!(await mayWe({ apiGroup: "", resource: "services", verb: "create", namespace }, client.connection)))
       objections.push(
-        `Service ${service.name} has retries, which only apply to errors from a real backend, and these credentials may not create services in ${namespace}; see firedrill permissions`,
+        `Service ${service.name} has retries, which only apply to errors from a real backend, and these credentials may not create services in ${namespace}; see ${advice("permissions")}`,
       );
   }
   return {
@@ -97,7 +97,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     remedies: retryRemedies(record, annotated, world.environment),
     warnings: [
       unverified.length > 0 &&
-        "these credentials may not list Linkerd's Servers, so nothing is injected if the helper pod meets one; see firedrill permissions",
+        `these credentials may not list Linkerd's Servers, so nothing is injected if the helper pod meets one; see ${advice("permissions")}`,
       hasCircuitBreaker &&
         `expect requests that wait for 3 s or more: the circuit breaker of Service ${service.name} will cut off the helper pod, like a bad canary, and Linkerd queues requests for it before it retries them`,
     ].filter((one) => one !== false),

@@ -1,5 +1,5 @@
 import { quoted } from "../../../../scenarios/shell.ts";
-import { messageOf } from "../../../core/index.ts";
+import { advice, messageOf } from "../../../core/index.ts";
 import type { Probe, ProbeContext } from "../../../kinds/index.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../../platform/index.ts";
 
@@ -41,7 +41,7 @@ export async function ownFolder(
       } catch (error) {
         cleaned(false, messageOf(error));
         note(
-          `${messageOf(error)}; delete them with: firedrill recover ${quoted(run.id)}, or etcdctl del --prefix ${quoted(prefix)}`,
+          `${messageOf(error)}; delete them with: ${advice("recover", run.id)}, or etcdctl del --prefix ${quoted(prefix)}`,
         );
       }
     },

@@ -47,12 +47,12 @@ export function describeLock(name: string, newKeys: () => object | Promise<objec
     it("loses none of the changes that they make at once", async () => {
       const at = new Date(realClock.wall()).toISOString();
       const record = { run: "r", environment: "staging", host: "h", pid: 1, since: at, renewed: at, folder: "/" };
-      await store.change(() => ({ ...record, lastsMs: 0 }));
+      await store.change(() => ({ ...record, lastsMs: 1 }));
       const writers = await others(processes);
       for (let round = 0; round < rounds; round += 1)
         for (const answer of await Promise.all(writers.map((tell) => tell({ do: "count" }))))
           assert.equal(answer, "done");
-      assert.equal((await store.read())?.lastsMs, processes * rounds);
+      assert.equal((await store.read())?.lastsMs, 1 + processes * rounds);
     });
 
     it("refuses a process that stalls while it takes the lock, if another is quicker", async () => {

@@ -2,6 +2,7 @@
 import { formatDuration } from "../../../../../scenarios/duration.ts";
 import type { FaultSpec } from "../../../../../scenarios/schema.ts";
 import {
+  advice,
   listed,
   managedTarget,
   NothingSelected,
@@ -143,7 +144,7 @@ function notAllowed({ allow = [] }: Spec, template: FisTemplate): string[] {
   if (steps.length === 0) return [];
   const all = new Set([...allow, ...steps.map(({ hits }) => hits)]);
   return [
-    `the template also hits ${steps.map(({ hits, action }) => `${hits} (action ${action})`).join(", ")}; if that is intended, give the fault allow: [${[...all].join(", ")}], and see firedrill permissions`,
+    `the template also hits ${steps.map(({ hits, action }) => `${hits} (action ${action})`).join(", ")}; if that is intended, give the fault allow: [${[...all].join(", ")}], and see ${advice("permissions")}`,
   ];
 }
 
