@@ -37,6 +37,8 @@ interface Command<O extends Options = Options> {
   readonly completes?: "drills" | "kinds";
   /** It runs drills into `--out`, so `recover --job` has to be able to stop it. */
   readonly runsDrills?: true;
+  /** It only undoes, and must not wait for the packages of plugins. */
+  readonly withoutPlugins?: true;
   /** When it is refused or inconclusive, its output ends with the path of docs/troubleshooting.md. */
   readonly troubleshoots?: true;
   readonly options: O;

@@ -87,7 +87,8 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
       try {
         if (declared.runsDrills) (await import("./run/job-record.ts")).recordJobProcess(given["out"] as string);
         const use = declared.platform?.(given as never);
-        if (use || "envFrom" in given) await (await import("./settle-platform.ts")).settlePlatform(given, use);
+        if (use || "envFrom" in given)
+          await (await import("./settle-platform.ts")).settlePlatform(given, use, declared);
         (await import("./advice.ts")).adviseFor(typed, given, declared, parser.processedArgs);
         return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
       } catch (error) {

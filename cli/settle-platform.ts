@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { environmentLimitBytes } from "../runner/environment/index.ts";
 import { textOrEmpty } from "../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "./inside.ts";
-import { usualEnvironmentFile, type PlatformUse } from "./options.ts";
+import { usualEnvironmentFile, type AnyCommand, type PlatformUse } from "./options.ts";
 import { comeFirst } from "./terminal/processes.ts";
 import { defaultEnvironment } from "./platform/default-environment.ts";
 import { chooseEnvironment } from "./platform/environment-file.ts";
@@ -15,6 +15,7 @@ import { chooseEnvironment } from "./platform/environment-file.ts";
 export async function settlePlatform(
   options: { env?: string | string[]; readonly envFrom?: string; readonly lab?: string },
   use: PlatformUse | undefined,
+  { withoutPlugins }: Pick<AnyCommand, "withoutPlugins"> = {},
 ): Promise<void> {
   await dropStrayMarker();
   if (steppedInto() !== undefined) return;
@@ -23,9 +24,14 @@ export async function settlePlatform(
   const files = isUsual ? usualEnvironmentFile : options.env;
   if (files !== undefined && envFrom !== "none") {
     const { fromBranch } = await import("./trust/from-branch.ts");
+    const copied = async (file: string): Promise<string> => {
+      const copy = await fromBranch(envFrom, file);
+      if (!withoutPlugins) await (await import("./trust/branch-packages.ts")).installPluginPackages(copy);
+      return copy;
+    };
     options.env = Array.isArray(files)
-      ? await (await import("./gate/platforms.ts")).withEachFile(files, (file) => fromBranch(envFrom, file))
-      : await fromBranch(envFrom, files);
+      ? await (await import("./gate/platforms.ts")).withEachFile(files, copied)
+      : await copied(files);
   } else if (isUsual) {
     await defaultEnvironment();
     options.env = usualEnvironmentFile;

@@ -4,6 +4,7 @@ import { expectationInWords } from "../../reports/words/expectations.ts";
 import { counterpartsOf, expectedOf, summaryOf, type RunSummary } from "../../runner/history/index.ts";
 import type { Counterpart, Expectation } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
+import { partsOfRunName } from "../../runner/journal/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { predict, type Prepared } from "../../runner/planning/index.ts";
 import { platformIds } from "../../runner/platform/index.ts";
@@ -66,7 +67,7 @@ function platformOf({ enter }: Environment, { identity }: Prepared): { platform?
 async function earlierRuns(out: string, drill: string): Promise<RunSummary[]> {
   const folders = await readdir(out).catch(whereMissing([]));
   const own = folders
-    .filter((folder) => folder.includes(`-${drill}-`))
+    .filter((folder) => partsOfRunName(folder)?.drill === drill)
     .sort()
     .slice(-mostRuns);
   const runs: RunSummary[] = [];

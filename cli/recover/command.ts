@@ -1,6 +1,7 @@
 import { command, env, envFrom, jsonLines, lab, out, yes } from "../options.ts";
 
 export const recover = command({
+  withoutPlugins: true,
   takes: "[run]",
   help: "undo what a dead run left broken, given its name or folder; by default the newest run that left something",
   options: {

@@ -23,6 +23,7 @@ export {
   undoSettings,
   type NamedAddress,
   type Setting,
+  keyAt,
 } from "./declared.ts";
 export { hideDrillSecrets, maskDrillSecrets, requireReadableNames, secretParameters } from "./drill-secrets.ts";
 export {
@@ -53,4 +54,4 @@ export { approvalRule, outOfReachSchema, wallsOf, type WallSide } from "./policy
 export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
-export { moduleHashes } from "./module-files.ts";
+export { missingPackages, moduleHashes } from "./module-files.ts";

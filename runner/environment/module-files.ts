@@ -20,8 +20,18 @@ export function moduleHashes(modules: readonly string[]): Readonly<Record<string
   return found.get(modules) ?? {};
 }
 
+/** The packages that these modules seem to import, and that aren't installed. */
+export async function missingPackages(modules: readonly string[]): Promise<string[]> {
+  const names: string[] = [];
+  await moduleDigests(modules, (name) => names.push(name));
+  return names;
+}
+
 /** The same in every checkout. A file that is missing or can't be read is no error here. */
-export async function moduleDigests(modules: readonly string[]): Promise<(string | { unhashed: string } | null)[]> {
+export async function moduleDigests(
+  modules: readonly string[],
+  onMissing?: (name: string) => void,
+): Promise<(string | { unhashed: string } | null)[]> {
   const digests: (string | null)[] = [];
   const hashes: Record<string, string> = {};
   const seen = new Set<string>();
@@ -55,7 +65,9 @@ export async function moduleDigests(modules: readonly string[]): Promise<(string
   /** Packages compute what they load, so all their code counts, and that of their dependencies. */
   async function addPackage(name: string, importer: string): Promise<void> {
     const places = createRequire(importer).resolve.paths(`${name}/package.json`) ?? [];
-    const manifest = visit(places.map((place) => join(place, name, "package.json")).find((one) => existsSync(one)));
+    const installed = places.map((place) => join(place, name, "package.json")).find((one) => existsSync(one));
+    if (installed === undefined) onMissing?.(name);
+    const manifest = visit(installed);
     if (manifest === undefined) return;
     const declared = (jsonOf(String(await read(manifest))) ?? {}) as Record<string, object | undefined>;
     for (const file of codeIn(dirname(manifest))) {

@@ -160,7 +160,8 @@ export default defineFault<{ run: string }>({
 
     async function runUndo(words: readonly string[]): Promise<string> {
       const text = textOf(words, targets);
-      if (text !== undo) note(`the undo command for ${name} has changed in the environment file: ${text}`);
+      if (withoutFolder(text) !== withoutFolder(undo))
+        note(`the undo command for ${name} has changed in the environment file: ${text}`);
       // It runs all the same: refusing would leave the fault in force.
       const changed = await hasChangedScripts(command).then(
         (has) => (has ? "; one of its scripts had changed since the plan" : ""),
@@ -203,6 +204,11 @@ export default defineFault<{ run: string }>({
     return undo && takesTargets([...undo, ...inForce]) ? targets : [];
   },
 });
+
+/** A program's folder is that of the checkout, which differs between machines. */
+function withoutFolder(command: string): string {
+  return command.replace(/^'[^']*\/([^'/]*)'|^[^\s']*\//, "$1");
+}
 
 function targetsOf(
   spec: FaultSpec & { readonly run: string },

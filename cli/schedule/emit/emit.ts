@@ -17,6 +17,7 @@ import { quoted } from "../../../scenarios/shell.ts";
 import { accountName, emitKubernetes, environmentInCluster } from "./kubernetes.ts";
 import { approvalOf, requireAbsolutePlugins, variablesIn, withApprovals } from "./environment.ts";
 import { emitGithub } from "./github.ts";
+import { filesNamedBy } from "./named-files.ts";
 import type { EmitInput, EmittedFile } from "./schedule.ts";
 import { emitSystemd } from "./systemd.ts";
 import { mkdir } from "node:fs/promises";
@@ -63,7 +64,10 @@ export async function emitCommand(file: string, options: EmitOptions): Promise<n
       );
     return path ?? [];
   });
-  const complete = options.emit === "github" ? input : await withApprovals(input, environment, approvals);
+  const complete =
+    options.emit === "github"
+      ? input
+      : await withApprovals(await withScripts(input, chosen.file, options), environment, approvals);
   const folder = options.to ?? `${gameday.name}-${options.emit}`;
   await write(folder, emit(complete, drills, options, file, chosen, kinds));
   process.stdout.write(nextStep[options.emit](folder));
@@ -73,6 +77,25 @@ export async function emitCommand(file: string, options: EmitOptions): Promise<n
       `the environment file needs ${variables.join(", ")}: set each ${secretsPlace[options.emit](gameday.name)}\n`,
     );
   return exitCodes.held;
+}
+
+/** Warns of the environment's other files, without which a slot would be refused. */
+async function withScripts(
+  input: EmitInput,
+  file: string,
+  { emit: target, namespace }: EmitOptions,
+): Promise<EmitInput> {
+  const isCluster = target === "kubernetes";
+  const text = isCluster
+    ? environmentInCluster(input.environment, { namespace, image: "", account: accountName })
+    : input.environment;
+  const { scripts, notCopied } = await filesNamedBy(text, file);
+  const folder = isCluster ? "/etc/firedrill" : `/etc/firedrill/${input.name}`;
+  if (notCopied.length > 0)
+    warn(
+      `warning: these files are not copied; put them where the schedule runs, relative to ${folder}, or name them by absolute paths:\n${notCopied.map((one) => `  ${one}`).join("\n")}`,
+    );
+  return { ...input, files: [...input.files, ...scripts] };
 }
 
 /** At run time, nobody is there to read a refusal. */
@@ -197,11 +220,11 @@ function inRepository(folder: string): string {
 }
 
 async function write(folder: string, files: readonly EmittedFile[]): Promise<void> {
-  for (const { path, text } of files) {
+  for (const { path, text, isExecutable } of files) {
     const target = join(folder, path);
     await writing(target, async () => {
       await mkdir(dirname(target), { recursive: true });
-      replaceFile(target, text, { mode: 0o666 });
+      replaceFile(target, text, { mode: isExecutable ? 0o777 : 0o666 });
     });
   }
 }

@@ -176,7 +176,11 @@ function podOf(input: KubernetesInput): object {
         name: "config",
         configMap: {
           name: `firedrill-${name}`,
-          items: [...files.map(({ path }) => path), "environment.yaml"].map((path) => ({ key: configKey(path), path })),
+          items: [...files, { path: "environment.yaml", isExecutable: false }].map(({ path, isExecutable }) => ({
+            key: configKey(path),
+            path,
+            ...(isExecutable && { mode: 0o555 }),
+          })),
         },
       },
       { name: "data", persistentVolumeClaim: { claimName: `firedrill-${name}` } },

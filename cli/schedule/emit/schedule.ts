@@ -4,6 +4,7 @@ import { ExpectedError } from "../../../runner/core/index.ts";
 export interface EmittedFile {
   readonly path: string;
   readonly text: string;
+  readonly isExecutable?: boolean;
 }
 
 export interface EmitInput {

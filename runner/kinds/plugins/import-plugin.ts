@@ -5,6 +5,7 @@ import { registerHooks } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { z } from "zod";
 import { check } from "../../../scenarios/problem.ts";
+import { branchCopyAround, messageOf } from "../../core/index.ts";
 import type { ProbePlugin } from "../plugin.ts";
 import type { PluginFile } from "./protocol.ts";
 import type { AnyPlugin } from "./session.ts";
@@ -52,7 +53,9 @@ export async function importPlugin({ file, hashes }: PluginFile): Promise<AnyPlu
       return path === main && path.endsWith(".js") ? { ...resolved, format: "module" } : resolved;
     },
   });
-  const { default: probe } = (await import(pathToFileURL(main).href)) as { default?: unknown };
+  const { default: probe } = (await import(pathToFileURL(main).href).catch(withBranchAdvice(main))) as {
+    default?: unknown;
+  };
   if (probe === undefined) throw new Error("it has no default export; write export default defineProbe({ … })");
   const problems: string[] = [];
   const has = (key: string): boolean => key in Object(probe);
@@ -66,6 +69,16 @@ export async function importPlugin({ file, hashes }: PluginFile): Promise<AnyPlu
   });
   if (problems.length > 0) throw new Error(problems.join("\n"));
   return probe as AnyPlugin;
+}
+
+function withBranchAdvice(main: string): (error: unknown) => never {
+  return (error) => {
+    const [missing] = /^Cannot find package '.*?'/.exec(messageOf(error)) ?? [];
+    if (missing === undefined || branchCopyAround(main) === undefined) throw error;
+    throw new Error(
+      `${missing}: --env-from loads plugins from a copy of the branch, without the checkout's node_modules; commit a package.json and a package-lock.json with that package to the branch, in the plugin's folder or above, and firedrill installs it there with npm`,
+    );
+  };
 }
 
 function verify(path: string, expected: string | undefined): void {

@@ -26,6 +26,8 @@ describe("a drill's expected result", () => {
     for (const index of [1, 2, 3]) keep(index, json.render(heldRun));
     keep(4, json.render(heldRun).slice(0, 5_000));
     keep(5, "[]");
+    // Another drill, whose name begins with this one's.
+    for (let n = 10; n < 30; n += 1) mkdirSync(join(out, `20261127T1021${n}Z-${scenario.name}-zone-00${n}`));
     mkdirSync(join(out, `20261126T102130Z-${scenario.name}-0006`));
     put(out, `notes-${scenario.name}-x`, "no folder");
     assert.deepEqual(

@@ -204,6 +204,12 @@ describe("command", () => {
     ]);
   });
 
+  it("doesn't call the undo changed in another checkout", async () => {
+    const [one, plan] = await injected(command, power);
+    await one.undo({ ...plan, undo: { ...plan.undo!, undo: "'/my jobs/7/power.sh' on i-2 i-3", marks: { x: {} } } });
+    assert.deepEqual(one.notes, []);
+  });
+
   it("is not undone while it is still active", async () => {
     const [one, plan] = await injected(command, power);
     one.aws.meddle = () => "ignored";
