@@ -7,6 +7,7 @@
 #   sh scripts/setup.sh moto    what `npm test -- moto` needs: all npm packages, Node, moto, OpenTofu and etcd
 #   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL with Patroni, Redis and MariaDB
 #   sh scripts/setup.sh kafka   what `npm test -- kafka` needs: systemd, sshd, Java, Kafka's jars and NATS
+#   sh scripts/setup.sh ci      what `npm test -- ci` needs: act and gitlab-ci-local, which run GitHub's and GitLab's jobs
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -197,6 +198,16 @@ if [ "$purpose" = moto ]; then
   needs='etcd etcd-server etcd'
 fi
 
+if [ "$purpose" = ci ]; then
+  from_conda_forge act act act "GitHub's templates" '==0.2.87'
+  if [ ! -e test/programs/gitlab-ci-local/node_modules/.bin/gitlab-ci-local ]; then
+    echo 'setup: fetching gitlab-ci-local with npm for the tests' >&2
+    attempt 'fetching gitlab-ci-local' npm install --prefix test/programs/gitlab-ci-local --ignore-scripts --no-audit --loglevel=error gitlab-ci-local@4.75.1
+  fi
+  needs='git git git
+rsync rsync rsync'
+fi
+
 if [ "$purpose" = test ]; then
   sh scripts/newer-programs.sh
   PATH="$PWD/node_modules/.bin:$PATH" node --disable-warning=ExperimentalWarning scripts/kubernetes-programs.ts
@@ -233,7 +244,7 @@ fi
 
 npm_command='npm start'
 if [ "$purpose" = test ]; then npm_command='npm test'; fi
-case $purpose in hosts | moto | kafka) npm_command="npm test -- $purpose" ;; esac
+case $purpose in hosts | moto | kafka | ci) npm_command="npm test -- $purpose" ;; esac
 container="docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian

@@ -32,12 +32,18 @@ stages: [forecast, staging, gate, review, promote]
     - tofu -chdir="infra/$STAGE" plan -input=false -lock=false -out plan.out
     - tofu -chdir="infra/$STAGE" show -json plan.out > "$FIREDRILL_CHANGE"
 
+# Drops the forecast's own artifacts, whose expose_as doesn't work with paths that have variables.
+.bare-plan:
+  extends: .plan
+  artifacts: null
+
 # A plan holds secrets in plain text, so only later jobs may download it.
 .kept-plan:
-  extends: .plan
+  extends: .bare-plan
   artifacts:
     access: none
-    expose_as: null
+    when: always
+    reports: { junit: firedrill-forecast.xml }
     expire_in: 1 day
     paths: [infra/$STAGE/plan.out, infra/$STAGE/plan.json]
 

@@ -57,7 +57,7 @@ const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
   stages: [{ title: "Tests", files, jobs }],
 });
 
-const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka}/*"));
+const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka,ci}/*"));
 
 const kafkaEvents = inFolder("kafka", "events settings settings-nats");
 
@@ -68,7 +68,7 @@ const machines = inFolder(
 );
 const workflows = inFolder(
   "e2e",
-  "ci-* contributing credentials credentials-{issuer,policy} during gameday margin-runs package plugins survey-page tutorial watch",
+  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during gameday margin-runs package plugins survey-page tutorial watch",
 );
 const servers = inFolder(
   "e2e",
@@ -242,6 +242,7 @@ export const shards: Readonly<Record<string, Shard>> = {
       },
     ],
   },
+  ci: oneStep("the CI templates, under act and gitlab-ci-local", restOf("ci"), 2),
   moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
   "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
   "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),

@@ -47,7 +47,6 @@ export async function emitted(
   return {
     script: run.run,
     cleanup: cleanup.run,
-    sweep: jobs("firedrill-often.sweep").sweep.steps.at(-1).run,
     variables,
   };
 }

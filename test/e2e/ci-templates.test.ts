@@ -169,27 +169,7 @@ describe("the templates for CI systems", () => {
       assert.match(read(file), /POD_NAME, .*metadata\.name .*\n.*POD_NAMESPACE, .*\n.*NODE_NAME, .*spec\.nodeName/);
   });
 
-  it("the GitLab template runs a shard of parallel jobs", async () => {
-    const template = templates["the GitLab template"]!();
-    const { stdout, code } = await run(template, {
-      FIREDRILL_SUITE: "suite.yaml",
-      FIREDRILL_ENV: "nothing.yaml",
-      CI_NODE_INDEX: "2",
-      CI_NODE_TOTAL: "2",
-    });
-    assert.equal(code, 0);
-    assert.match(stdout, /Nothing to run/);
-  });
-
-  it("the GitHub Action names each shard's artifact differently", async () => {
-    const template = templates["the GitHub Action"]!();
-    await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", SHARD: "2/4" });
-    assert.match(textAt(folder, "output"), /^artifact=firedrill-runs-2-of-4$/m);
-    const upload = [...yaml("github/action.yml")["runs"]!["steps"]!].at(-1)!;
-    assert.equal(upload["with"]?.["name"], "${{ steps.gate.outputs.artifact }}");
-  });
-
-  it("the GitHub Action does the same for the jobs of any other matrix", async () => {
+  it("the GitHub Action names the artifacts of any matrix differently", async () => {
     const template = templates["the GitHub Action"]!();
     const named = async (set: Record<string, string>): Promise<string> => {
       await run(template, { SUITE: "suite.yaml", ENVIRONMENT: "nothing.yaml", ...set });
@@ -201,18 +181,5 @@ describe("the templates for CI systems", () => {
     assert.equal(await named({ JOB_INDEX: "3", JOB_TOTAL: "4", SHARD: "4/4" }), "artifact=firedrill-runs-4-of-4");
     assert.equal(await named({ JOB_INDEX: "7", JOB_TOTAL: "8", SHARD: "4/4" }), "artifact=firedrill-runs-4-of-4-7");
     assert.equal(await named({ JOB_INDEX: "1", JOB_TOTAL: "2", ARTIFACT: "own" }), "artifact=own");
-  });
-
-  it("the GitHub Action writes a step summary, and annotates the drill", async () => {
-    const template = templates["the GitHub Action"]!();
-    const summary = join(folder, "summary.md");
-    const { stdout } = await run(template, {
-      SUITE: "suite.yaml",
-      ENVIRONMENT: "nothing.yaml",
-      GITHUB_STEP_SUMMARY: summary,
-      GITHUB_ACTIONS: "true",
-    });
-    assert.match(stdout, /^::error file=suite\.yaml,line=3,title=etcd-member-loss::bad input: /m);
-    assert.match(readFileSync(summary, "utf8"), /^## ✗ Bad input: etcd-member-loss\n/);
   });
 });

@@ -63,14 +63,11 @@ export function ofImage(
 const byName = (list: Tree): Record<string, string> =>
   Object.fromEntries([...list].map((one) => [one["name"] as string, (one["value"] ?? one["default"] ?? "") as string]));
 
-export function githubAction(path: string, given: Readonly<Record<string, string>> = {}): Template {
+export function githubAction(path: string): Template {
   const { inputs, runs } = yaml(path);
   const step = runs!["steps"]![0]!;
   assert.equal(runs!["using"], "composite");
-  const values = Object.fromEntries(
-    Object.entries(inputs!).map(([name, input]) => [name, given[name] ?? input["default"] ?? ""]),
-  );
-  for (const name of Object.keys(given)) assert.ok(name in values, `${path} has no input ${name}`);
+  const values = Object.fromEntries(Object.entries(inputs!).map(([name, input]) => [name, input["default"] ?? ""]));
   // A job without a matrix is job 1 of 1.
   const own = {
     "strategy.job-index": "0",

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { eventually } from "../eventually.ts";
 import { emitted } from "./ci-emitted.ts";
 import { ciRunner, until } from "./ci-runner.ts";
-import { configured, gitlabJob, ofImage, read, templates, yaml } from "./ci-templates.ts";
+import { configured, ofImage, read, templates, yaml } from "./ci-templates.ts";
 import { expectEnded } from "./firedrill.ts";
 
 const secrets = { METRICS_TOKEN: "c2VjcmV0LW9mLXRoZS10ZXN0" };
@@ -48,30 +47,17 @@ describe("jobs that nobody attends", function () {
     expectEnded(2, [], await runner.step(`${emit} --allow-protected stagin`, secrets).ended);
   });
 
-  it("every timer job leaves a run that is under way alone", async () => {
+  it("the timer jobs of Jenkins, Kubernetes and systemd leave a run that is under way alone", async () => {
     const runner = await ciRunner();
     const pod = yaml("sweep-cron-job.yaml")["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!;
     const sweeps = [
-      [...yaml("github/sweep.yml")["jobs"]!["sweep"]!["steps"]!].at(-1)!["run"]!,
-      gitlabJob("gitlab.yml", ".firedrill-sweep").script,
       /'''(.*)'''/s.exec(read("Jenkinsfile.sweep"))![1]!,
       ofImage(pod["containers"]![0]!, /\{\{(\w+)\}\}/g, {}).script,
-      (await emitted(runner, "github")).sweep!,
       (await emitted(runner, "systemd")).sweep!,
     ].map((script) => script.replace(/environments\/default|(?<==)environment/, "env"));
-    const variables = { FIREDRILL: "firedrill", FIREDRILL_ENV: "env.yaml", ENVIRONMENT: "env.yaml" };
+    const variables = { FIREDRILL: "firedrill", ENVIRONMENT: "env.yaml" };
     await until(runner.step("firedrill run drill.yaml --env env.yaml --yes"), "the fault", runner.isPaused);
     for (const sweep of sweeps) expectEnded(0, [sweep], await runner.step(sweep, variables).ended);
     assert.deepEqual([runner.isPaused(), runner.has("undoing")], [true, false]);
-  });
-
-  it("a gate that holds passes its cleanup too", async () => {
-    const runner = await ciRunner({ faultFor: "3s" });
-    const { script, cleanup, variables } = configured(templates["the GitHub Action"]!());
-    runner.release();
-    expectEnded(0, [], await runner.step(script, variables).ended);
-    const { stderr } = expectEnded(0, [], await runner.step(cleanup!, variables).ended);
-    assert.match(stderr, /job \S+ has left nothing to undo\n$/);
-    await eventually("no process to be left", () => runner.processes().length === 0);
   });
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { deployment, planOf } from "../runner/forecast/change/sample.ts";
 import { soundPlatform } from "../runner/forecast/sound-platform.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
-import { githubAction, gitlabJob, yaml, type Template } from "./ci-templates.ts";
+import { githubAction, gitlabJob, type Template } from "./ci-templates.ts";
 import { main } from "./firedrill.ts";
 
 describe("a change on its way through CI", function () {
@@ -116,28 +116,5 @@ describe("a change on its way through CI", function () {
     });
     assert.match(log, /reports: selected because Deployment reports changes/);
     assert.match(log, /payments: not concerned by the change/);
-  });
-
-  it("is forecast, applied, gated and promoted by GitHub's workflow, in that order", () => {
-    put(folder, "bin/firedrill", '#!/bin/sh\necho "$*"\n', 0o755);
-    put(folder, "bin/git", "#!/bin/sh\n", 0o755);
-    const jobs = yaml("github/change.yml")["jobs"]!;
-    const calls = Object.values(jobs)
-      .flatMap((job) => [...job["steps"]!])
-      .flatMap((step) => {
-        const path = /deploy\/ci\/(.*)@/.exec(step["uses"] ?? "")?.[1];
-        return path === undefined
-          ? []
-          : [run(0, githubAction(`${path}/action.yml`, new Map(Object.entries(step)).get("with")), {})];
-      });
-    const applied = (stage: string): string =>
-      `forecast --change infra/${stage}/plan.json --fail-on worse .*\nduring --env environments/${stage}.yaml .*infra/${stage} apply .*\n`;
-    assert.match(
-      calls.join(""),
-      new RegExp(
-        `^forecast .*\n${applied("staging")}gate .* --change infra/staging/plan.json .*\n${applied("production")}$`,
-      ),
-    );
-    assert.equal(jobs["promote"]!["needs"], "staging");
   });
 });
