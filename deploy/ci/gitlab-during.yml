@@ -38,6 +38,8 @@
       # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
       find runs -type l -delete 2> /dev/null || :
       { git ls-files -z -- runs ':(exclude,glob)runs/*.approval' 2> /dev/null || :; } | xargs -0 rm -rf --
+      # Otherwise after_script would delete a committed path again, and this job's journals with it.
+      git rm -rqf --cached --ignore-unmatch -- runs ':(exclude,glob)runs/*.approval' 2> /dev/null || :
       # A reused workspace may have an old copy of that branch, with signers or commands that were removed since.
       [ "$FIREDRILL_ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$FIREDRILL_ENV_FROM:refs/remotes/origin/$FIREDRILL_ENV_FROM" || exit 2
       set -- --env "$FIREDRILL_ENV" --env-from "$FIREDRILL_ENV_FROM"

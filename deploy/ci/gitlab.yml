@@ -44,6 +44,8 @@
       # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
       find runs firedrill-junit.xml -type l -delete 2> /dev/null || :
       { git ls-files -z -- runs firedrill-junit.xml ':(exclude,glob)runs/*.approval' 2> /dev/null || :; } | xargs -0 rm -rf --
+      # Otherwise after_script would delete a committed path again, and this job's journals with it.
+      git rm -rqf --cached --ignore-unmatch -- runs ':(exclude,glob)runs/*.approval' 2> /dev/null || :
       set -- "$FIREDRILL_SUITE" --junit firedrill-junit.xml --yes
       if [ -n "$FIREDRILL_ENV" ]; then
         # A reused workspace may have an old copy of that branch, with signers or commands that were removed since.
