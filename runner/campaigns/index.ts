@@ -1,4 +1,7 @@
-/** Many runs together: gates, game days, schedules, margins, and evidence for auditors. */
+/**
+ * Many runs together: one engine; gates, surveys, game days, schedules and margins, which tell it what runs next; and
+ * evidence for auditors.
+ */
 export {
   evidenceOf,
   heldDay,
