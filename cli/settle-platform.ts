@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
+import { messageOf } from "../runner/core/index.ts";
 import { environmentLimitBytes } from "../runner/environment/index.ts";
 import { textOrEmpty } from "../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "./inside.ts";
 import { usualEnvironmentFile, type AnyCommand, type PlatformUse } from "./options.ts";
+import { warn } from "./terminal/output.ts";
 import { comeFirst } from "./terminal/processes.ts";
 import { defaultEnvironment } from "./platform/default-environment.ts";
 import { chooseEnvironment } from "./platform/environment-file.ts";
@@ -13,7 +15,12 @@ import { chooseEnvironment } from "./platform/environment-file.ts";
  * @param use undefined for a command without a single platform, such as a gate
  */
 export async function settlePlatform(
-  options: { env?: string | string[]; readonly envFrom?: string; readonly lab?: string },
+  options: {
+    env?: string | string[] | undefined;
+    readonly envFrom?: string;
+    readonly lab?: string;
+    readonly job?: string;
+  },
   use: PlatformUse | undefined,
   { withoutPlugins }: Pick<AnyCommand, "withoutPlugins"> = {},
 ): Promise<void> {
@@ -31,7 +38,12 @@ export async function settlePlatform(
     };
     options.env = Array.isArray(files)
       ? await (await import("./gate/platforms.ts")).withEachFile(files, copied)
-      : await copied(files);
+      : await copied(files).catch(async (error: unknown) => {
+          // A job's cleanup step may come after its checkout was deleted.
+          if (options.job === undefined) throw error;
+          const { lostWords } = await import("../reports/words/cleanup.ts");
+          return void warn(lostWords.ownEnvironment(messageOf(error)));
+        });
   } else if (isUsual) {
     await defaultEnvironment();
     options.env = usualEnvironmentFile;

@@ -26,7 +26,7 @@ import { runningNow } from "../platform/locks.ts";
 import { downloadMissing, downloadsIn } from "../store/download.ts";
 import { localRecord } from "../store/local-record.ts";
 import { environmentWithStore, fileIn } from "../store/open.ts";
-import { queueUpload } from "../platform/upload-queue.ts";
+import { queueBacklog } from "../platform/upload-queue.ts";
 import { noSuchFolder } from "../terminal/mistyped.ts";
 import { print } from "../terminal/output.ts";
 import { EvidenceFolder } from "./folder.ts";
@@ -62,8 +62,8 @@ export async function evidenceCommand({
   if (!existsSync(kept) && (!team || kept !== usualOut.default)) throw noSuchFolder(kept, "--runs");
   const stored = team
     ? await downloadMissing(team, kept, mayPass({ sinceMs: fromMs, untilMs }))
-    : { manifests: [], unreadable: [] };
-  if (team) queueUpload(team, kept);
+    : { manifests: [], unreadable: [], pending: [] };
+  if (team) queueBacklog(team, kept);
   const downloaded = new Map(stored.manifests.map(({ name }) => [name, downloadsIn(kept)]));
   const folderOf = (name: string): string => join(downloaded.get(name) ?? kept, name);
   // Colleagues who share a store may each reach the platform by their own context or tunnel.
@@ -119,7 +119,7 @@ export async function evidenceCommand({
     );
     const isMissed = ({ run }: Receipt): boolean => mayPass({ sinceMs: fromMs, untilMs })(run) && !isHere(run);
     const missing = known
-      .without(seen)
+      .without(new Set([...seen, ...stored.pending.map((one) => one.folder)]))
       .filter(isMissed)
       .map((receipt) => ({ folder: receipt.run, why: recordWords.missing(receipt) }));
     const evidence = evidenceOf(
@@ -127,7 +127,7 @@ export async function evidenceCommand({
         runs.filter((run) => run !== null),
         campaigns.map((one) => folderOf(one.folder)),
       ),
-      [...odd, ...stored.unreadable, ...gamedays.odd, ...missing],
+      [...odd, ...stored.unreadable, ...stored.pending, ...gamedays.odd, ...missing],
       { fromMs, untilMs },
       gamedays.days,
     );

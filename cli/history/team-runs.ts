@@ -1,17 +1,11 @@
 import { storeWords } from "../../reports/words/store.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
-import {
-  environmentNameOf,
-  type Filter,
-  type ListedRun,
-  type Listing,
-  type StoredRuns,
-} from "../../runner/history/index.ts";
+import { environmentNameOf, type Filter, type ListedRun, type Listing } from "../../runner/history/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
-import { notLocal } from "../store/download.ts";
+import { listMissing, type TeamRecords } from "../store/download.ts";
 import { environmentWithStore, fileIn, withRunStore, type StoreOptions } from "../store/open.ts";
-import { queueUpload } from "../platform/upload-queue.ts";
+import { queueBacklog } from "../platform/upload-queue.ts";
 import { judgingProgress } from "../results/progress.ts";
 import { readRuns } from "../results/read-runs.ts";
 
@@ -37,7 +31,7 @@ export async function readTeamRuns(
   const only = chosen ? environmentNameOf(chosen) : options.env;
   const progress = process.stdout.isTTY && !options.json ? judgingProgress(process.stdout, preview, only) : undefined;
   const local = await readRuns(options.out, isWanted, progress);
-  const { manifests, unreadable, incomplete } = await readStored({ ...options, env: file }, isWanted);
+  const { manifests, unreadable, pending, incomplete } = await readStored({ ...options, env: file }, isWanted);
   const stored = new Set(manifests.map(({ name }) => name));
   const runs = [
     ...local.runs.filter(({ summary }) => !stored.has(summary.run)),
@@ -60,7 +54,7 @@ export async function readTeamRuns(
           : [],
       ),
     ],
-    odd: [...local.odd.filter(({ folder }) => !stored.has(folder)), ...unreadable],
+    odd: [...local.odd.filter(({ folder }) => !stored.has(folder)), ...unreadable, ...pending],
     incomplete,
   };
 }
@@ -68,13 +62,13 @@ export async function readTeamRuns(
 async function readStored(
   options: Options,
   isWanted: (name: string) => boolean,
-): Promise<StoredRuns & Pick<Listing, "incomplete">> {
-  const none = { manifests: [], unreadable: [] };
+): Promise<TeamRecords & Pick<Listing, "incomplete">> {
+  const none = { manifests: [], unreadable: [], pending: [] };
   try {
     const environment = await environmentWithStore(options);
     if (!environment) return none;
-    const stored = notLocal(await withRunStore(environment, (store) => store.list(isWanted)), options.out);
-    queueUpload(environment, options.out);
+    const stored = await withRunStore(environment, (...store) => listMissing(...store, options.out, isWanted));
+    queueBacklog(environment, options.out);
     const lost = stored.unreadable.map(({ folder }) => folder);
     return { ...stored, ...(lost.length > 0 && { incomplete: storeWords.unreadable(lost) }) };
   } catch (error) {

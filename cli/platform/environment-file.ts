@@ -10,9 +10,9 @@ export interface ChosenEnvironment {
   readonly file: string;
 }
 
-/** An environment file or a running lab; undefined if neither was named. */
+/** An environment file or a running lab; undefined if neither was named. `envCopy` stands in for a deleted file. */
 export async function chooseEnvironment(
-  { env, lab }: NamedPlatform,
+  { env, lab, envCopy }: NamedPlatform & { readonly envCopy?: string | undefined },
   purpose?: Purpose,
 ): Promise<ChosenEnvironment | undefined> {
   if (env !== undefined && lab !== undefined) throw new ExpectedError("give --env or --lab, not both");
@@ -20,12 +20,16 @@ export async function chooseEnvironment(
   // Inside a lab, its first process is invisible: use what was found before entering.
   const file = steppedInto() ?? (lab === undefined ? env : await fileOfLab(lab));
   if (file === undefined) return undefined;
-  const environment = await readEnvironment(file, {
-    variables: process.env,
-    mask,
-    mayLack: purpose && mayLackFor(purpose),
-    withoutPlugins: purpose !== undefined && purpose !== "plugins",
-  });
+  const environment = await readEnvironment(
+    file,
+    {
+      variables: process.env,
+      mask,
+      mayLack: purpose && mayLackFor(purpose),
+      withoutPlugins: purpose !== undefined && purpose !== "plugins",
+    },
+    envCopy,
+  );
   await requireOwnLab(environment, file);
   return { environment, file };
 }

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { hostname } from "node:os";
-import { join, relative } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
+import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
   isOver,
@@ -13,9 +13,12 @@ import {
   localLockName,
   locksOfMachine,
   lockStore,
+  leftRuns,
   NotBegun,
+  orphanedRuns,
   readLeftRun,
   type Hold,
+  type LeftRun,
   type LockRecord,
   type LockStore,
 } from "../../runner/recovery/index.ts";
@@ -93,6 +96,24 @@ export async function lostRuns(locks: readonly { store: LockStore; record: LockR
   const expired = locks.filter(({ record }) => record.left || isOver(record, realClock));
   const left = await Promise.all(expired.map(({ record, store }) => leftBy(record, store)));
   return left.flat().flatMap((one) => (one.code === "no-journal" ? one.held : []));
+}
+
+/**
+ * The runs in `out` that have left a fault, newest first. Those whose folder was deleted are read from their copies, as
+ * are those that hold one of these locks.
+ */
+export async function leftHere(
+  out: string,
+  held: readonly LockRecord[],
+  environment?: Environment,
+): Promise<LeftRun[]> {
+  const orphans = await orphanedRuns(
+    process.env,
+    ({ folder }) => dirname(folder) === resolve(out) || held.some(({ run }) => run === basename(folder)),
+  );
+  const isHere = ({ started }: LeftRun): boolean =>
+    environment === undefined || platformKey(environment) === platformKey(started.environment);
+  return [...(await leftRuns(out, environment)), ...orphans.filter((run) => run.open.length > 0 && isHere(run))];
 }
 
 export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; hold: Hold }[]> {

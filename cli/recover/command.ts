@@ -22,7 +22,8 @@ export const recover = command({
     out,
     json: jsonLines,
   },
-  async action(options, run?: string): Promise<number> {
+  async action(given, run?: string): Promise<number> {
+    const options = given.sweep ? given : await (await import("./undo-run.ts")).withEnvironmentCopy(given);
     const exitCode = await (options.job === undefined
       ? (await import("./recover.ts")).recoverCommand(run, options)
       : (await import("./job.ts")).recoverJob(options.job, run, options));

@@ -2,7 +2,7 @@ import { stuckInWords, sweepWords } from "../../reports/words/cleanup.ts";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Stuck } from "../../runner/recovery/index.ts";
-import { sendNotice } from "../platform/notify.ts";
+import { noticeAbout, sendNotice } from "../platform/notify.ts";
 import { warn } from "../terminal/output.ts";
 
 /** Sends a `broken` notice for each run of which a sweep has left something: nobody reads a timer's output. */
@@ -18,8 +18,7 @@ export async function notifyStuck(all: readonly Stuck[], environment: Environmen
     const notice = {
       id: `${run}/broken/sweep`,
       about: "broken" as const,
-      at,
-      run: { id: run, drill, title: drill || run, environment: environment.name, seed: 0 },
+      ...noticeAbout({ run, drill }, environment),
       says: sweepWords.forHuman(words),
       broken: some.map(({ fault, since, words: { what, why } }) => ({ fault, says: what, since, tried: why })),
     };

@@ -1,28 +1,32 @@
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { exitCodes, ExpectedError, messageOf, notOurs, realClock } from "../../runner/core/index.ts";
 import { differenceOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
+  findCopy,
   freeDeadLock,
+  freeLock,
   leftBy,
-  leftRuns,
+  locksOfMachine,
   NotBegun,
+  orphanedRuns,
   readLeftRun,
   runNames,
   type LeftRun,
+  type LockRecord,
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { chooseEnvironment, needsConfirming } from "../platform/environment-file.ts";
-import { queueUpload } from "../platform/upload-queue.ts";
+import { chooseEnvironment, needsConfirming, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { withWorld } from "../platform/connect.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
-import { freeLockOf, undoRun } from "./undo-run.ts";
-import { lives, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
+import { platformOfCopy, undoRun } from "./undo-run.ts";
+import { isUnderWay, leftHere, lives, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
-import { optionIn, shellWords } from "../terminal/arguments.ts";
+import { optionIn, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { isOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import { programsOf } from "../trust/programs.ts";
@@ -33,6 +37,8 @@ import type { recover } from "./command.ts";
 import { print, warn } from "../terminal/output.ts";
 
 type RecoverOptions = OptionsOf<typeof recover>;
+
+const by = "firedrill recover";
 
 /**
  * Undoes what a dead run left, from its journal; with `--sweep`, what all dead runs left, from the ownership tags.
@@ -48,22 +54,30 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   }
   if (options.dryRun) throw new ExpectedError("--dry-run only works with --sweep");
   if (options.expired) throw new ExpectedError("--expired only works with --sweep");
-  const unseen = name === undefined ? await deadElsewhere(options) : [];
+  const left = await leftHere(options.out, await deadHere(options));
+  const unseen = name === undefined && left.length === 0 ? await deadElsewhere(options) : [];
   if (unseen.length > 0) {
     warn([recoverWords.onlyElsewhere(options.out), ...unseen].join("\n"));
     return exitCodes.notUndone;
   }
-  const run = await findRun(name, options.out);
+  const run = await findRun(name, options.out, left);
   if (run instanceof NotBegun) return withStores(options, (stores) => tellNotBegun(run, stores, options.json));
   const code = await recoverRun(run, options);
-  const others = (await leftRuns(options.out)).filter(({ folder }) => folder !== run.folder);
+  const others = left.filter(({ folder }) => resolve(folder) !== resolve(run.folder));
   for (const other of others) warn(howToRecover(other));
   return code;
 }
 
-/** Dead runs that the locks reveal outside `--out`, each with a remedy; empty while a run in `--out` needs undoing. */
+/** The locks on this machine of the named environment, which may have been drilled from a checkout that is gone. */
+async function deadHere(options: RecoverOptions): Promise<LockRecord[]> {
+  if (options.env === undefined) return [];
+  const { environment } = (await chooseEnvironment(options, "name"))!;
+  const held = (await recordsIn(locksOfMachine(process.env, realClock))).map(({ record }) => record);
+  return held.filter((record) => record.environment === environment.name && !isUnderWay(record));
+}
+
+/** Dead runs that the locks reveal outside `--out`, each with a remedy. */
 async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
-  if ((await leftRuns(options.out)).length > 0) return [];
   const isOwn = options.env === undefined && options.lab === undefined ? await ownRuns(options.out) : () => true;
   try {
     return await withStores(options, async (stores) => {
@@ -90,22 +104,12 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
   if (strange !== undefined && !isNamed) throw new ExpectedError(strange);
   const isOwn = strange === undefined && (await wasStartedHere(run));
   if (open.length + leftovers.length === 0) {
-    // The journal says how to reach the lock, and the journal may have come with a checkout.
-    const mayReach =
-      isOwn &&
-      (!(started.environment.lock?.lease ?? started.environment.lock?.ssh) ||
-        isOwnRecord(run.folder) ||
-        (await programsOf(started.environment)).length === 0);
-    // A store's own credentials are masked in the journal.
-    const named = started.environment.store && isOwn && (await chooseEnvironment(options, "lock"));
-    if (named) queueUpload(named.environment, dirname(run.folder));
-    if (named) await freeLockOf(started.run, named.environment, warn);
-    else if (mayReach) await freeLockOf(started.run, started.environment, warn);
+    if (isOwn || (isNamed && options.yes)) await closeRun(run, isOwn, isNamed ? options : undefined);
     if (!options.json) print(recoverWords.nothingLeft(started.run));
     if (run.missing.length > 0) warn(recoverWords.notRecovered(run.missing));
     return exitCodes.held;
   }
-  const chosen = await chooseEnvironment(isNamed ? options : platformOf(run), "undo");
+  const chosen = await chooseEnvironment(isNamed ? options : (platformOfCopy(run.folder) ?? platformOf(run)), "undo");
   if (!chosen) {
     throw new ExpectedError(
       `run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`,
@@ -117,12 +121,7 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
       `${chosen.file} is not the platform of run ${started.run} (environment ${started.environment.name}): its ${difference}; nothing was touched`,
     );
   }
-  if (!isNamed && steppedInto() === undefined)
-    await requireMayRun({
-      ...chosen,
-      record: run.folder,
-      words: shellWords(["firedrill", "recover", run.folder, "--env", chosen.file]),
-    });
+  if (!isNamed && steppedInto() === undefined) await requireTrusted(chosen, run);
   stepInside(chosen.environment, chosen.file);
 
   // Only a platform named on the command line may skip the confirmation.
@@ -138,18 +137,44 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
   // Taking the lock would only leave it blocked.
   if (refused.size === open.length + leftovers.length) return exitCodes.notUndone;
 
-  const left = await undoRun({
-    ...chosen,
-    run: { ...run, open: open.filter(({ id }) => !refused.has(id)) },
-    refused: [...refused.values()],
-    by: "firedrill recover",
-    note: warn,
-    onUndone,
-  });
-  queueUpload(chosen.environment, dirname(run.folder), started.run);
-  if (left.length === 0) return exitCodes.held;
+  const { environment } = chosen;
+  if (await undoRun({ environment, run, refused: [...refused.keys()], by, say: warn, onUndone })) return exitCodes.held;
   warn(recoverWords.needsHuman(started.run));
   return exitCodes.notUndone;
+}
+
+/** For an environment file that only the run's record names. */
+function requireTrusted(chosen: ChosenEnvironment, { folder }: LeftRun): Promise<void> {
+  return requireMayRun({
+    ...chosen,
+    record: findCopy(folder, process.env)?.folder ?? folder,
+    words: shellWords(["firedrill", "recover", folder, "--env", chosen.file]),
+  });
+}
+
+/** For a run that has left nothing to undo: frees its lock, and completes its record if the environment file is known. */
+async function closeRun(run: LeftRun, isOwn: boolean, named: NamedPlatform | undefined): Promise<void> {
+  const recorded = run.started.environment;
+  // A lab's lock is on this machine, and nothing in it can be reached from outside.
+  const platform = recorded.enter ? undefined : (named ?? platformOfCopy(run.folder));
+  try {
+    const chosen = platform && (await chooseEnvironment(platform, "lock"));
+    if (chosen && differenceOf(chosen.environment, recorded) === undefined) {
+      if (!named) await requireTrusted(chosen, run);
+      return void (await undoRun({ environment: chosen.environment, run, by, say: warn, onUndone() {} }));
+    }
+  } catch (error) {
+    if (!(error instanceof ExpectedError)) throw error;
+    warn(error.message);
+  }
+  // The journal says how to reach the lock, and the journal may have come with a checkout.
+  const mayReach =
+    isOwn &&
+    (!(recorded.lock?.lease ?? recorded.lock?.ssh) ||
+      isOwnRecord(run.folder) ||
+      (await programsOf(recorded)).length === 0);
+  const id = run.started.run;
+  if (mayReach) await withWorld(recorded, (world) => freeLock(id, { world, clock: realClock, say: warn }), id);
 }
 
 /** Why a run's journal must not be followed without the user's consent; undefined when it is this user's own. */
@@ -174,13 +199,14 @@ export async function tellNotBegun(
   return exitCodes.held;
 }
 
-async function findRun(name: string | undefined, out: string): Promise<LeftRun | NotBegun> {
+async function findRun(name: string | undefined, out: string, left: readonly LeftRun[]): Promise<LeftRun | NotBegun> {
   if (name !== undefined) {
     const folder = [join(out, name), name].find((one) => existsSync(join(one, journalFileName)));
     if (folder !== undefined) return readRun(folder);
+    const [orphan] = await orphanedRuns(process.env, (copy) => basename(copy.folder) === basename(name));
+    if (orphan) return orphan;
     throw noSuchRun(name, out);
   }
-  const left = await leftRuns(out);
   const own = left.find(({ folder }) => journalNotOurs(folder) === undefined);
   if (own) return own;
   if (left[0]) throw new ExpectedError(journalNotOurs(left[0].folder)!);

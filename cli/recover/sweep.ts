@@ -17,18 +17,15 @@ import type { World } from "../../runner/platform/index.ts";
 import {
   deleteLeftJobs,
   deleteLeftLeases,
+  deleteLeftPods,
   deleteLeftSecrets,
   findLeftKeys,
   leftRuns,
-  lockForSweep,
   lockStore,
   previewSweep,
-  sweep,
+  sweepEnvironment,
   sweepPrefix,
-  sweepUntagged,
   type LeftLeases,
-  type SweepInput,
-  type SweepNote,
   type Swept,
 } from "../../runner/recovery/index.ts";
 import { dropLeftTables, kubectl, lateMs, leftObservers } from "../../runner/undoing/index.ts";
@@ -36,6 +33,7 @@ import { stepInside } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
+import { completeLost } from "../store/lost-runs.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
 import { notifyStuck } from "./notify-stuck.ts";
@@ -65,45 +63,31 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
         warn(sweepWords.dryRun);
         return rest.forHuman.length === 0 ? exitCodes.held : exitCodes.notUndone;
       }
-      const note = (fact: SweepNote): void => warn(sweepNoteInWords(fact));
-      const store = lockStore(environment, world, realClock);
-      const lock = await lockForSweep({
+      const swept = await sweepEnvironment({
         ...scope,
-        store,
+        store: lockStore(environment, world, realClock),
         run: id,
         folder: resolve(options.out),
         words: recoveryWords,
-        note,
+        note: (fact) => warn(sweepNoteInWords(fact)),
+        onUndone: (found, undone) =>
+          say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),
+        async conclude(result, isIdle) {
+          // These have no time of expiry, and may belong to a live run that doesn't share the lock.
+          const stuck = options.expired ? [] : await clearRemains(world, id, result.forHuman.length === 0, say);
+          const forHuman = [...result.forHuman.map(stuckInWords), ...stuck];
+          conclude({ ...result, forHuman }, environment, say);
+          if (options.expired) await notifyStuck(result.forHuman, environment);
+          if (isIdle) return forHuman.length === 0;
+          if (environment.aws) warn(sweepWords.tagsMayBeLate(realClock.wall(), lateMs));
+          for (const run of await leftRuns(options.out, environment)) warn(sweepWords.notInJournal(howToRecover(run)));
+          return forHuman.length === 0;
+        },
       }).catch((error: unknown) => {
         throw error instanceof Refused ? new Refused([...error.reasons, sweepWords.runIsAlive]) : error;
       });
-      if ("idle" in lock) {
-        conclude({ ...lock.idle, forHuman: lock.idle.forHuman.map(stuckInWords) }, environment, say);
-        await notifyStuck(lock.idle.forHuman, environment);
-        return lock.idle.forHuman.length === 0 ? exitCodes.held : exitCodes.notUndone;
-      }
-      let isAllUndone = false;
-      try {
-        const input: SweepInput = {
-          ...scope,
-          died: lock.died,
-          onUndone: (found, undone) =>
-            say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),
-          note,
-        };
-        const swept = await sweepUntagged(lock.untagged, await sweep(input), input);
-        // These have no time of expiry, and may belong to a live run that doesn't share the lock.
-        const stuck = options.expired ? [] : await clearRemains(world, swept.forHuman.length === 0, say);
-        conclude({ ...swept, forHuman: [...swept.forHuman.map(stuckInWords), ...stuck] }, environment, say);
-        if (options.expired) await notifyStuck(swept.forHuman, environment);
-        if (environment.aws) warn(sweepWords.tagsMayBeLate(realClock.wall(), lateMs));
-        for (const run of await leftRuns(options.out, environment)) warn(sweepWords.notInJournal(howToRecover(run)));
-        if (swept.forHuman.length + stuck.length > 0) return exitCodes.notUndone;
-        isAllUndone = !swept.notDue?.length;
-        return exitCodes.held;
-      } finally {
-        await lock.release(isAllUndone);
-      }
+      await completeLost(environment, options.out, { swept });
+      return swept.isClean ? exitCodes.held : exitCodes.notUndone;
     },
     id,
   );
@@ -124,7 +108,7 @@ function tellOfLeases(
 }
 
 function tellOfDeleted(
-  kind: "Lease" | "Job" | "Secret",
+  kind: "Lease" | "Job" | "Pod" | "Secret",
   left: LeftLeases["leases"],
   environment: Environment,
   say: (text: string, line: object) => void,
@@ -174,13 +158,14 @@ function conclude(swept: SweepResult, environment: Environment, say: (text: stri
 const mostRuns = 10;
 
 /**
- * Deletes dead runs' Leases, tables, observers and watchdogs' Secrets, and looks for their probes' keys in etcd.
+ * Deletes dead runs' Leases, Jobs, pods, tables, observers and watchdogs' Secrets, and looks for their probes' keys in etcd.
  *
  * @param isUndone until all faults are undone, a watchdog may need its Secret
  * @returns what a human has to delete
  */
 async function clearRemains(
   world: World,
+  sweep: string,
   isUndone: boolean,
   say: (text: string, line: object) => void,
 ): Promise<ForHuman[]> {
@@ -188,9 +173,14 @@ async function clearRemains(
     ...tellOfLeases(await deleteLeftLeases(world, realClock.wall()), world.environment, say),
     ...(isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : []),
   ];
-  const jobs = await deleteLeftJobs(world);
-  if (typeof jobs === "string") warn(sweepWords.notSearched("Jobs", jobs));
-  else stuck.push(...tellOfDeleted("Job", jobs, world.environment, say));
+  const objects = [
+    ["Job", await deleteLeftJobs(world)],
+    ["Pod", await deleteLeftPods(world, sweep)],
+  ] as const;
+  for (const [kind, left] of objects) {
+    if (typeof left === "string") warn(sweepWords.notSearched(`${kind}s`, left));
+    else stuck.push(...tellOfDeleted(kind, left, world.environment, say));
+  }
   const { tables, unseen } = await dropLeftTables(world, realClock);
   for (const why of unseen) warn(sweepWords.notSearched("tables", why));
   for (const { failure, ...table } of tables) {

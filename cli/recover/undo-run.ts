@@ -1,124 +1,69 @@
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { recoveryWords } from "../../reports/words/endings.ts";
 import { noticeWords } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import { messageOf, realClock, type UndoRecord } from "../../runner/core/index.ts";
-import { keepReceipt, signEnd } from "../../runner/journal/index.ts";
+import { realClock, type UndoRecord } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { tellWhatIsLeft } from "../../runner/notifying/index.ts";
 import {
-  deleteLeftovers,
-  freeDeadLock,
-  lockStore,
-  probesAreSilent,
-  readLeftRun,
-  recover,
-  takeLock,
-  type LeftRun,
-  type Lock,
-  type RecoverInput,
-  type Remark,
+  cleanUp,
+  findCopy,
+  orphanedRuns,
+  pathInCopy,
+  withCopiedFiles,
+  type CleanUpInput,
 } from "../../runner/recovery/index.ts";
 import { withWorld } from "../platform/connect.ts";
-import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import { notifyLost } from "../platform/notify.ts";
+import { queueUpload } from "../platform/upload-queue.ts";
+import type { NamedPlatform } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
 
-interface UndoInput extends ChosenEnvironment {
-  readonly run: LeftRun;
-  /** Who does it, for the journal: `firedrill recover`. */
-  readonly by: string;
-  readonly onUndone: RecoverInput["onUndone"];
-  /** Why further faults, which `run` leaves out, are not undone. */
-  readonly refused?: readonly string[];
-  note(text: string): void;
-}
+type UndoInput = Pick<CleanUpInput, "run" | "by" | "onUndone" | "refused" | "say"> & {
+  readonly environment: Environment;
+};
 
-/**
- * Undoes what a dead run left, under its environment's lock, and notifies the environment's receivers.
- *
- * @returns what could not be undone, with remedies
- * @throws Refused if the lock is held; ExpectedError for another account or cluster
- */
-export async function undoRun({
-  run,
-  environment,
-  by,
-  onUndone,
-  note,
-  refused = [],
-}: UndoInput): Promise<readonly string[]> {
+/** Connects, and calls {@link cleanUp}. The run is uploaded when the command ends. */
+export async function undoRun(input: UndoInput): Promise<boolean> {
+  const { run, by, say } = input;
+  const copy = findCopy(run.folder, process.env);
+  const environment = copy ? withCopiedFiles(input.environment, copy.path) : input.environment;
   const kinds = await loadKinds();
-  const { started, folder } = run;
-  const remark = (fact: Remark): void => note(recoveryWords.remark(fact));
-  return withWorld(
+  const isDone = await withWorld(
     environment,
-    async (world) => {
-      const store = lockStore(environment, world, realClock);
-      const lock = await takeLock({
-        environment,
-        store,
-        run: started.run,
-        folder,
+    (world) =>
+      cleanUp({
+        ...input,
+        world,
+        kinds,
         clock: realClock,
-        restoring: true,
-        undoing: true,
         words: recoveryWords,
-        note: remark,
-      });
-      const input = { run, world, kinds, clock: realClock, by, onUndone, note: remark };
-      const left = [...refused];
-      try {
-        left.push(...(await recover(input)));
-      } finally {
-        await letGo(lock, folder, environment, note);
-      }
-      await probesAreSilent(run, realClock);
-      // Somebody else may have deleted it meanwhile.
-      left.push(...(await deleteLeftovers({ ...input, run: await readLeftRun(folder) })));
-      // Undoing is retried: only the last attempt ends the journal.
-      if (left.length === 0)
-        await Promise.all([signEnd(folder, environment, note), keepReceipt(folder, process.env, note)]);
-      return left;
-    },
-    started.run,
+        notifyLeft: (now) =>
+          tellWhatIsLeft(now, environment, { mask, version: version(), variables: process.env, noticeWords }),
+        notifyLost: (now) => notifyLost(now, by, environment, say),
+      }),
+    run.started.run,
   );
+  queueUpload(environment, dirname(copy?.folder ?? run.folder), run.started.run);
+  return isDone;
 }
 
-/** While something is still broken the lock keeps other runs out. Never throws. */
-async function letGo(
-  lock: Lock,
-  folder: string,
-  environment: UndoInput["environment"],
-  note: (text: string) => void,
-): Promise<void> {
-  let isBroken = true;
-  try {
-    const now = await readLeftRun(folder);
-    isBroken = now.open.length > 0;
-    await tellWhatIsLeft(now, environment, { mask, version: version(), variables: process.env, noticeWords });
-  } catch (error) {
-    note(`the notifications could not be sent: ${messageOf(error)}`);
-  }
-  await (isBroken ? lock.leave() : lock.release());
+/** How to read the environment file that a run was started with, even if it is gone; undefined if the run has no copy. */
+export function platformOfCopy(folder: string): { env: string; envCopy: string | undefined } | undefined {
+  const { path, environmentFile: env } = findCopy(folder, process.env) ?? {};
+  if (path === undefined || env === undefined) return undefined;
+  return { env, envCopy: existsSync(env) ? undefined : pathInCopy(path, env) };
 }
 
-/** Releases the lock that a run died holding, if it can be reached from here; otherwise it expires. Never throws. */
-export async function freeLockOf(
-  run: string,
-  environment: UndoInput["environment"],
-  note: (text: string) => void,
-): Promise<void> {
-  return withWorld(
-    environment,
-    async (world) => {
-      try {
-        await freeDeadLock(lockStore(environment, world, realClock), run, realClock);
-      } catch (error) {
-        note(`the lock of environment ${environment.name} could not be read: ${messageOf(error)}`);
-      }
-    },
-    run,
-  );
+/** Lets `--env` name a file that was deleted with the checkout of a run. */
+export async function withEnvironmentCopy<T extends NamedPlatform>(options: T): Promise<T> {
+  const { env } = options;
+  if (env === undefined || existsSync(env)) return options;
+  const [orphan] = await orphanedRuns(process.env, ({ environmentFile }) => environmentFile === resolve(env));
+  return { ...options, ...(orphan && platformOfCopy(orphan.folder)) };
 }
 
 /** Unlike the description next to it, this is what an undo actually follows. */

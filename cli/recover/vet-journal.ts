@@ -4,7 +4,7 @@ import { visible } from "../../reports/words/untrusted.ts";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { locksOfMachine, type LeftRun } from "../../runner/recovery/index.ts";
+import { findCopy, locksOfMachine, type LeftRun } from "../../runner/recovery/index.ts";
 import { whyNotToReach } from "../../runner/undoing/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
@@ -16,7 +16,7 @@ import { recordText } from "./undo-run.ts";
 
 /** Whether this user started the run here, according to files that no checkout can bring along. */
 export async function wasStartedHere({ folder, started }: LeftRun): Promise<boolean> {
-  if (isOwnRun(folder)) return true;
+  if (isOwnRun(folder) || findCopy(folder, process.env)?.path === resolve(folder)) return true;
   const held = await recordsIn(locksOfMachine(process.env, realClock));
   // A lock that was taken to recover a run says nothing about who started it.
   return held.some(

@@ -1,36 +1,32 @@
-import { existsSync } from "node:fs";
-import { mkdtemp, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
-import { undoneText, watchdogWords } from "../../reports/words/cleanup.ts";
-import { exitCodes, ExpectedError, messageOf, privateFile, realClock } from "../../runner/core/index.ts";
+import { basename } from "node:path";
+import { lostWords, undoneText, watchdogWords } from "../../reports/words/cleanup.ts";
+import { exitCodes, ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { environmentSchema, hideSecrets, type Environment } from "../../runner/environment/index.ts";
-import { journalFileName } from "../../runner/journal/index.ts";
 import { connectInCluster } from "../../runner/platform/index.ts";
 import {
+  followHarness,
   Hearing,
+  holdJournal,
   journalText,
   lockStore,
-  NotBegun,
-  openFaults,
   ownJob,
-  readLeftRun,
   releaseUntilDone,
   sharedSecret,
-  untilDone,
-  untilGone,
+  temporaryRun,
+  undoUntilDone,
   watchOver,
+  type Locate,
   type SharedSecret,
 } from "../../runner/recovery/index.ts";
 import { stepInside, watchPlatform } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
-import { requireEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { requireEnvironment } from "../platform/environment-file.ts";
+import { noticeAbout, sendNotice } from "../platform/notify.ts";
 import { mask, print } from "../terminal/output.ts";
-import { queueUpload } from "../platform/upload-queue.ts";
 import { version } from "../version.js";
 import type { watchdog } from "./command.ts";
-import { freeLockOf, undoRun } from "./undo-run.ts";
+import { platformOfCopy, undoRun } from "./undo-run.ts";
 
 /**
  * A run's dead-man's switch. If its standard input ends without a farewell, the harness is gone, and what it left is
@@ -42,8 +38,9 @@ export async function watchdogCommand(
 ): Promise<number> {
   if (options.secret !== undefined) return clusterWatchdog(options.secret);
   if (folder === undefined) throw new ExpectedError("give the run's folder, or --secret in a pod");
-  const chosen = await requireEnvironment(options, "of the run", "watchdog");
-  stepInside(chosen.environment, chosen.file);
+  const copied = platformOfCopy(folder);
+  const { environment, file } = await requireEnvironment(copied?.envCopy ? copied : options, "of the run", "watchdog");
+  stepInside(environment, file);
   const isOver = watchPlatform();
   const harness = process.ppid;
   const hearing = new Hearing(realClock);
@@ -59,22 +56,22 @@ export async function watchdogCommand(
     say(watchdogWords.killing(harness, silentForMs));
     process.kill(harness, "SIGKILL");
   };
-  const ended = await watchOver({ hearing, clock: realClock, left: () => readLeftRun(folder), kill });
-  if (ended === "farewell") return exitCodes.held;
-  queueUpload(chosen.environment, dirname(folder), basename(folder));
-  const exitCode = await undoAllFaults(folder, chosen, isOver);
-  const [{ environment }, run] = [chosen, basename(folder)];
+  const run = basename(folder);
+  const journal = await holdJournal(folder, process.env);
+  try {
+    const ended = await watchOver({ hearing, clock: realClock, left: journal.whileAlive, kill });
+    if (ended === "farewell") return exitCodes.held;
+    await undoAllFaults(run, journal.locate, environment, isOver);
+  } finally {
+    await journal.close();
+  }
   await withWorld(
     environment,
     (world) => releaseUntilDone(lockStore(environment, world, realClock), run, realClock),
     run,
   );
-  return exitCode;
+  return exitCodes.held;
 }
-
-/** How often the harness gets a heartbeat, and how long one that lost its lock may take to undo. */
-const signEveryMs = 5_000;
-const undoesWithinMs = 90_000;
 
 /**
  * The dead-man's switch in a pod. It follows the harness through the lock's renewals, and reads the undo records from
@@ -93,9 +90,9 @@ async function clusterWatchdog(name: string): Promise<number> {
   });
   try {
     const secret = sharedSecret({ namespace, name: secretName }, connection);
-    const exitCode = await follow(secret);
-    if (exitCode === exitCodes.held) await leaveToCluster(secret);
-    return exitCode;
+    await follow(secret);
+    await leaveToCluster(secret);
+    return exitCodes.held;
   } finally {
     await connection.close();
   }
@@ -112,110 +109,55 @@ async function leaveToCluster(secret: SharedSecret): Promise<void> {
   }
 }
 
-async function follow(secret: SharedSecret): Promise<number> {
+async function follow(secret: SharedSecret): Promise<void> {
   const shared = await secret.read();
-  if (!shared) {
-    say(watchdogWords.secretGone(secret.where));
-    return exitCodes.held;
-  }
+  if (!shared) return say(watchdogWords.secretGone(secret.where));
   const environment = environmentSchema.parse(shared.environment);
   hideSecrets(environment, mask);
-  const isOver = await withWorld(
-    environment,
-    async (world) => {
-      await secret.markReady(sign());
-      const signs = setInterval(() => {
-        secret.markReady(sign()).catch((error: unknown) => say(`the heartbeat could not be sent: ${messageOf(error)}`));
-      }, signEveryMs);
-      say(watchdogWords.watching(shared.run));
-      try {
-        const how = await untilGone(lockStore(environment, world, realClock), shared.run, realClock, say);
-        // A broken or expired lock says nothing about what the run has broken.
-        return how === "ended" && (await isUndone(secret));
-      } finally {
-        clearInterval(signs);
-      }
-    },
-    shared.run,
-  );
-  return isOver ? exitCodes.held : undoFrom(secret, environment);
-}
-
-function sign(): string {
-  return new Date(realClock.wall()).toISOString();
-}
-
-/** A harness that lost its lock stops and undoes everything itself, so give it some time. */
-async function isUndone(secret: SharedSecret): Promise<boolean> {
-  const untilMs = realClock.now() + undoesWithinMs;
-  for (;;) {
-    const shared = await secret.read();
-    const started = shared?.entries.find((entry) => entry.type === "run.started");
-    if (!shared || !started || openFaults(shared.entries, started).length === 0) return true;
-    if (realClock.now() > untilMs) return false;
-    await realClock.sleep(signEveryMs);
-  }
-}
-
-async function undoFrom(secret: SharedSecret, environment: Environment): Promise<number> {
+  const { run } = shared;
+  const onReady = (): void => say(watchdogWords.watching(run));
+  if (
+    await withWorld(environment, (world) => followHarness({ run, secret, world, clock: realClock, onReady, say }), run)
+  )
+    return;
   const entries = (await secret.read())?.entries ?? [];
-  if (!entries.some(({ type }) => type === "fault.intent")) {
-    say(watchdogWords.brokeNothing);
-    return exitCodes.held;
-  }
-  const folder = await mkdtemp(join(tmpdir(), "firedrill-watchdog-"));
-  await writeFile(join(folder, journalFileName), journalText(entries), privateFile);
-  return undoAllFaults(folder, { environment, file: secret.where });
+  if (!entries.some(({ type }) => type === "fault.intent")) return say(watchdogWords.brokeNothing);
+  const folder = await temporaryRun(run, journalText(entries));
+  await undoAllFaults(run, async () => folder, environment);
 }
 
-/**
- * Retries until nothing is left.
- * @param isOver whether the platform is gone for good
- * @throws ExpectedError if the journal or the platform is gone
- */
-async function undoAllFaults(
-  folder: string,
-  chosen: ChosenEnvironment,
-  isOver = (): boolean => false,
-): Promise<number> {
-  await untilDone(realClock, () => {
-    if (isOver())
-      throw new ExpectedError(`${chosen.environment.name} has ended, and what was broken on it is gone with it`);
-    return undoOnce(folder, chosen);
+/** @param isOver whether the platform is gone for good */
+function undoAllFaults(id: string, locate: Locate, environment: Environment, isOver = (): boolean => false) {
+  return undoUntilDone({
+    clock: realClock,
+    locate,
+    requirePlatform() {
+      if (isOver()) throw new ExpectedError(`${environment.name} has ended, and what was broken on it is gone with it`);
+    },
+    cleanUp(run) {
+      const left = [...run.open, ...run.leftovers].map((one) => one.id);
+      if (left.length > 0) say(watchdogWords.undoing(run.started.run, left));
+      return undoRun({
+        environment,
+        run,
+        by: "firedrill watchdog",
+        say,
+        onUndone: (what, undone) => say(undoneText(`${what.of} ${what.id}`, undone)),
+      });
+    },
+    onError: (error) => say(messageOf(error)),
+    async notifyStuck(error, run) {
+      const tried = messageOf(error);
+      const notice = {
+        ...noticeAbout(run ?? { run: id, drill: "" }, environment),
+        id: `${id}/broken/watchdog`,
+        about: "broken" as const,
+        says: lostWords.stuck(id, environment.name, tried),
+        ...(run && { broken: run.open.map(({ id: fault, says, since }) => ({ fault, says, since, tried })) }),
+      };
+      for (const failure of await sendNotice(notice, environment)) say(failure);
+    },
   });
-  return exitCodes.held;
-}
-
-async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<boolean> {
-  if (!existsSync(join(folder, journalFileName)))
-    throw new ExpectedError(`${folder} no longer has a journal: undo by ownership tags with firedrill recover --sweep`);
-  try {
-    const run = await readLeftRun(folder);
-    const left = [...run.open, ...run.leftovers];
-    if (left.length === 0) {
-      await freeLockOf(run.started.run, chosen.environment, say);
-      return true;
-    }
-    say(
-      watchdogWords.undoing(
-        run.started.run,
-        left.map(({ id }) => id),
-      ),
-    );
-    const notBack = await undoRun({
-      ...chosen,
-      run,
-      by: "firedrill watchdog",
-      note: say,
-      onUndone: ({ of, id }, undone) => say(undoneText(`${of} ${id}`, undone)),
-    });
-    return notBack.length === 0;
-  } catch (error) {
-    if (error instanceof NotBegun) return true;
-    // Somebody else is recovering it, or the platform is still unreachable. Either way, the fault is still in place.
-    say(messageOf(error));
-    return false;
-  }
 }
 
 function say(line: string): void {

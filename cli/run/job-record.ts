@@ -1,9 +1,10 @@
-import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { hostname } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { z } from "zod";
 import {
   appendHere,
+  copyPathOf,
   ExpectedError,
   hashOf,
   messageOf,
@@ -55,18 +56,39 @@ function append(out: string, line: string): void {
   const job = currentJob();
   if (job === undefined) return;
   try {
-    mkdirSync(out, privateFolder);
-    const file = openSync(jobFile(out, job), appendHere, privateFile.mode);
-    writeSync(file, `${line}\n`);
-    closeSync(file);
+    appendTo(jobFile(out, job), line);
   } catch (error) {
     throw new ExpectedError(`${out} can't be written: ${messageOf(error)}; name another folder with --out`);
   }
+  try {
+    for (const copy of copyOf(out, job)) appendTo(copy, line);
+  } catch (error) {
+    // A home that is full or read-only stops no drill.
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+  }
+}
+
+function appendTo(path: string, line: string): void {
+  mkdirSync(dirname(path), privateFolder);
+  const file = openSync(path, appendHere, privateFile.mode);
+  writeSync(file, `${line}\n`);
+  closeSync(file);
+}
+
+/** In the state folder, if there is one, for when the workspace is deleted. */
+function copyOf(out: string, job: string): string[] {
+  return [copyPathOf(jobFile(out, job), process.env) ?? []].flat();
+}
+
+/** For a job that has left nothing. */
+export function forgetJob(out: string, job: string): void {
+  for (const copy of copyOf(out, job)) rmSync(copy, { force: true });
 }
 
 /** Empty if the job has started nothing. */
 export async function readJob(out: string, job: string): Promise<JobRecord> {
-  const lines = (await textOrEmpty(jobFile(out, job), maxBytes)).split("\n").map((line) => line.split(" "));
+  const texts = await Promise.all([...copyOf(out, job), jobFile(out, job)].map((file) => textOrEmpty(file, maxBytes)));
+  const lines = [...new Set(texts.flatMap((text) => text.split("\n")))].map((line) => line.split(" "));
   return {
     processes: lines.flatMap((line) => {
       const { data } = processSchema.safeParse(line);

@@ -20,7 +20,6 @@ import {
   isBetweenRuns,
   isOver,
   waitersOf,
-  leftRuns,
   runNames,
   type LockRecord,
 } from "../../runner/recovery/index.ts";
@@ -31,9 +30,10 @@ import { follow, newProgress } from "../live/progress.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
-import { isUnderWay, lives, locksAndHolds, lostRuns, ownRuns, runningNow } from "../platform/locks.ts";
+import { isUnderWay, leftHere, lives, locksAndHolds, lostRuns, ownRuns, runningNow } from "../platform/locks.ts";
 import { judgedOnce, summedRun } from "../results/summaries.ts";
 import { stateLockStore } from "../schedule/state-lock.ts";
+import { withStoredRuns } from "../store/last-runs.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import { sentenceLines } from "../../reports/words/columns.ts";
 import type { status as declared } from "./command.ts";
@@ -50,7 +50,11 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   const locks = all.filter(isOwn);
   const running = locks.filter(({ record }) => isUnderWay(record)).map(({ record }) => record);
   const underWay = running.filter((record) => !isBetweenRuns(record)).map(({ run }) => run);
-  const left = await leftRuns(options.out, chosen?.environment);
+  const left = await leftHere(
+    options.out,
+    locks.map(({ record }) => record),
+    chosen?.environment,
+  );
   const alive = [...underWay, ...running.flatMap(({ campaign }) => campaign?.run ?? [])];
   const marks = chosen ? await platformTags(chosen, alive) : { broken: [], unknown: [] };
   const broken: Broken[] = [
@@ -71,10 +75,12 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
         what: statusWords.diedWithLock(record, store.where),
         todo: `firedrill recover ${quoted(record.folder)}`,
       })),
-    ...(chosen ? await lostRuns(locks) : []).map((record) => ({
-      what: statusWords.lost(record),
-      todo: advice("recover --sweep"),
-    })),
+    ...(chosen ? await lostRuns(locks) : [])
+      .filter(({ run }) => !left.some(({ started }) => started.run === run))
+      .map((record) => ({
+        what: statusWords.lost(record),
+        todo: advice("recover --sweep"),
+      })),
     ...marks.broken,
   ];
   const campaigns = running.flatMap(({ run, campaign }) =>
@@ -86,9 +92,12 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   const status: Status = {
     ...(options.state === undefined ? {} : { schedule: await scheduleStatus(options.state) }),
     ...(holds.length > 0 && { holds: holds.map(({ store, hold }) => ({ ...hold, where: store.where })) }),
-    last: await lastRuns(
-      options.out,
-      all.map(({ record }) => record),
+    last: await withStoredRuns(
+      await lastRuns(
+        options.out,
+        all.map(({ record }) => record),
+      ),
+      chosen?.environment,
     ),
     underWay,
     ...(campaigns.length > 0 && { campaigns }),

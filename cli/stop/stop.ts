@@ -8,6 +8,7 @@ import { ActNames } from "../../reports/words/live.ts";
 import { adviseWith, advice, exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {
+  currentFolder,
   freeDeadLock,
   openFaults,
   idsOf,
@@ -138,7 +139,8 @@ export async function stop({ store }: Held, only?: string): Promise<number> {
   return exitCode;
 }
 
-async function recoverDead({ run, folder, leavesNothing }: LockRecord, store: LockStore): Promise<boolean> {
+async function recoverDead({ run, folder: own, leavesNothing }: LockRecord, store: LockStore): Promise<boolean> {
+  const folder = currentFolder(own, process.env);
   print(stopWords.died(run));
   if (!existsSync(folder) && !leavesNothing) return false;
   try {

@@ -1,10 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { lostWords } from "../../reports/words/cleanup.ts";
 import { ExpectedError, fewAtOnce, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { linesIn, type Manifest, type RunStore, type StoredRuns } from "../../runner/history/index.ts";
 import { fileHash, isRunId } from "../../runner/journal/index.ts";
 import { StoreUnavailable } from "../../runner/platform/index.ts";
+import type { StartedRuns } from "../../runner/recovery/index.ts";
 import { reportOf, writeReports } from "../results/judged-run.ts";
 import { isFolder } from "../terminal/arguments.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
@@ -63,14 +65,36 @@ export function downloadMissing(
   environment: Environment,
   out: string,
   isWanted: (name: string) => boolean,
-): Promise<StoredRuns> {
-  return withRunStore(environment, async (store) => downloadAll(store, notLocal(await store.list(isWanted), out), out));
+): Promise<TeamRecords> {
+  return withRunStore(environment, async (store, started) => {
+    const missing = await listMissing(store, started, out, isWanted);
+    return { ...missing, ...(await downloadAll(store, missing, out)) };
+  });
 }
 
-export function notLocal({ manifests, unreadable }: StoredRuns, out: string): StoredRuns {
+export interface TeamRecords extends StoredRuns {
+  /** Runs that have begun, and whose record isn't there yet. */
+  readonly pending: StoredRuns["unreadable"];
+}
+
+/** What the store has of the wanted runs, and `out` lacks. */
+export async function listMissing(
+  store: RunStore,
+  started: StartedRuns,
+  out: string,
+  isWanted: (name: string) => boolean,
+): Promise<TeamRecords> {
+  const begun = await started.list();
+  const { manifests, unreadable } = await store.list(isWanted);
+  const stored = new Set([...manifests.map(({ name }) => name), ...unreadable.map(({ folder }) => folder)]);
+  const isMissing = ({ folder }: { readonly folder: string }): boolean => !existsSync(join(out, folder));
   return {
     manifests: manifests.filter((one) => !isLocal(one, out)),
-    unreadable: unreadable.filter(({ folder }) => !existsSync(join(out, folder))),
+    unreadable: unreadable.filter(isMissing),
+    pending: [...begun]
+      .filter(([run]) => !stored.has(run) && isWanted(run))
+      .map(([folder, hasEnded]) => ({ folder, why: lostWords.notUploaded(hasEnded) }))
+      .filter(isMissing),
   };
 }
 
@@ -90,7 +114,7 @@ async function downloadAll(store: RunStore, wanted: StoredRuns, out: string): Pr
   return { manifests, unreadable };
 }
 
-async function download(store: RunStore, { name, files }: Manifest, folder: string): Promise<void> {
+export async function download(store: RunStore, { name, files }: Manifest, folder: string): Promise<void> {
   for (const file of files) {
     const path = join(folder, file.name);
     if (existsSync(path) && (await fileHash(path)) === file.sha256) continue;

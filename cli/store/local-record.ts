@@ -93,6 +93,9 @@ export async function packRecord(record: LocalRecord): Promise<Parameters<RunSto
     const { kind, says, exitCode } = readCampaign(dirname(folder), basename(folder))!;
     return [{ name, campaign: { kind, says: mask.text(says), exitCode, runs } }, contents];
   }
-  const { summary, problems } = await summedRun(folder);
-  return [{ name, run: { summary, problems, groups: hitsOfRun(folder) } }, contents];
+  const { summary, problems, hasEnded } = await summedRun(folder);
+  return [
+    { name, run: { summary, problems, groups: hitsOfRun(folder), ...(!hasEnded && { died: true as const }) } },
+    contents,
+  ];
 }

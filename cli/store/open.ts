@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { realClock } from "../../runner/core/index.ts";
 import { environmentLimitBytes, storeBucket, type Environment } from "../../runner/environment/index.ts";
 import { RunStore } from "../../runner/history/index.ts";
+import { StartedRuns } from "../../runner/recovery/index.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
 import { usualEnvironmentFile } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -35,13 +36,14 @@ export function fileIn(env: string | undefined): string | undefined {
 /** Connects to the store of an environment that has one, for as long as `work` takes. */
 export function withRunStore<T>(
   environment: Environment,
-  work: (store: RunStore) => Promise<T>,
+  work: (store: RunStore, started: StartedRuns) => Promise<T>,
   stop?: AbortSignal,
 ): Promise<T> {
   // Somebody who only reads runs may have no kubeconfig.
   return withWorld({ ...environment, kubernetes: undefined, etcd: undefined }, async (world) => {
     if (environment.protected && storeBucket(environment))
       await (await import("../../runner/planning/index.ts")).requireVerifiedTls(world, process.env);
-    return work(new RunStore(world.stores.shared!, environment.name, realClock, stop));
+    const place = [world.stores.shared!, environment.name, realClock, stop] as const;
+    return work(new RunStore(...place), new StartedRuns(...place));
   });
 }

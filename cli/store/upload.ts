@@ -17,11 +17,13 @@ import { entriesIfAny, journalFileName } from "../../runner/journal/index.ts";
 import { StoreUnavailable } from "../../runner/platform/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
 import { runningNow } from "../platform/locks.ts";
+import type { Upload } from "../platform/upload-queue.ts";
 import { isFolder } from "../terminal/arguments.ts";
 import { noSuchFolder } from "../terminal/mistyped.ts";
 import { print, warn } from "../terminal/output.ts";
 import { onSignals, stopSignals } from "../terminal/processes.ts";
 import { localRecord, mainFiles, packRecord, sizesOf, type LocalRecord } from "./local-record.ts";
+import { completeLost } from "./lost-runs.ts";
 import { environmentWithStore, withRunStore, type StoreOptions } from "./open.ts";
 
 /** What a backlog or a slow store may add to a command. The rest waits for the next one. */
@@ -30,12 +32,18 @@ const maxUploadMs = 120_000;
 const silentMs = 15_000;
 
 /** Uploads the environment's records in `out` that are new or have grown. Never throws, and ends on Ctrl-C. */
-export async function uploadPending(environment: Environment, out: string, dead: ReadonlySet<string>): Promise<void> {
+export async function uploadPending(
+  { environment, out, completesLost }: Upload,
+  dead: ReadonlySet<string>,
+): Promise<void> {
   const stop = new AbortController();
   const interrupt = (signal: string): void => stop.abort(new Error(`interrupted by ${signal}`));
   const cancel = realClock.schedule(realClock.now() + maxUploadMs, () => stop.abort(new Error("it takes too long")));
   try {
-    await onSignals(stopSignals, interrupt, () => findAndUpload(environment, out, dead, stop.signal));
+    await onSignals(stopSignals, interrupt, async () => {
+      await findAndUpload(environment, out, dead, stop.signal);
+      if (completesLost) await completeLost(environment, out, { stop: stop.signal });
+    });
   } catch (error) {
     warn(storeWords.postponed(out, messageOf(error)));
   } finally {

@@ -2,7 +2,8 @@
 import { advice } from "../../runner/core/advice.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
-import type { FoundFault, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
+import type { Notice } from "../../runner/notifying/index.ts";
+import type { FoundFault, OpenFault, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
 import type { LeftTable, Undone } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { visible } from "./untrusted.ts";
@@ -105,15 +106,37 @@ export const watchdogWords = {
   undoing: (run: string, ids: readonly string[]) => `the harness of run ${run} is gone; undoing ${ids.join(", ")}`,
 };
 
+export const lostWords = {
+  /** @param open undefined if the run has left no record */
+  notice({ id, environment }: Notice["run"], by: string, open: readonly OpenFault[] | undefined): string {
+    const died = `Run ${id} in ${environment} died before its end, and has no verdict.`;
+    if (!open) return `${died} What was found of it is undone (by ${by}).`;
+    if (open.length === 0) return `${died} No fault is left to undo (by ${by}).`;
+    const faults = open.map(({ id: fault, says }) => `fault ${fault} (${says})`).join("; ");
+    return `${died} Its lock was released, but its record doesn't show the undo of ${faults}. Check that it is over.`;
+  },
+  stuck: (run: string, environment: string, why: string) =>
+    `Not undone in ${environment}: the watchdog can't start to undo run ${run}: ${why}`,
+  notCompleted: (why: string) => `warning: the records of lost runs could not be completed: ${why}`,
+  notUploaded: (hasEnded: boolean) =>
+    hasEnded
+      ? "it has ended, but its record hasn't been uploaded"
+      : "it has begun, and is still running or was lost; a sweep or the next run completes its record",
+  ownEnvironment: (why: string) => `warning: ${why}; using the environment file that each run was started with`,
+};
+
 /** A Lease or a Secret that a run left behind. */
 interface Remnant {
-  readonly kind: "Lease" | "Job" | "Secret";
+  readonly kind: "Lease" | "Job" | "Pod" | "Secret";
   readonly name: string;
   readonly namespace: string;
   readonly run: string;
 }
 
-const ownerOf = ({ kind, run }: Remnant): string => `${kind !== "Secret" ? "a probe" : "the watchdog"} of run ${run}`;
+function ownerOf({ kind, run }: Remnant): string {
+  if (kind === "Pod") return /^\d/.test(run) ? `run ${run}` : "a command that was killed";
+  return `${kind !== "Secret" ? "a probe" : "the watchdog"} of run ${run}`;
+}
 
 export const sweepWords = {
   wouldUndo: (title: string, record: string) => `would undo ${title}: ${record}`,
@@ -133,7 +156,7 @@ export const sweepWords = {
     `deleted the ${one.kind} ${one.name} in namespace ${one.namespace}, left by ${ownerOf(one)}`,
   notDeleted: (one: Remnant, failure: string, todo: string): ForHuman => ({
     what: `${one.kind} ${one.namespace}/${one.name}`,
-    why: `${one.kind !== "Secret" ? "a probe" : ownerOf(one)} left it, and it could not be deleted: ${failure}`,
+    why: `${one.kind === "Lease" || one.kind === "Job" ? "a probe" : ownerOf(one)} left it, and it could not be deleted: ${failure}`,
     todo,
   }),
   dropped: ({ name, database, run }: LeftTable) =>
@@ -143,8 +166,8 @@ export const sweepWords = {
     why: `a probe left it, and it could not be dropped: ${why}`,
     todo,
   }),
-  notSearched: (what: "Leases" | "Jobs" | "tables" | "keys", why: string) =>
-    `could not search for ${what} that probes may have left${what === "keys" ? " in etcd" : ""}: ${why}`,
+  notSearched: (what: "Leases" | "Jobs" | "Pods" | "tables" | "keys", why: string) =>
+    `could not search for ${what} that ${what === "Pods" ? "firedrill" : "probes"} may have left${what === "keys" ? " in etcd" : ""}: ${why}`,
   secretsNotSearched: (namespace: string | undefined, why: string) =>
     `could not search for Secrets that watchdogs may have left in namespace ${namespace}: ${why}`,
   /** A probe with other credentials may have had its Lease elsewhere. */

@@ -367,6 +367,14 @@ export function remarkInWords(remark: Remark): string {
       return `the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: ${remark.why}`;
     case "watchdog-takes-over":
       return "the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over";
+    case "no-copy":
+      return `warning: the undo records have no copy in the state folder, so don't delete the run's folder: ${remark.why}`;
+    case "cleaned-up":
+      return `the run died before its end; its record was completed by ${remark.by}`;
+    case "no-marks":
+      return "none of its marks is left on the platform";
+    case "not-completed":
+      return `warning: the record of run ${remark.run} could not be completed: ${remark.why}`;
     case "nobody-takes-over":
       return `the watchdog is gone, so nothing is trying to undo what is left: firedrill recover ${quoted(remark.folder)}`;
     default:

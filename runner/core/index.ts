@@ -111,6 +111,8 @@ export { createMask, hidden, masked, maskForProgram, quoteFor, whyNotMaskable, t
 export {
   appendHere,
   branchCopyAround,
+  copiesFolder,
+  copyPathOf,
   notOurs,
   privateFile,
   privateFolder,

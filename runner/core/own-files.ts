@@ -13,6 +13,8 @@ import {
 import { open, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { hasCode } from "./errors.ts";
+import { hashOf } from "./hash.ts";
+import { ownFolder } from "./own-folder.js";
 
 /**
  * A run's files are for their owner only, whatever the umask: pass these whenever creating a file or folder. An
@@ -126,4 +128,16 @@ function whyNotOurs(found: Stats): string | undefined {
 /** The root of the branch copy made by `--env-from`, if the path is in one. */
 export function branchCopyAround(path: string): string | undefined {
   return /^.*[/\\]firedrill[/\\]branches[/\\][0-9a-f]{40,64}(?=[/\\]|$)/.exec(path)?.[0];
+}
+
+/** Holds copies of what must outlive a folder of runs; undefined if this user has no state folder. */
+export function copiesFolder(variables: NodeJS.ProcessEnv): string | undefined {
+  const state = ownFolder("state", variables);
+  return state && join(state, "runs");
+}
+
+/** Where the copy of a file or folder in a folder of runs goes. */
+export function copyPathOf(original: string, variables: NodeJS.ProcessEnv): string | undefined {
+  const copies = copiesFolder(variables);
+  return copies && join(copies, `${hashOf(dirname(resolve(original))).slice(0, 12)}-${basename(original)}`);
 }

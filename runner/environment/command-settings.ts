@@ -259,6 +259,10 @@ export async function rememberDigest(
 const limitBytes = 256 * 1024 * 1024;
 const scriptEnding = /\.(?:(?:ba|z)?sh|py|rb|pl|[cm]?[jt]s)$/;
 
+export function isScriptName(word: string): boolean {
+  return scriptEnding.test(word);
+}
+
 /** A file's SHA-256, or why an existing one has none; null for a word that names no script. */
 type ScriptDigest = string | { readonly unhashed: string } | null;
 
@@ -276,7 +280,7 @@ export async function scriptDigests(
 ): Promise<ScriptDigest[]> {
   const own = program.includes("/") && !isAbsolute(program) ? await digestOf(program, from.program) : null;
   const scripts = args.map(async (word) =>
-    !isAbsolute(word) && (scriptEnding.test(word) || (await hasShebang(resolve(from.args, word))))
+    !isAbsolute(word) && (isScriptName(word) || (await hasShebang(resolve(from.args, word))))
       ? digestOf(word, from.args)
       : null,
   );

@@ -17,10 +17,11 @@ export const environmentLimitBytes = 1024 * 1024;
 /**
  * Reads an environment file.
  *
+ * @param copy is read in place of a file that is gone
  * @throws ExpectedError when it can't be read; ScenarioError with all problems in it, each with line and column
  */
-export async function readEnvironment(file: string, sources: ValueSources): Promise<Environment> {
-  const text = await readText(file, environmentLimitBytes).catch(asBadFile(`the environment file ${file}`));
+export async function readEnvironment(file: string, sources: ValueSources, copy?: string): Promise<Environment> {
+  const text = await readText(copy ?? file, environmentLimitBytes).catch(asBadFile(`the environment file ${file}`));
   return parseEnvironment(text, file, sources);
 }
 

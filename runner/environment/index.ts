@@ -4,6 +4,7 @@ export {
   commandFor,
   commandNamed,
   hasChangedScripts,
+  isScriptName,
   scriptDigests,
   takesTargets,
   unhashedAmong,

@@ -6,7 +6,7 @@ import {
   type Teardown,
   type TeardownStep,
 } from "../core/index.ts";
-import { openJournal, type Entry, type Journal, type JournalWords } from "../journal/index.ts";
+import { openJournal, type Entry, type Journal, type JournalOptions, type JournalWords } from "../journal/index.ts";
 import type { World } from "../platform/index.ts";
 import { copyTo, startWatchdog, startWatchdogJob, type Lock, type Remark } from "../recovery/index.ts";
 import { noteFact } from "./record.ts";
@@ -23,6 +23,7 @@ interface ArmInput {
   /** The watchdog's command, without the run's folder; undefined if no watchdog is needed or wanted. */
   readonly watchdog: readonly string[] | undefined;
   readonly nodesHit: readonly string[];
+  readonly openSink?: JournalOptions["openSink"];
   onEntry(entry: Entry): void;
   readonly words: JournalWords;
   say(remark: Remark): void;
@@ -51,7 +52,7 @@ export async function arm(input: ArmInput): Promise<Armed> {
     input.onEntry(entry);
     copying?.onEntry(entry);
   };
-  const journal = await openJournal({ folder, clock: realClock, mask, onEntry });
+  const journal = await openJournal({ folder, clock: realClock, mask, openSink: input.openSink, onEntry });
   const journalStep = teardown.defer("the journal", () => journal.close());
 
   const local =

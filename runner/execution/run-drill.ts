@@ -53,10 +53,14 @@ import {
   preloadExec,
 } from "../platform/index.ts";
 import {
+  currentFolder,
   heartbeatMs,
   leftRuns,
   lockStore,
   nodesHitBy,
+  releaseCopy,
+  shareRun,
+  startCopy,
   startWatchdog,
   takeLock,
   type Lock,
@@ -253,12 +257,16 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     folder,
     watchdog,
     nodesHit,
+    openSink: mayLeave
+      ? startCopy({ folder, environment, variables: host.variables, clock: realClock, say: remark })
+      : undefined,
     onEntry,
     words: host.journalWords,
     say: remark,
   });
   const { journal, lost } = armed;
   notes.journal = journal;
+  const shared = breaksNothing(scenario) ? undefined : shareRun(id, journal, world, realClock);
   const versions = { firedrill: host.version, node: process.versions.node };
   const approved = input.approved === undefined ? undefined : prepared.plan;
   const warnings = [...(prepared.warnings ?? []), ...(open === undefined ? [] : [open])];
@@ -278,7 +286,10 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     clock: realClock,
     versions,
     approved,
-    renewLock: lock.renew,
+    async renewLock(signal, hasInjected) {
+      await shared?.stored(signal);
+      await lock.renew(signal, hasInjected);
+    },
     interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]),
   }).catch((error: unknown) => {
     // Nobody knows what is still broken.
@@ -291,7 +302,10 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     remark(lost.aborted ? { code: "nobody-takes-over", folder } : { code: "watchdog-takes-over" });
   } else await armed.dismissWatchdog();
   notes.journal = undefined;
-  return conclude(input, armed, notifier, told);
+  const isUndone = outcome !== "not-undone";
+  const [judged] = await Promise.all([conclude(input, armed, notifier, told), isUndone && shared?.end()]);
+  if (isUndone) releaseCopy(folder, environment, host.variables);
+  return judged;
 }
 
 /** A fault that leaves no mark on the platform is described in the lock instead. */
@@ -353,12 +367,13 @@ async function conclude(
   told: readonly Entry[],
 ): Promise<JudgedRun> {
   await journal.written();
-  const { run: facts } = await judgeRun(journal.folder, { unwritten: journal.unwritten });
+  const folder = currentFolder(journal.folder, host.variables);
+  const { run: facts } = await judgeRun(folder, { unwritten: journal.unwritten });
   const judged = host.inWords(facts);
-  const receipt = await keepReceipt(journal.folder, host.variables, say, environment);
+  const receipt = await keepReceipt(folder, host.variables, say, environment);
   const [, sent] = await Promise.all([notifier?.conclude(judged, receipt), exportTelemetry(environment, judged, host)]);
   if (sent !== undefined) journal.append("notification", { to: "OpenTelemetry", about: "verdict", outcome: sent });
   await closeJournal();
-  await signEnd(journal.folder, environment, say);
+  await signEnd(folder, environment, say);
   return host.inWords(withNotifications(facts, told));
 }

@@ -26,7 +26,15 @@ import {
 } from "../kinds/index.ts";
 import type { CommandsClient } from "../platform/index.ts";
 import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from "../undoing/index.ts";
-import { asOwn, commandObjections, requireUnchanged, runCommand, textOf, type Given } from "./shared/commands.ts";
+import {
+  asOwn,
+  commandObjections,
+  isSameCommand,
+  requireUnchanged,
+  runCommand,
+  textOf,
+  type Given,
+} from "./shared/commands.ts";
 import { changeKey } from "./shared/machines/change.ts";
 import { hasNotBegun } from "./shared/undo-records.ts";
 
@@ -160,8 +168,7 @@ export default defineFault<{ run: string }>({
 
     async function runUndo(words: readonly string[]): Promise<string> {
       const text = textOf(words, targets);
-      if (withoutFolder(text) !== withoutFolder(undo))
-        note(`the undo command for ${name} has changed in the environment file: ${text}`);
+      if (!isSameCommand(text, undo)) note(`the undo command for ${name} has changed in the environment file: ${text}`);
       // It runs all the same: refusing would leave the fault in force.
       const changed = await hasChangedScripts(command).then(
         (has) => (has ? "; one of its scripts had changed since the plan" : ""),
@@ -204,11 +211,6 @@ export default defineFault<{ run: string }>({
     return undo && takesTargets([...undo, ...inForce]) ? targets : [];
   },
 });
-
-/** A program's folder is that of the checkout, which differs between machines. */
-function withoutFolder(command: string): string {
-  return command.replace(/^'[^']*\/([^'/]*)'|^[^\s']*\//, "$1");
-}
 
 function targetsOf(
   spec: FaultSpec & { readonly run: string },

@@ -398,8 +398,16 @@ const entrySchemas = {
     ...between,
   }),
   abort: z.object({ reason: text, because: coded<Ending>().optional() }),
-  /** `clockSetMs`: how far the wall clock was moved, if that is what happened. */
-  note: z.object({ text, fact: coded<RunNote>().optional(), clockSetMs: number.optional() }),
+  /**
+   * `clockSetMs`: how far the wall clock was moved, if that is what happened. `cleanedUpBy`: the command that completed
+   * the record of a run that died.
+   */
+  note: z.object({
+    text,
+    fact: coded<RunNote>().optional(),
+    clockSetMs: number.optional(),
+    cleanedUpBy: text.optional(),
+  }),
   /** A call that changed something, or tried to. `from`: when it was sent. */
   change: changeSchema.extend({ from: number, fault: text.optional(), during: actSchema.optional() }),
   /** `outcome`: `delivered`, or why the message wasn't. The one about the verdict comes after `run.ended`. */

@@ -65,7 +65,7 @@ export interface JournalOptions {
   readonly mask: Mask;
   /** For live output. */
   readonly onEntry?: ((entry: Entry) => void) | undefined;
-  readonly openSink?: (path: string) => Promise<JournalSink>;
+  readonly openSink?: ((path: string) => Promise<JournalSink>) | undefined;
   /** To continue an existing journal: its last entry. */
   readonly after?: Pick<Entry, "seq" | "t">;
 }

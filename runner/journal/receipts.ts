@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, readdirSync, realpathSync } from "node:fs";
 import { appendFile, open, readdir } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { z } from "zod";
@@ -154,7 +154,7 @@ export async function keepReceipt(
 
 /** This user's stored receipts for a folder of runs, by subfolder name. */
 export async function keptReceipts(out: string, variables: NodeJS.ProcessEnv): Promise<Map<string, Receipt[]>> {
-  const within = realpathSync(out);
+  const within = existsSync(out) ? realpathSync(out) : resolve(out);
   const found = new Map<string, Receipt[]>();
   for (const { receipt, folder, platform } of await readKept(variables)) {
     if (dirname(folder) !== within) continue;

@@ -124,6 +124,7 @@ export function connect(
         clock,
         connectSsm: ssm,
         connectKubernetes: kubernetes,
+        owner: { environment: environment.name, run },
       }),
     firstClosers,
   );

@@ -23,36 +23,39 @@ export {
   type UntaggedFault,
   type Waiter,
 } from "./lock/record.ts";
+export { cleanUp, freeLock, type CleanUpInput } from "./clean-up.ts";
+export { completeLostRuns, type SweepFindings } from "./lost-runs.ts";
+export { currentFolder, findCopy, orphanedCopies, releaseCopy, startCopy } from "./run-copy.ts";
+export { shareRun, StartedRuns } from "./started-runs.ts";
+export { pathInCopy, withCopiedFiles } from "./undo-files.ts";
 export { checkMarks, findMarks, type MarkedFault, type MarkFinding } from "./marks.ts";
 export {
   checkCluster,
-  deleteLeftovers,
   leftRuns,
   NotBegun,
   openFaults,
-  probesAreSilent,
+  orphanedRuns,
   readLeftRun,
-  recover,
   requireAccount,
   runNames,
   type LeftRun,
   type OpenFault,
-  type RecoverInput,
   type Remark,
 } from "./recover.ts";
-export { deleteLeftJobs, deleteLeftLeases, deleteLeftSecrets, findLeftKeys, type LeftLeases } from "./remnants.ts";
-export { sweepUntagged } from "./sweep-untagged.ts";
 export { releaseUntilDone } from "./watchdog/release.ts";
-export { lockForSweep, sweepPrefix } from "./sweep-lock.ts";
 export {
-  previewSweep,
-  sweep,
-  type FoundFault,
-  type Stuck,
-  type SweepInput,
-  type SweepNote,
-  type Swept,
-} from "./sweep.ts";
-export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, untilGone, watchdogNeedsLease } from "./watchdog/job.ts";
-export { Hearing, startWatchdog, untilDone, watchOver } from "./watchdog/process.ts";
+  deleteLeftJobs,
+  deleteLeftLeases,
+  deleteLeftPods,
+  deleteLeftSecrets,
+  findLeftKeys,
+  type LeftLeases,
+} from "./remnants.ts";
+export { sweepEnvironment } from "./sweep-environment.ts";
+export { sweepPrefix } from "./sweep-lock.ts";
+export { previewSweep, type FoundFault, type Stuck, type SweepNote, type Swept } from "./sweep.ts";
+export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, watchdogNeedsLease } from "./watchdog/job.ts";
+export { Hearing, startWatchdog, watchOver } from "./watchdog/process.ts";
+export { followHarness } from "./watchdog/follow.ts";
+export { holdJournal, temporaryRun, undoUntilDone, type Locate } from "./watchdog/undo-loop.ts";
 export { copyTo, journalText, sharedSecret, type SharedSecret } from "./watchdog/secret.ts";

@@ -26,6 +26,7 @@ import {
   type World,
 } from "../platform/index.ts";
 import { arrivesWithinMs, observersLeftover, undoFault, type Undone } from "../undoing/index.ts";
+import { orphanedCopies, type RunCopy } from "./run-copy.ts";
 
 /** A fault whose undo record was written, but whose undo was never verified. */
 export interface OpenFault {
@@ -61,6 +62,8 @@ export interface LeftRun {
   readonly leftovers: readonly Leftover[];
   /** Targets that others had not brought back by the end of the run; no undo does that. */
   readonly missing: readonly string[];
+  /** It reached its end, or somebody has noted that they cleaned up after it. */
+  readonly isClosed: boolean;
   readonly last: Pick<Entry, "seq" | "t" | "at">;
   /** The outcome of the notifications that something is still broken. */
   readonly told: readonly Notification[];
@@ -110,6 +113,7 @@ export function leftRunIn(text: string, folder: string): LeftRun {
     open: openFaults(entries, started),
     leftovers: leftoversOf(entries),
     missing: entries.findLast((entry) => entry.type === "returned")?.missing ?? [],
+    isClosed: entries.some((entry) => entry.type === "run.ended" || "cleanedUpBy" in entry),
     last: { seq: last.seq, t: last.t, at: last.at },
     told: entries.filter((entry): entry is Notification => entry.type === "notification" && entry.about === "broken"),
   };
@@ -175,6 +179,23 @@ export async function leftRuns(out: string, environment?: Environment): Promise<
   return found;
 }
 
+/** The runs whose folder was deleted, from their copies, newest first. */
+export async function orphanedRuns(
+  variables: NodeJS.ProcessEnv,
+  isWanted: (copy: RunCopy) => boolean = () => true,
+): Promise<LeftRun[]> {
+  const found: LeftRun[] = [];
+  for (const { path } of orphanedCopies(variables).filter(isWanted)) {
+    try {
+      found.push(await readLeftRun(path));
+    } catch (error) {
+      // It never began, or was removed just now.
+      if (!(error instanceof ExpectedError)) throw error;
+    }
+  }
+  return found.sort((a, b) => (a.started.run < b.started.run ? 1 : -1));
+}
+
 /** The names of the runs in a folder, newest first: they begin with the time. */
 export async function runNames(out: string): Promise<string[]> {
   try {
@@ -209,7 +230,10 @@ export type Remark =
   | { readonly code: "watchdog-silent"; readonly forMs: number }
   | { readonly code: "watchdog-stays"; readonly why: string; readonly namespace: string; readonly objects: string[] }
   | { readonly code: "watchdog-anywhere"; readonly why: string }
-  | { readonly code: "watchdog-takes-over" }
+  | { readonly code: "watchdog-takes-over" | "no-marks" }
+  | { readonly code: "no-copy"; readonly why: string }
+  | { readonly code: "cleaned-up"; readonly by: string }
+  | { readonly code: "not-completed"; readonly run: string; readonly why: string }
   | { readonly code: "nobody-takes-over"; readonly folder: string };
 
 export interface RecoverInput {

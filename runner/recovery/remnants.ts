@@ -1,8 +1,18 @@
-// What dead runs leave besides faults: their probes' Leases, Jobs and keys, and their watchdogs' Secrets.
+// What dead runs leave besides faults: their probes' Leases, Jobs and keys, their watchdogs' Secrets, and pods on nodes.
 import { z } from "zod";
-import { messageOf } from "../core/index.ts";
+import { matchesPatterns, messageOf } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { anyMember, deleteJob, isForbidden, resources, type KubernetesObject, type World } from "../platform/index.ts";
+import {
+  anyMember,
+  deleteJob,
+  isForbidden,
+  resources,
+  unlessGone,
+  wayLabels,
+  wayOwnerKeys,
+  type KubernetesObject,
+  type World,
+} from "../platform/index.ts";
 import { annotationOf, environmentKey, etcdctl, listReadable, ownershipTagKeys, type Found } from "../undoing/index.ts";
 import { environmentIn, secretPrefix, type SecretName } from "./watchdog/secret.ts";
 
@@ -91,6 +101,36 @@ export async function deleteLeftJobs(world: World): Promise<readonly LeftLease[]
     );
   } catch (error) {
     return isForbidden(error) ? [] : messageOf(error);
+  }
+}
+
+/**
+ * The same for the privileged pods through which `reach.kubernetes` gets onto nodes. A `plan` holds no lock, so one
+ * that is under way may fail to reach a node.
+ *
+ * @param sweep the id of this sweep, whose own pods are still in use
+ */
+export async function deleteLeftPods(world: World, sweep: string): Promise<readonly LeftLease[] | string> {
+  const { reach, name: environment } = world.environment;
+  if (!reach?.kubernetes) return [];
+  const { namespace } = reach.kubernetes;
+  const keep = ({ metadata: { name = "", uid = "", labels = {}, annotations = {} } = {} }: KubernetesObject) => {
+    const run = annotations[wayOwnerKeys.run] ?? "";
+    const isOurs = matchesPatterns(labels, wayLabels) && annotations[wayOwnerKeys.environment] === environment;
+    return isOurs && run !== sweep ? { name, namespace, uid, run } : undefined;
+  };
+  try {
+    const client = await world.kubernetes();
+    return await Promise.all(
+      (await client.all(resources.pods, { namespace }, keep)).map(({ uid, ...pod }) =>
+        unlessGone(client.deletePod({ ...pod, uid }, { graceSeconds: 0 })).then(
+          () => pod,
+          (error: unknown) => ({ ...pod, failure: messageOf(error) }),
+        ),
+      ),
+    );
+  } catch (error) {
+    return messageOf(error);
   }
 }
 

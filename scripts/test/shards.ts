@@ -81,7 +81,10 @@ const sampledTables = inFolder(
   "e2e",
   "cut-short etcd-consistency etcd-probes fuzz least-rights lock-lease lock-servers store",
 );
-const tables = inFolder("e2e", "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway team-runs");
+const tables = inFolder(
+  "e2e",
+  "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
+);
 
 /** Too slow for `quick`; CI runs them in `safety`. */
 const slowSimulations = inFolder("simulation", "catalogue matrix released-catalogue");

@@ -24,7 +24,8 @@ describe("a runner that is lost during a command's fault", () => {
     await eventually("the fault", () => service.isDown() || undefined);
     run.child.kill("SIGKILL");
     await run.ended;
-    for (const gone of ["runs", "login/firedrill"]) rmSync(join(service.folder, gone), { recursive: true });
+    for (const gone of ["runs", "login/firedrill", "state/firedrill"])
+      rmSync(join(service.folder, gone), { recursive: true });
   });
   afterEach(() => service.close());
 

@@ -123,7 +123,7 @@ describe("a team's runs", function () {
     assert.equal((await keysUnder("index")).length, 1);
   });
 
-  it("give coverage from more than a page of keys, in three requests once somebody has read them", async () => {
+  it("give coverage from more than a page of keys, in four requests once somebody has read them", async () => {
     const objects = Array.from({ length: 1_010 }, (_, index) => indexObject(podKill(index, {}, `web-${index % 7}`)));
     await putObjects(`${seaweed}/team/${tests}/runs/small/index`, objects);
     await (await machine()).expect(0, "history", "--coverage", "--html", ...env);
@@ -132,7 +132,7 @@ describe("a team's runs", function () {
     const { runs, services } = JSON.parse(
       (await (await auditor()).expect(0, "history", "--coverage", "--json", ...env)).stdout,
     ) as Coverage;
-    assert.deepEqual([runs, services.length, asked], [1_010, 7, ["list-type", "list-type", "index.json"]]);
+    assert.deepEqual([runs, services.length, asked], [1_010, 7, ["list-type", "list-type", "list-type", "index.json"]]);
   });
 
   it("are uploaded with their gate's folder, and give a colleague a baseline", async () => {
@@ -159,7 +159,7 @@ describe("a team's runs", function () {
     it(`keep their verdict when the upload hangs: ${ending}`, async () => {
       const ada = await machine();
       const { child, ended } = ada.start(run);
-      intercept = ({ url }) => url!.includes("/runs/") && (!ending.includes("SIGTERM") || child.kill());
+      intercept = ({ url }) => url!.includes("/files/") && (!ending.includes("SIGTERM") || child.kill());
       const { code, stderr } = await ended;
       assert.deepEqual([code, ada.isDown(), stderr.includes(ending)], [0, false, true], stderr);
     });

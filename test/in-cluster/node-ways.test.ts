@@ -91,5 +91,6 @@ describe("a fault on nodes that are only reachable through Kubernetes", function
     while (!(await stateOfProcess()).includes("sleeping"));
     const { stdout } = await expectExit(0, "recover", "--sweep", "--env", environment);
     assert.match(stdout, /nothing in environment/);
+    assert.equal(await podsOfOurs(), "");
   });
 });

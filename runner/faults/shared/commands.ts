@@ -1,8 +1,10 @@
 // Running the commands of the environment file, for the faults that do.
+import { basename } from "node:path";
 import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError } from "../../core/index.ts";
 import {
   hasChangedScripts,
+  isScriptName,
   takesTargets,
   unhashedScripts,
   withTargets,
@@ -19,6 +21,18 @@ const maxLines = 500;
 
 export function textOf(words: readonly string[], targets: Given): string {
   return withTargets(words, targets).map(quoted).join(" ");
+}
+
+/** Compares two results of {@link textOf}, without the folders of programs and scripts: each checkout has its own. */
+export function isSameCommand(one: string, other: string): boolean {
+  const portable = (text: string): string =>
+    (text.match(/(?:'[^']*'|\\.|[^\s'\\])+/g) ?? [])
+      .map((word, index) => {
+        const name = basename(word.replaceAll("'", ""));
+        return index === 0 || isScriptName(name) ? name : word;
+      })
+      .join(" ");
+  return portable(one) === portable(other);
 }
 
 export function asOwn(

@@ -67,6 +67,8 @@ const manifestSchema = z
       .object({
         summary: summarySchema,
         problems: list(text),
+        /** Its journal has no end. Earlier versions leave it out. */
+        died: z.literal(true).optional(),
         /** For `betweenKills`. */
         groups: list(z.object({ group: text, at: z.iso.datetime() })),
       })

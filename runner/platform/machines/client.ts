@@ -15,7 +15,7 @@ import type { KubernetesClient } from "../kubernetes/index.ts";
 import { reachByKubernetes } from "./kubernetes.ts";
 import { reachLocal } from "./local.ts";
 import { markingErrors, withErrors } from "./script-errors.ts";
-import type { MachineRef, MachineWay, Ran } from "./way.ts";
+import type { MachineRef, MachineWay, Ran, WayOwner } from "./way.ts";
 import { reachBySsh } from "./ssh.ts";
 import { reachBySsm } from "./ssm.ts";
 import type { Variables } from "../proxy.ts";
@@ -42,6 +42,8 @@ export interface Links {
   readonly clock: Clock;
   readonly connectSsm: () => Promise<SsmClient>;
   readonly connectKubernetes: () => Promise<KubernetesClient>;
+  /** For the pods of `reach.kubernetes`. */
+  readonly owner?: WayOwner;
 }
 
 export function connectMachines(reach: Reach, links: Links): MachinesClient {
@@ -50,11 +52,11 @@ export function connectMachines(reach: Reach, links: Links): MachinesClient {
 
 function wayOf(
   { ssh, ssm, kubernetes }: Reach,
-  { variables, clock, connectSsm, connectKubernetes }: Links,
+  { variables, clock, connectSsm, connectKubernetes, owner }: Links,
 ): MachineWay {
   if (ssh) return reachBySsh(ssh, { variables, clock });
   if (ssm) return reachBySsm(connectSsm);
-  if (kubernetes) return reachByKubernetes(kubernetes, { connect: connectKubernetes, clock });
+  if (kubernetes) return reachByKubernetes(kubernetes, { connect: connectKubernetes, clock, owner });
   return reachLocal(variables);
 }
 

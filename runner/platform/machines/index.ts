@@ -17,6 +17,7 @@ export {
   routeHelperLabels,
   trialPodLabels,
   wayLabels,
+  wayOwnerKeys,
   type MachineRef,
 } from "./way.ts";
 export { printable } from "./output-tail.ts";

@@ -9,15 +9,24 @@ import {
   type PodRef,
   type V1Pod,
 } from "../kubernetes/index.ts";
-import { MachineUnreachable, wayLabels, type KubernetesWay, type MachineRef, type MachineWay } from "./way.ts";
+import {
+  MachineUnreachable,
+  wayLabels,
+  wayOwnerKeys,
+  type KubernetesWay,
+  type MachineRef,
+  type MachineWay,
+  type WayOwner,
+} from "./way.ts";
 
 interface Links {
   readonly connect: () => Promise<KubernetesClient>;
   readonly clock: Clock;
+  readonly owner?: WayOwner | undefined;
 }
 
 const container = "way";
-/** A killed firedrill deletes no pods: they then exit by themselves, and the next run deletes them. */
+/** A killed firedrill deletes no pods: they then exit by themselves, and a sweep or the next run deletes them. */
 const lastsSeconds = 3_600;
 const startsWithinMs = 60_000;
 const lookEveryMs = 100;
@@ -34,7 +43,7 @@ eval "$(head -c ${bytes})" < /dev/null 2>&1`;
 /**
  * Reaches each node through a pod that enters the namespaces of the node's first process, like `kubectl debug node`.
  */
-export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect, clock }: Links): MachineWay {
+export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect, clock, owner }: Links): MachineWay {
   const pods = new Map<string, Promise<PodRef>>();
   let nodes: Promise<readonly Node[]> | undefined;
 
@@ -55,8 +64,8 @@ export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect
 
   const start = async (node: string, signal: AbortSignal | undefined): Promise<PodRef> => {
     const client = await connect();
-    await removeEnded(client, namespace);
-    const made = await client.create<V1Pod>(resources.pods, namespace, podOn(node, image), { signal });
+    await removeEnded(client, namespace, clock);
+    const made = await client.create<V1Pod>(resources.pods, namespace, podOn(node, image, owner), { signal });
     const pod = { namespace, name: made.metadata!.name!, uid: made.metadata!.uid! };
     try {
       await untilItRuns(client, pod, { node, image, clock, signal });
@@ -114,13 +123,17 @@ function obstacle(error: unknown, namespace: string): string {
   return `namespace ${namespace} has the Pod Security level ${level}, but only a privileged pod can access its node; set reach.kubernetes.namespace to one with the level privileged, or use a fault that needs no pod, such as container-signal`;
 }
 
-function podOn(node: string, image: string): object {
+function podOn(node: string, image: string, owner: WayOwner | undefined): object {
+  const annotations = {
+    "firedrill/node": node,
+    ...(owner && { [wayOwnerKeys.environment]: owner.environment, [wayOwnerKeys.run]: owner.run ?? "" }),
+  };
   return {
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
       name: `firedrill-way-${randomBytes(4).toString("hex")}`,
-      ...withMarks({ labels: wayLabels, annotations: { "firedrill/node": node } }, meshOptOut),
+      ...withMarks({ labels: wayLabels, annotations }, meshOptOut),
     },
     spec: {
       // Bypasses the scheduler, which skips nodes that are cordoned or under pressure.
@@ -169,12 +182,14 @@ async function end(client: KubernetesClient, pod: PodRef): Promise<void> {
   }
 }
 
-async function removeEnded(client: KubernetesClient, namespace: string): Promise<void> {
+async function removeEnded(client: KubernetesClient, namespace: string, clock: Clock): Promise<void> {
+  // Only a kubelet enforces the deadline, so a pod on a node that is down never ends.
+  const isOver = ({ metadata, status }: V1Pod): boolean =>
+    ["Failed", "Succeeded"].includes(status?.phase ?? "") ||
+    clock.wall() - new Date(metadata?.creationTimestamp ?? Number.NaN).getTime() > 2 * lastsSeconds * 1_000;
   const isOurs = ({ metadata }: V1Pod): boolean => matchesPatterns(metadata?.labels ?? {}, wayLabels);
   const ended = await client.all<V1Pod, PodRef>(resources.pods, { namespace }, (pod) =>
-    isOurs(pod) && ["Failed", "Succeeded"].includes(pod.status?.phase ?? "")
-      ? { namespace, name: pod.metadata!.name!, uid: pod.metadata!.uid! }
-      : undefined,
+    isOurs(pod) && isOver(pod) ? { namespace, name: pod.metadata!.name!, uid: pod.metadata!.uid! } : undefined,
   );
   await Promise.all(ended.map((pod) => end(client, pod)));
 }

@@ -36,6 +36,10 @@ export interface MachineWay {
 
 /** The labels of our pods that give access to nodes. */
 export const wayLabels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/component": "way" };
+/** Annotations that tell a sweep whose pods those are. They are no ownership tags, as such a pod is no fault. */
+export const wayOwnerKeys = { environment: "firedrill/environment", run: "firedrill/run" } as const;
+/** `run` is undefined for a command that only looks, such as `plan`. */
+export type WayOwner = { readonly environment: string; readonly run: string | undefined };
 export const observerLabels = { ...wayLabels, "app.kubernetes.io/component": "observer" };
 export const trialPodLabels = { ...wayLabels, "app.kubernetes.io/component": "trial-pod" };
 export const routeHelperLabels = { ...wayLabels, "app.kubernetes.io/component": "route-helper" };

@@ -113,6 +113,7 @@ function isNeededToUndo(entry: Entry): boolean {
   const { type } = entry;
   // Whoever takes over the notifications needs to know what was already sent.
   if (type === "notification") return entry.about === "broken";
+  if (type === "run.ended") return entry.outcome === "not-undone";
   return (
     ["run.started", "fault.amended", "fault.undone", "probe.leaves", "probe.cleaned"].includes(type) ||
     (type === "fault.intent" && entry.undo !== null)

@@ -41,6 +41,7 @@ function broken(statusOf: (url: string) => number = () => 200) {
       started,
       open: left,
       leftovers: [],
+      isClosed: true,
       missing: [],
       last: { seq: 1, t: 1, at: "" },
       told,

@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
+import { realClock, type Node } from "../../../runner/core/index.ts";
 import type { KubernetesRequest, World } from "../../../runner/platform/index.ts";
-import { deleteLeftLeases, deleteLeftSecrets, findLeftKeys, sharedSecret } from "../../../runner/recovery/index.ts";
+import { reachByKubernetes } from "../../../runner/platform/machines/kubernetes.ts";
+import type { WayOwner } from "../../../runner/platform/machines/way.ts";
+import {
+  deleteLeftLeases,
+  deleteLeftPods,
+  deleteLeftSecrets,
+  findLeftKeys,
+  sharedSecret,
+} from "../../../runner/recovery/index.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
 
@@ -99,6 +108,48 @@ describe("Secrets left by the watchdogs of dead runs", () => {
     assert.deepEqual(await deleteLeftSecrets(await stuck(world)), [
       { namespace: "ops", name: "firedrill-watchdog-1", run: "run-1", failure: "said 403 Forbidden" },
     ]);
+  });
+});
+
+describe("privileged pods left by killed commands", () => {
+  const way = { image: "busybox", namespace: "ops" };
+  let aws: FakeAws;
+  const left = (): string[] =>
+    aws.kubernetes
+      .all("pods")
+      .flatMap(({ metadata }) => (metadata.namespace === "ops" ? (metadata.name as string) : []));
+  beforeEach(() => (aws = new FakeAws()));
+
+  /** As a command creates it, and is killed. */
+  async function leavePod(name: string, owner: WayOwner, ageMs = 0): Promise<void> {
+    const client = {
+      ...(await aws.world().kubernetes()),
+      nodes: async () => [{ name: "node-1" } as Node],
+      async create(_resource: unknown, _namespace: unknown, pod: { metadata?: object }): Promise<never> {
+        const creationTimestamp = new Date(Date.now() - ageMs).toISOString();
+        const metadata = { ...pod.metadata, name, namespace: "ops", creationTimestamp };
+        aws.kubernetes.put("pods", { ...pod, metadata, status: { phase: "Pending" } });
+        throw new Error("killed");
+      },
+    };
+    const reach = reachByKubernetes(way, { connect: async () => client, clock: realClock, owner });
+    await assert.rejects(reach.run({ id: "node-1", name: "node-1" }, "true"), /killed/);
+  }
+
+  it("are deleted by a sweep, except for its own and those of other environments", async () => {
+    await leavePod("of-a-plan", { environment: "staging", run: undefined });
+    await leavePod("of-a-run", { environment: "staging", run: "run-1" });
+    await leavePod("own", { environment: "staging", run: "sweep-1" });
+    await leavePod("elsewhere", { environment: "production", run: undefined });
+    const world = aws.world();
+    await deleteLeftPods({ ...world, environment: { ...world.environment, reach: { kubernetes: way } } }, "sweep-1");
+    assert.deepEqual(left(), ["own", "elsewhere"]);
+  });
+
+  it("are deleted by any later command once they are overdue, even if they never started", async () => {
+    await leavePod("old", { environment: "production", run: undefined }, 3 * 3_600_000);
+    await leavePod("new", { environment: "staging", run: undefined });
+    assert.deepEqual(left(), ["new"]);
   });
 });
 

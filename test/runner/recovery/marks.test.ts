@@ -9,13 +9,13 @@ import { loadKinds } from "../../../runner/kinds/index.ts";
 import type { World } from "../../../runner/platform/index.ts";
 import {
   checkMarks,
-  lockForSweep,
-  sweep,
   type LockRecord,
   type LockStore,
   type MarkFinding,
   type SweepNote,
 } from "../../../runner/recovery/index.ts";
+import { lockForSweep } from "../../../runner/recovery/sweep-lock.ts";
+import { sweep } from "../../../runner/recovery/sweep.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";

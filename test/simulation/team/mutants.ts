@@ -47,7 +47,7 @@ export const teamMutants: readonly Mutant[] = [
   {
     name: "a fault is injected without renewing the lock",
     file: "runner/execution/run-drill.ts",
-    code: "renewLock: lock.renew",
-    instead: "renewLock: undefined",
+    code: "await lock.renew(signal, hasInjected);",
+    instead: "",
   },
 ];

@@ -1,0 +1,123 @@
+// CI wipes a workspace whenever it likes. So while a run may have something to undo, its journal and the files that
+// its undo needs are also in the user's state folder.
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { copyFile, rename } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import { z } from "zod";
+import { writtenIn } from "../../scenarios/schema.ts";
+import { copiesFolder, copyPathOf, jsonOf, messageOf, privateFolder, replaceFile, type Clock } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { journalFileName, openFile, type JournalSink } from "../journal/index.ts";
+import { copyUndoFiles } from "./undo-files.ts";
+
+type Variables = NodeJS.ProcessEnv;
+
+const originFile = "origin.json";
+const maxAgeMs = 30 * 24 * 3_600_000;
+
+/** Absolute paths, which may no longer exist. `job`: the CI job that started it. */
+const originSchema = z.object({
+  folder: z.string(),
+  environmentFile: z.string().optional(),
+  job: z.string().optional(),
+});
+
+/** `path` is a run's folder like any other. */
+export type RunCopy = z.output<typeof originSchema> & { readonly path: string };
+
+const hasJournal = (folder: string): boolean => existsSync(join(folder, journalFileName));
+
+/** @param folder a run's own, or that of its copy */
+export function findCopy(folder: string, variables: Variables): RunCopy | undefined {
+  const path = dirname(resolve(folder)) === copiesFolder(variables) ? resolve(folder) : copyPathOf(folder, variables);
+  if (path === undefined || !hasJournal(path) || !existsSync(join(path, originFile))) return undefined;
+  const { data } = originSchema.safeParse(jsonOf(readFileSync(join(path, originFile), "utf8")));
+  return data && { ...data, path };
+}
+
+/** The folder that has a run's journal now: its own, or else its copy. */
+export function currentFolder(folder: string, variables: Variables): string {
+  return hasJournal(folder) ? folder : (findCopy(folder, variables)?.path ?? folder);
+}
+
+/** The copies whose original was deleted. */
+export function orphanedCopies(variables: Variables): RunCopy[] {
+  return pathsIn(copiesFolder(variables))
+    .flatMap((path) => findCopy(path, variables) ?? [])
+    .filter(({ folder }) => !hasJournal(folder));
+}
+
+function pathsIn(copies: string | undefined): string[] {
+  return copies !== undefined && existsSync(copies) ? readdirSync(copies).map((name) => join(copies, name)) : [];
+}
+
+export function removeCopy(path: string): void {
+  rmSync(path, { recursive: true, force: true });
+}
+
+interface CopyInput {
+  /** The run's, absolute. */
+  readonly folder: string;
+  readonly environment: Environment;
+  readonly variables: Variables;
+  readonly clock: Clock;
+  /** A home that is full or read-only stops no drill. */
+  say(remark: { readonly code: "no-copy"; readonly why: string }): void;
+}
+
+/** Begins a run's copy. Returns how to open its journal, so that each line goes to both. */
+export function startCopy(input: CopyInput): (path: string) => Promise<JournalSink> {
+  const { folder, environment, variables, clock, say } = input;
+  const copy = copyPathOf(folder, variables);
+  // A lab's faults end with it, and nothing could recover the copy then.
+  if (copy === undefined || environment.enter) return openFile;
+  let hasFailed = false;
+  const attempt = async <T>(work: () => Promise<T>): Promise<T | undefined> => {
+    try {
+      return hasFailed ? undefined : await work();
+    } catch (error) {
+      if (!hasFailed) say({ code: "no-copy", why: messageOf(error) });
+      hasFailed = true;
+      // One that lacks a fault would say that nothing is left.
+      if (existsSync(copy)) removeCopy(copy);
+      return undefined;
+    }
+  };
+  const create = async (): Promise<void> => {
+    for (const path of pathsIn(dirname(copy)))
+      if (path === copy || clock.wall() - (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) > maxAgeMs)
+        removeCopy(path);
+    mkdirSync(copy, privateFolder);
+    const file = writtenIn(environment.limits);
+    const environmentFile = file && resolve(file);
+    replaceFile(join(copy, originFile), JSON.stringify({ folder, environmentFile, job: variables["FIREDRILL_JOB"] }));
+    if (environmentFile) await copyUndoFiles(environment, environmentFile, copy);
+  };
+  return async (path) => {
+    const first = await openFile(path);
+    if (basename(path) === journalFileName) await attempt(create);
+    const second = await attempt(() => openFile(join(copy, basename(path))));
+    const both = async (call: (sink: JournalSink) => Promise<void>): Promise<void> =>
+      void (await Promise.all([call(first), second && attempt(() => call(second))]));
+    return {
+      write: (text) => both((sink) => sink.write(text)),
+      sync: () => both((sink) => sink.sync()),
+      close: () => both((sink) => sink.close()),
+    };
+  };
+}
+
+/** Brings the copy up to date after an attempt to undo, which writes to one journal only. */
+export async function refreshCopy(folder: string, variables: Variables): Promise<void> {
+  const copy = findCopy(folder, variables);
+  if (!copy || copy.path === resolve(folder)) return;
+  const beside = join(copy.path, `.${journalFileName}`);
+  await copyFile(join(folder, journalFileName), beside);
+  await rename(beside, join(copy.path, journalFileName));
+}
+
+/** For a run that has nothing left to undo. Its copy only stays if it is all that there is to upload. */
+export function releaseCopy(folder: string, { store }: Pick<Environment, "store">, variables: Variables): void {
+  const copy = findCopy(folder, variables);
+  if (copy && (store === undefined || hasJournal(copy.folder))) removeCopy(copy.path);
+}

@@ -1,0 +1,108 @@
+import assert from "node:assert/strict";
+import { globSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import type { Evidence } from "../../runner/campaigns/index.ts";
+import type { Listing } from "../../runner/history/index.ts";
+import { eventually } from "../eventually.ts";
+import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
+import { startSmallService, type SmallService } from "./small-service.ts";
+
+describe("the record of a run whose runner is lost", function () {
+  this.timeout("5m");
+  const env = ["--env", "env.json"];
+  let store: string;
+  let runner: SmallService;
+  let colleague: SmallService;
+  const inStore = (pattern: string): string[] => globSync(join(store, "runs/small", pattern));
+  const checkpoints = (): string =>
+    inStore("started/*/*.gz")
+      .map((file) => gunzipSync(readFileSync(file)).toString())
+      .join("");
+  const notices = (): string[] => runner.posted.map(({ body }) => (JSON.parse(body) as { says: string }).says);
+  const history = async () => JSON.parse((await colleague.expect(0, "history", "--json", ...env)).stdout) as Listing;
+  const evidence = async (out: string): Promise<Evidence> => {
+    await colleague.expect(0, "evidence", "--out", out, ...env);
+    return JSON.parse(textAt(colleague.folder, out, "evidence.json")) as Evidence;
+  };
+
+  /** @returns the run's id */
+  const loseRun = async (): Promise<string> => {
+    const run = runner.start(["run", "long.json", ...env, "--yes", "--no-watchdog"]);
+    await run.says(/says yes/);
+    await eventually("the stored fault", () => checkpoints().includes('"type":"fault.injected"'), 120_000);
+    run.child.kill("SIGKILL");
+    await run.ended;
+    return runner.runs()[0]!;
+  };
+
+  beforeEach(async () => {
+    store = tempFolder();
+    [runner, colleague] = [await startSmallService(), await startSmallService()];
+    afterTest(() => [runner, colleague].forEach((one) => one.close()));
+    const down = join(runner.folder, "down");
+    for (const machine of [runner, colleague]) {
+      // Each has its own checkout. The fault only begins if the store knows of the run.
+      put(machine.folder, "cut.sh", `#!/bin/sh\nls ${store}/runs/small/started/*.started && touch ${down}\n`, 0o755);
+      put(machine.folder, "mend.sh", `#!/bin/sh\nrm -f ${down}\n`, 0o755);
+      machine.environment({
+        store,
+        commands: { down: { run: ["./cut.sh"], undo: ["./mend.sh"], inForce: ["test", "-e", down] } },
+        notify: { webhooks: { pager: { url: runner.url, secret: "0123456789abcdef0123", on: ["abort"] } } },
+      });
+    }
+  });
+
+  it("is named at once, and completed and reported once by a sweep from another machine", async () => {
+    assert.deepEqual((await evidence("empty")).runs, []);
+    const id = await loseRun();
+    assert.deepEqual(
+      (await history()).odd.map(({ folder }) => folder),
+      [id],
+    );
+    assert.match((await evidence("before")).odd[0]!.why, /is still running or was lost/);
+
+    assert.doesNotMatch((await colleague.expect(0, "recover", "--sweep", ...env)).stderr, /has changed|warning/);
+    await colleague.expect(0, "recover", "--sweep", "--expired", ...env);
+    assert.equal(runner.isDown(), false);
+    assert.deepEqual(notices(), [
+      `Run ${id} in small died before its end, and has no verdict. No fault is left to undo (by firedrill recover --sweep).`,
+    ]);
+    const { runs, odd, leftBroken } = await evidence("after");
+    assert.deepEqual(
+      [runs.map(({ run, verdict, faults, record }) => [run, verdict, faults.length, record.changes]), odd, leftBroken],
+      [[[id, "inconclusive", 1, []]], [], []],
+    );
+    assert.deepEqual(
+      (await history()).runs.map(({ folder }) => folder),
+      [id],
+    );
+    assert.match((await colleague.expect(0, "status", ...env)).stdout, new RegExp(`long: died before its end.*${id}`));
+  });
+
+  it("is completed by the next run, which doesn't claim an undo that nobody has recorded", async () => {
+    const id = await loseRun();
+    await colleague.expect(0, "status", "--break-lock", id, ...env);
+    const { code, stderr } = await colleague.start(["run", "short.json", ...env, "--yes"]).ended;
+    // The fault is still in force, so this run is refused.
+    assert.deepEqual([code, notices()], [3, []], stderr);
+    colleague.environment({
+      store,
+      notify: { webhooks: { pager: { url: runner.url, secret: "0123456789abcdef0123", on: ["abort"] } } },
+    });
+    await colleague.expect(0, "run", "short.json", ...env, "--yes");
+    assert.match(notices().join("\n"), /^Run \S+ in small died .* doesn't show the undo of fault away .*$/);
+    assert.deepEqual(
+      (await evidence("after")).leftBroken.map(({ run }) => run),
+      [id],
+    );
+    assert.deepEqual(readdirSync(join(colleague.folder, "state/firedrill/runs")), []);
+  });
+
+  it("can't be missing: a run that can't be stored injects nothing", async () => {
+    put(store, "runs", "a file in place of the folder");
+    const { stdout } = await runner.expect(4, "run", "short.json", ...env, "--yes");
+    assert.match(stdout, /can't\s+be\s+stored/);
+    assert.doesNotMatch(textAt(runner.folder, "runs", runner.runs()[0]!, "journal.ndjson"), /fault\.intent/);
+  });
+});

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { existsSync, globSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { eventually } from "../eventually.ts";
+import { put, tempFolder, textAt } from "../scratch.ts";
+import type { Running } from "./firedrill.ts";
+import { startSmallService, type SmallService } from "./small-service.ts";
+
+describe("a run whose checkout is deleted", function () {
+  this.timeout("5m");
+  let service: SmallService;
+  const where = ["--env", "checkout/env.json", "--out", "checkout/runs"];
+  const at = (...path: string[]): string => join(service.folder, ...path);
+  const wipe = (path = "checkout"): void => rmSync(at(path), { recursive: true, maxRetries: 10 });
+  const copies = (): string[] => readdirSync(at("state/firedrill/runs"));
+  const notices = (about: string): string[] =>
+    service.posted
+      .map(({ body }) => JSON.parse(body) as Record<string, string>)
+      .flatMap((one) => (one["about"] === about ? one["says"]! : []));
+  const until = (what: string, check: () => boolean) => eventually(what, check, 120_000);
+
+  /** Its undo is a script that needs its neighbour, and fails while the file `stuck` exists. */
+  const checkOut = (more: object = {}): void => {
+    put(at("checkout"), "bin/lib.sh", `down=${at("down")}; stuck=${at("stuck")}`);
+    const script = (name: string, text: string) =>
+      put(at("checkout"), `bin/${name}.sh`, `#!/bin/sh\n. "$(dirname "$0")/lib.sh"\n${text}\n`, 0o755);
+    script("cut", 'touch "$down"');
+    script("mend", '[ ! -e "$stuck" ] && rm -f "$down"');
+    script("check", 'test -e "$down"');
+    service.environment({
+      commands: { down: { run: ["bin/cut.sh"], undo: ["bin/mend.sh"], inForce: ["sh", "bin/check.sh"] } },
+      notify: { webhooks: { pager: { url: service.url, secret: "0123456789abcdef0123" } } },
+      ...more,
+    });
+    put(at("checkout"), "env.json", textAt(at("env.json")));
+  };
+  const start = async (...flags: string[]): Promise<Running> => {
+    const run = service.start(["run", "long.json", ...where, "--yes", ...flags], { FIREDRILL_JOB: "7" });
+    await run.says(/says yes/);
+    return run;
+  };
+  const kill = async ({ child, ended }: Running): Promise<void> => void (child.kill("SIGKILL"), await ended);
+
+  beforeEach(async () => (service = await startSmallService()));
+  afterEach(() => service.close());
+
+  it("is undone by its watchdog, even if that was retrying, and nothing exits with 0 until then", async () => {
+    const store = tempFolder();
+    checkOut({ store });
+    put(service.folder, "stuck", "");
+    await kill(await start("--undo-timeout", "5s"));
+    await until("the first notice", () => notices("broken").length > 0);
+    wipe();
+    assert.match((await service.expect(6, "status", "--out", "checkout/runs")).stdout, /fault away/);
+    assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stdout, /^NOT UNDONE/);
+    assert.equal(service.isDown(), true);
+
+    wipe("stuck");
+    await until("the end of the cleanup", () => copies().every((name) => name.includes(".job-")));
+    assert.deepEqual([service.isDown(), existsSync(at("checkout"))], [false, false]);
+    assert.match(notices("abort").join("\n"), /^Run \S+ in small died .* \(by firedrill watchdog\)\.$/);
+    assert.match(notices("broken").at(-1)!, /^Undone in small/);
+    assert.equal(globSync(join(store, "runs/small/index/*.json")).length, 1);
+    await service.expect(0, "recover", "--job", "7", "--yes", ...where);
+    assert.deepEqual(copies(), []);
+  });
+
+  for (const words of [
+    ["--out", "checkout/runs"],
+    ["--env", "checkout/env.json"],
+    ["--job", "7", "--yes", ...where, "--env-from", "main"],
+    ["--job", "7"],
+  ])
+    it(`is undone without a watchdog by recover ${words.join(" ")}`, async () => {
+      checkOut();
+      await kill(await start("--no-watchdog"));
+      wipe();
+      const { stdout } = await service.expect(0, "recover", ...words);
+      assert.match(stdout, /^undone: fault away: ran \S+\/mend\.sh$/m);
+      assert.deepEqual([service.isDown(), notices("abort").length], [false, 1]);
+      assert.deepEqual(
+        copies().filter((name) => !name.includes(".job-")),
+        [],
+      );
+    });
+
+  it("is undone by its watchdog if the state folder goes too", async () => {
+    checkOut();
+    put(service.folder, "stuck", "");
+    await kill(await start("--undo-timeout", "5s"));
+    await until("the first notice", () => notices("broken").length > 0);
+    for (const gone of ["checkout/runs", "state", "stuck"]) wipe(gone);
+    await until("the undo", () => notices("abort").length > 0);
+    assert.equal(service.isDown(), false);
+  });
+
+  it("fails the job's cleanup step if no record is left at all", async () => {
+    checkOut();
+    await kill(await start("--no-watchdog"));
+    for (const gone of ["checkout/runs", "state"]) wipe(gone);
+    assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stderr, /recover --sweep/);
+  });
+
+  it("still ends with a verdict in the store if it lives, and leaves no copy", async () => {
+    const store = tempFolder();
+    checkOut({ store });
+    const run = await start();
+    wipe("checkout/runs");
+    run.child.kill("SIGTERM");
+    assert.deepEqual([(await run.ended).code, service.isDown()], [130, false]);
+    assert.match(textAt(globSync(join(store, "runs/small/index/*.json"))[0]!), /"exitCode":130/);
+    assert.deepEqual(
+      copies().filter((name) => !name.includes(".job-")),
+      [],
+    );
+  });
+});

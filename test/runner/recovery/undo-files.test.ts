@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { globSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { createMask } from "../../../runner/core/index.ts";
+import { readEnvironment, type Environment } from "../../../runner/environment/index.ts";
+import { isSameCommand } from "../../../runner/faults/shared/commands.ts";
+import { copyUndoFiles, pathInCopy, withCopiedFiles } from "../../../runner/recovery/undo-files.ts";
+import { put, tempFolder } from "../../scratch.ts";
+
+describe("the copies of the files that an undo needs", () => {
+  let checkout: string;
+  let copy: string;
+  let environment: Environment;
+  const copyOf = (name: string): string => pathInCopy(copy, join(checkout, name));
+
+  beforeEach(async () => {
+    [checkout, copy] = [tempFolder(), tempFolder()];
+    for (const name of ["mend.sh", "lib.sh", "flag", "kubeconfig", "key", ".env"]) put(checkout, name, "");
+    const keys = {
+      name: "staging",
+      signingKey: "key",
+      kubernetes: { kubeconfig: "kubeconfig", context: "staging" },
+      commands: { cut: { run: ["rm", "flag"], undo: ["sh", "mend.sh", "flag"] } },
+    };
+    const file = put(checkout, "env.json", JSON.stringify(keys));
+    environment = await readEnvironment(file, { variables: {}, mask: createMask() });
+    await copyUndoFiles(environment, file, copy);
+  });
+
+  it("leave out the signing key, and files that nothing names", () => {
+    const copied = globSync("{*,.*}", { cwd: copyOf("") }).sort();
+    assert.deepEqual(copied, ["env.json", "flag", "kubeconfig", "lib.sh", "mend.sh"]);
+  });
+
+  it("aren't used while the originals exist, and never for what the fault itself has removed", () => {
+    rmSync(join(checkout, "flag"));
+    assert.equal(withCopiedFiles(environment, copy).commands!["cut"], environment.commands!["cut"]);
+    rmSync(join(checkout, "mend.sh"));
+    const { folder, undo } = withCopiedFiles(environment, copy).commands!["cut"]!;
+    assert.deepEqual([folder, undo], [checkout, ["sh", copyOf("mend.sh"), "flag"]]);
+  });
+
+  it("stand in for a checkout that is gone", () => {
+    rmSync(checkout, { recursive: true });
+    const { kubernetes, commands } = withCopiedFiles(environment, copy);
+    assert.deepEqual([kubernetes!.kubeconfig, commands!["cut"]!.folder], [copyOf("kubeconfig"), copyOf("")]);
+  });
+
+  it("don't count as a changed undo command, unlike other arguments", () => {
+    assert.ok(isSameCommand("/a/mend.sh m1", "'/my builds/mend.sh' m1"));
+    assert.ok(isSameCommand("sh bin/mend.sh", "sh /copy/bin/mend.sh"));
+    assert.ok(!isSameCommand("/a/mend.sh", "/a/other.sh"));
+    assert.ok(!isSameCommand("curl http://a/on", "curl http://b/on"));
+  });
+});
