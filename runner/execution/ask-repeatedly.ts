@@ -209,6 +209,8 @@ export class StreamState {
   lastBadMs = -Infinity;
   /** The latest start of a question whose answer is known. */
   #knownMs = -Infinity;
+  /** Its latest answer took longer than the interval, so some check is always in flight. */
+  #isSlow = false;
   /** It watches one of the environment's walls: one good answer counts as a steady state. */
   readonly isWall: boolean;
   /** How far its answers may lag behind the platform. */
@@ -269,6 +271,7 @@ export class StreamState {
     if (value !== "unknown") this.isLost = forGood;
     this.value = value;
     this.why = why;
+    this.#isSlow = endMs - startMs > this.#everyMs && !this.#indirect && !this.#hasLongChecks;
     const knewNothing = startMs - this.#knownMs > this.#toleratedMs;
     const followsSkip = this.#knownMs < this.#skip.dueMs && startMs > this.#skip.dueMs;
     if (value !== "unknown") this.#knownMs = Math.max(this.#knownMs, startMs);
@@ -317,6 +320,11 @@ export class StreamState {
 
   isKnownSince(ms: number): boolean {
     return this.#knownMs >= ms;
+  }
+
+  /** Whether checks that were sent before `sentMs` are probably still in flight, and may yet be answered. */
+  awaitsAnswers(sentMs: number, nowMs: number): boolean {
+    return this.#isSlow && !this.isKnownSince(sentMs) && nowMs - sentMs < this.#toleratedMs + this.#handoverMs;
   }
 
   /** @param nowMs earlier checks don't count either, though their answers are yet to arrive */

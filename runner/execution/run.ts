@@ -22,7 +22,14 @@ import { followManaged, recordReturn } from "./return-watch.ts";
 import { endOf, quoting, RunControl, type End } from "./run-control.ts";
 import { startWatching, type Watching } from "./run-probes.ts";
 import { watchStopConditions } from "./stop-conditions.ts";
-import { becomesHealthy, troublesOf, waitForBaseline, waitUntilHealthy, type Hit } from "./steady-state.ts";
+import {
+  becomesHealthy,
+  troublesOf,
+  waitForBaseline,
+  waitForLastAnswers,
+  waitUntilHealthy,
+  type Hit,
+} from "./steady-state.ts";
 import { breaksNothing } from "../judging/index.ts";
 
 export interface RunInput extends RunStart {
@@ -145,6 +152,7 @@ export async function run(input: RunInput): Promise<Outcome> {
   }
   await injector.stopLooking();
   enter(journal, "done");
+  if (watching && end.because.code === "recovered") await waitForLastAnswers(watching.streams, input.clock, interrupt);
   await callers.end(interrupt);
   if (beyond && watching && injector.leftBroken().length === 0 && end.outcome !== "interrupted") {
     // Probes that lag would show what an earlier load did.

@@ -149,6 +149,17 @@ export async function waitUntilHealthy(
   if (!isWhole) throw halt("timeout", streams, hit.records.absent());
 }
 
+/** Checks that the end of a run cuts off count as unknown, which would keep a slow service from meeting a strict SLO. */
+export async function waitForLastAnswers(
+  streams: readonly StreamState[],
+  clock: Clock,
+  interrupt: AbortSignal,
+): Promise<void> {
+  const endMs = clock.now();
+  while (!interrupt.aborted && streams.some((stream) => stream.awaitsAnswers(endMs, clock.now())))
+    await clock.sleep(lookEveryMs);
+}
+
 export function troublesOf(streams: readonly StreamState[]): Trouble[] {
   return streams.flatMap((stream) => stream.trouble() ?? []);
 }

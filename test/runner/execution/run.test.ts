@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import type { Probe } from "../../../runner/kinds/index.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
-import { runDrill, Service } from "../engine.ts";
+import { runDrill, Service, serviceKinds } from "../engine.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
 describe("a run", () => {
@@ -38,6 +39,20 @@ describe("a run", () => {
     assert.ok(Math.abs(undone!.t - injected!.t - 3_000) < 200, `undone after ${undone!.t - injected!.t} ms`);
     assert.ok(injected!.t >= 1_500, "the fault waits for the baseline of one second, then half a second");
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
+  });
+
+  it("waits for a slow service's last answers, so that none counts as unknown", async () => {
+    const slow: Probe = {
+      ...serviceKinds(service).probes["ping"]!,
+      open: async (_, { name, clock }) => ({
+        streams: [{ name, check: (signal) => clock.sleep(450, signal).then(() => ({ value: "good" })) }],
+        close: async () => {},
+      }),
+    };
+    const slos = [{ name: "it serves", probe: "p", availability: 0.999 }];
+    const faults = [{ id: "f", kind: "stop", at: 0, for: 3_000 }];
+    const { entries } = await runDrill(service, { faults, slos }, { probes: { ping: slow } });
+    assert.partialDeepStrictEqual(judge(entries).slos[0], { verdict: "held", measure: { unknown: 0 } });
   });
 
   it("breaks nothing when there is no steady baseline", async () => {
