@@ -70,15 +70,11 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     ];
     for (const line of absent) print(`absent    ${line}`);
     for (const line of missing) print(`missing   ${line}`);
-    for (const line of [
-      ...atEtcd.warnings,
-      ...atBrokers.warnings,
-      ...(await missingForSomeTargets(scenarios, kinds, world)),
-    ])
-      print(`warning   ${line}`);
+    const conditional = await examineConditional(scenarios, kinds, world);
+    for (const line of [...atEtcd.warnings, ...atBrokers.warnings, ...conditional.missing]) print(`warning   ${line}`);
     for (const line of await checkRunStore(world)) print(`warning   ${line}`);
     for (const { says, fix } of unverified) print(`warning   TLS is not verified: ${says}; ${fix}`);
-    for (const line of unknown) print(`unknown   ${line}`);
+    for (const line of [...unknown, ...conditional.unknown]) print(`unknown   ${line}`);
     if (limitedTo) print(`unknown   nodes, zones, and everything else outside ${namespacesInWords(limitedTo)}`);
     if (drills.length === 0) print(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}`);
     print(
@@ -91,7 +87,8 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
   });
 }
 
-async function missingForSomeTargets(scenarios: readonly Scenario[], kinds: Kinds, world: World): Promise<string[]> {
+/** The permissions that only some targets need. */
+async function examineConditional(scenarios: readonly Scenario[], kinds: Kinds, world: World) {
   const rights = rightsOf(scenarios, kinds, {
     looks: true,
     environment: world.environment,
@@ -103,17 +100,18 @@ async function missingForSomeTargets(scenarios: readonly Scenario[], kinds: Kind
   const conditional = new Set(
     scenarios.flatMap(({ faults }) => faults.flatMap((spec) => conditionalFor(kinds.faults[spec.kind], spec))),
   );
-  const lines: string[] = [];
+  const found = { missing: new Set<string>(), unknown: new Set<string>() };
   for (const { iam, rbac: rules = [], neededFor } of [
     ...[...optional].map((rule) => ({ iam: [], rbac: [rule], neededFor: rule.neededFor })),
     ...[...conditional].filter((one) => one.whenPlanned !== undefined),
   ]) {
     if (neededFor === undefined) continue;
     const rbac = rights.rbac.filter(({ resource }) => rules.some(({ resources }) => resources.includes(resource)));
-    const { missing } = await examine({ ...rights, iam, rbac }, world, { scenarios, kinds });
-    lines.push(...missing.map((line) => `${line}, which is needed for ${neededFor}`));
+    const { missing, unknown } = await examine({ ...rights, iam, rbac }, world, { scenarios, kinds });
+    for (const line of missing) found.missing.add(`${line}, which is needed for ${neededFor}`);
+    for (const line of unknown) found.unknown.add(`${line} (needed for ${neededFor})`);
   }
-  return lines;
+  return found;
 }
 
 /** Only a warning: drills run without these rights. */

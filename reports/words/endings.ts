@@ -68,6 +68,7 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
     }
     case "no-observers":
       return told(`the observers couldn't be started: ${ending.why}`);
+    case "refused":
     case "no-single-holder":
       return told(ending.why);
     case "not-injected":
@@ -199,6 +200,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       if (note.delayMs === 0 && note.waitMs !== undefined)
         return `probe ${note.stream} takes up to ${time(note.waitMs)} to notice a problem, so the run waits that much longer for recovery`;
       return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits ${note.waitMs === undefined ? "that much" : time(note.waitMs)} longer for recovery`;
+    case "protecting":
+      return `fault ${note.fault} stays in force for now: its groups would terminate machines that another fault has hit`;
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "undone-early":

@@ -151,7 +151,11 @@ function storyOf(run: RunFacts): string[] {
       ];
     }
     case "ended-early": {
-      if (ending?.code === "no-observers" || (ending?.code === "no-single-holder" && run.faults.length === 0))
+      if (
+        ending?.code === "refused" ||
+        ending?.code === "no-observers" ||
+        (ending?.code === "no-single-holder" && run.faults.length === 0)
+      )
         return [sentence(`Refused: ${gist}`), "Nothing was broken."];
       const lead =
         outcome === "aborted"
@@ -162,7 +166,7 @@ function storyOf(run: RunFacts): string[] {
       const how = [
         outcome === "interrupted" ? interruption(gist) : `${lead}${because(gist)}`,
         ...(details ? [`at that point ${details}`] : []),
-        ...(outcome === "failed" ? [] : [leftBehind(run, basis)]),
+        ...(outcome === "failed" ? hitSoFar(run, basis) : [leftBehind(run, basis)]),
         ...returnAfterAbort(run),
       ];
       return [...how.map(sentence), ...brokenBesides(run, "by then")];
@@ -267,6 +271,12 @@ function brokenBesides({ slos }: RunFacts, when: string): string[] {
  * Three things that a reader must not mix up: what firedrill restored, what the platform brought back, and what is
  * still missing.
  */
+/** For a run that could not go on. A rolling fault that was halted has said what it was waiting for. */
+function hitSoFar(run: RunFacts, basis: Parameters<typeof leftBehind>[1]): string[] {
+  if (run.run.ending?.code === "halted" || run.faults.every(({ injectedMs }) => injectedMs === null)) return [];
+  return [`before that, ${whatWasHit(run).clause}`, leftBehind(run, basis)];
+}
+
 function leftBehind(
   run: RunFacts,
   { wasUndone, notBack, stillBad = [], watched }: Extract<RunFacts["verdict"]["basis"], { code: "ended-early" }>,

@@ -32,6 +32,8 @@ export interface Instance extends Scoped {
   readonly zone: string;
   /** `pending`, `running`, `shutting-down`, `terminated`, `stopping`, `stopped`. */
   readonly state: string;
+  /** Why EC2 stopped it, unless somebody asked for that: `Client.InternalError: Client error on launch`. */
+  readonly stopReason?: string;
   readonly address: string | undefined;
   readonly vpc?: string;
   /**
@@ -89,6 +91,9 @@ export interface Group extends Scoped {
   readonly hasWarmPool?: true;
   /** The ARNs of the target groups whose health checks make it replace members. */
   readonly healthCheckedBy?: readonly string[];
+  /** The same for Classic Load Balancers, by name. */
+  readonly healthCheckedByClassic?: readonly string[];
+  readonly isCheckedByLattice?: true;
   /** The service that manages it, and alone may change it. */
   readonly managedBy?: string;
   /** Processes that are suspended, such as `Launch`. */

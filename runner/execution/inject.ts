@@ -7,7 +7,6 @@ import {
   type Plan,
   type PlannedFault,
   type Target,
-  type UndoRecord,
 } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
 import { needsOf } from "../kinds/index.ts";
@@ -32,6 +31,7 @@ import type { StreamState } from "./ask-repeatedly.ts";
 import { awaitedAlerts, holdFaults } from "./hold-faults.ts";
 import { Injection, type InjectionInput } from "./injection.ts";
 import { extendedRecord, Overlaps } from "./overlaps.ts";
+import { preflightFaults, preflightIfChanged } from "./preflight.ts";
 import { noteFact } from "./record.ts";
 import { StalePlan, watchForStalls, type Stalls } from "./stalls.ts";
 
@@ -94,6 +94,8 @@ export class Injector {
    */
   #marking: Promise<unknown> = Promise.resolve();
   readonly #undoing = new Set<Promise<unknown>>();
+  /** Their time is over, but they protect the machines of a fault that is still in force. */
+  readonly #overdue = new Set<Injection>();
   readonly #toInject: Set<FaultSpec>;
   #stalls: Stalls | undefined;
   /** Shared by faults that are due together, which keeps their order. */
@@ -103,6 +105,10 @@ export class Injector {
     this.#input = input;
     this.#toInject = new Set(input.scenario.faults);
     this.#overlaps = new Overlaps(input, this.#injections);
+  }
+
+  preflight(): Promise<void> {
+    return preflightFaults(this.#input);
   }
 
   /**
@@ -137,7 +143,9 @@ export class Injector {
       if (spec.for === undefined) return;
       await clock.sleep(spec.for, signal);
       if (injection) await this.#overlaps.extend(injection, signal);
-      await this.#undo(injection);
+      if (!injection || !this.#isProtecting(injection)) return this.#undo(injection);
+      noteFact(this.#input, { code: "protecting", fault: spec.id });
+      this.#overdue.add(injection);
     });
     all.push(...scenario.faults.map((spec) => injectOnce(spec).then(() => this.#overlaps.checkKills(spec, signal))));
     try {
@@ -191,6 +199,11 @@ export class Injector {
     return this.#faults().flatMap(({ strikes }) => strikes.hit());
   }
 
+  /** Whether anything is known to have been broken, unlike by an injection that failed at its first call. */
+  hasBroken(): boolean {
+    return this.#faults().some(({ inForce, strikes }) => inForce ?? strikes.hit().some(({ isUnsure }) => !isUnsure));
+  }
+
   inForce(kind: string): readonly { readonly fromMs: number; readonly toMs: number }[] | undefined {
     if (!this.#input.scenario.faults.some((fault) => fault.kind === kind)) return undefined;
     return this.#injections.flatMap(({ spec, inForce }) => (spec.kind === kind && inForce ? [inForce] : []));
@@ -207,6 +220,10 @@ export class Injector {
 
   async stopLooking(): Promise<void> {
     await Promise.all(this.#injections.flatMap(({ effect }) => effect?.stop() ?? []));
+  }
+
+  #isProtecting(injection: Injection): boolean {
+    return this.#faults().some((other) => injection.protects(other) && !this.#overdue.has(other));
   }
 
   #faults(): Injection[] {
@@ -230,6 +247,7 @@ export class Injector {
       // Planning a runbook asks the broken platform, which may hang until the fault is undone.
       if (this.#input.kinds.faults[spec.kind]?.mayRespond && isResponse(spec, this.#input.scenario)) allMarked();
       const { fault, inventory, lookedMs } = await this.#planLive(spec, signal);
+      await preflightIfChanged(fault, this.#input, (ids) => this.#requireUnmarked(spec.id, ids), signal);
       signal.throwIfAborted();
       if (renewal && (this.#stalls?.since(renewal.askedMs) || lookedMs - renewal.answeredMs > maxRenewalAgeMs))
         return false;
@@ -238,7 +256,7 @@ export class Injector {
         requireFreshPlan: () => {
           if (this.#stalls?.since(lookedMs)) throw new StalePlan(spec.id);
         },
-        requireUnmarked: (record) => this.#requireUnmarked(spec.id, record),
+        requireUnmarked: (record) => this.#requireUnmarked(spec.id, markedIn(record)),
       });
       await injection.recordIntent(inventory, signal);
       this.#injections.push(injection);
@@ -312,6 +330,7 @@ export class Injector {
         planHash,
         approval,
         ownPlace: world.ownPlace,
+        ownHost: world.ownHost,
         span: { wallMs: clock.wall(), takesMs: takesMs + this.#overlaps.maxExtensionMs(spec) },
       });
       const planned = this.#input.plan.faults.find(({ id }) => id === spec.id)?.targets ?? [];
@@ -354,8 +373,8 @@ export class Injector {
    *
    * @throws Refused if that fault has tagged something that this one is about to tag
    */
-  #requireUnmarked(id: string, record: UndoRecord): void {
-    const marks = new Set(markedIn(record));
+  #requireUnmarked(id: string, things: readonly string[]): void {
+    const marks = new Set(things);
     const others = this.#injections.filter(({ isOpen, spec }) => isOpen && spec.id !== id);
     const refusals = others.flatMap((other) =>
       markedIn(other.record)
@@ -404,10 +423,13 @@ export class Injector {
     const fault = injection.spec.id;
     this.#cancelLimit.get(injection)?.();
     const responses = this.#injections.filter((one) => one.isResponse && one.spec.after === fault);
-    const { verified, said } = await injection.undo(responses);
-    if (verified) return;
-    this.#leftBroken.push({ fault, why: said });
-    this.#input.notUndone();
+    const hitMachines = this.#faults().flatMap((one) => one.hitMachines());
+    const { verified, said } = await injection.undo(responses, hitMachines);
+    if (!verified) {
+      this.#leftBroken.push({ fault, why: said });
+      return this.#input.notUndone();
+    }
+    for (const one of this.#overdue) if (!this.#isProtecting(one)) await this.#undoNow(one);
   }
 }
 

@@ -10,11 +10,11 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import type { Journal, JournalWords } from "../journal/index.ts";
-import type { Fault, InjectContext, Kinds } from "../kinds/index.ts";
+import type { Fault, HitMachine, InjectContext, Kinds } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import type { RecordedFault, TargetRecords } from "../targets/index.ts";
-import { undoFault } from "../undoing/index.ts";
+import { machinesAmong, undoFault } from "../undoing/index.ts";
 import { watchEffect, type EffectWatch } from "./effect-watch.ts";
 import { noteFact, Stop } from "./record.ts";
 import { StalePlan } from "./stalls.ts";
@@ -175,8 +175,23 @@ export class Injection {
     }
   }
 
+  hitMachines(): HitMachine[] {
+    const { clock } = this.#input;
+    const agoMs = clock.now() - (this.effect?.seenMs() ?? this.beganMs);
+    return machinesAmong({ ...this.plan, targets: this.strikes.hit() }, clock.wall() - agoMs);
+  }
+
+  /** Whether it keeps a group from replacing a machine on which the other is still in force. */
+  protects(other: Injection): boolean {
+    const groups = other !== this && other.isOpen && this.isOpen ? this.kind.protects?.(this.record) : undefined;
+    return other.strikes.hit().some(({ kind, group = "" }) => kind === "instance" && groups?.includes(group));
+  }
+
   /** @param responses the drill's responses to this fault */
-  async undo(responses: readonly Injection[]): Promise<{ readonly verified: boolean; readonly said: string }> {
+  async undo(
+    responses: readonly Injection[],
+    hitMachines: readonly HitMachine[],
+  ): Promise<{ readonly verified: boolean; readonly said: string }> {
     const { journal, scenario, world, clock, run } = this.#input;
     const { spec, strikes } = this;
     this.isOpen = false;
@@ -199,6 +214,7 @@ export class Injection {
       timeoutMs: scenario.recovery.undoTimeout,
       ...(this.inForce && { injection: { beganMs: this.beganMs, isSeen } }),
       cutShortMs: this.#cutShortMs,
+      hitMachines,
       note: this.#note,
       markRestarted: (ids) => strikes.markRestarted(ids),
     });

@@ -42,6 +42,10 @@ export class RunControl {
     this.#stop(new Stop("aborted", because, this.#input.words));
   }
 
+  fail(because: Ending): void {
+    this.#stop(new Stop("failed", because, this.#input.words));
+  }
+
   end(outcome: Outcome, because: Ending): void {
     const stop = new Stop(outcome, because, this.#input.words);
     this.#ending.abort(stop);

@@ -197,6 +197,7 @@ async function goThroughPhases(
   const { stopping } = control;
   enter(journal, "baseline");
   const preflight = hit.records.preflight(input.plan.faults, stopping);
+  await hit.injector.preflight();
   await hit.callers.awaitBaseline(stopping);
   const streams = await waitForBaseline(input, watching, stopping);
   await hit.proxies.begin(await preflight, stopping);
@@ -247,6 +248,9 @@ async function injectAndUndo(
     if (injector.hasOpen()) await injector.effectsSeen(stopping);
     await injector.hold(streams);
   } catch (error) {
+    // A fault that is refused, or fails, ends the drill. What the earlier ones have hit still has to come back.
+    const { because } = endOf(error);
+    if (!stopping.aborted && injector.hasBroken() && because.code !== "halted") control.fail(because);
     if (ending.aborted || !stopping.aborted) throw error;
     if (control.reason() && injector.hasOpen()) enter(journal, "undo");
   } finally {

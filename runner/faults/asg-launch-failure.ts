@@ -27,6 +27,7 @@ import {
   exclusionPermissions,
   exclusionRecord,
   planExclusion,
+  preflightExclusion,
   restoreZone,
   restoreZoneByHand,
   seenExcluded,
@@ -139,6 +140,20 @@ export default defineFault({
     };
   },
 
+  async preflight({ undo }, context) {
+    const { groups, exclusion } = record.parse(undo);
+    const { world, signal } = context;
+    const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
+    context.claim(groups.map(({ name }) => name));
+    await requireAsPlanned(groups, autoScaling, ec2, signal);
+    await requireToUndo(
+      groups,
+      ({ name, original }) => autoScaling.setLaunchTemplate(name, original, signal),
+      ({ original }) => rightToLaunch(ec2, original, signal),
+    );
+    if (exclusion) await preflightExclusion(exclusion, context);
+  },
+
   async inject({ undo }, context) {
     let planned = record.parse(undo);
     const { fault, lastsMs, groups } = planned;
@@ -146,11 +161,6 @@ export default defineFault({
     const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
     const requireUnchanged = (some: typeof groups): Promise<void> => requireAsPlanned(some, autoScaling, ec2, signal);
     await requireUnchanged(groups);
-    await requireToUndo(
-      groups,
-      ({ name, original }) => autoScaling.setLaunchTemplate(name, original, signal),
-      ({ original }) => rightToLaunch(ec2, original, signal),
-    );
     if (planned.exclusion)
       await excludeZone(planned.exclusion, {
         ...context,

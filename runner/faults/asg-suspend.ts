@@ -1,11 +1,16 @@
 import { z } from "zod";
 import { shortName } from "../core/index.ts";
 import { defineFault, pickGroupNames } from "../kinds/index.ts";
-import { liveGroups, undoWithinMs, waitOutStaleTags } from "../undoing/index.ts";
+import { replacingProcesses } from "../platform/index.ts";
+import { liveGroups, waitOutStaleTags } from "../undoing/index.ts";
 import {
   noRoomToSuspend,
   planSuspension,
+  preflightSuspension,
   processNames,
+  protectedGroups,
+  protectionPermissions,
+  resumeWithinMs,
   resume,
   resumeByHand,
   seenSuspended,
@@ -22,6 +27,9 @@ const processesOf = (settings: unknown): readonly string[] =>
 
 export default defineFault<{ processes: readonly Process[] }>({
   summary: "suspends processes of Auto Scaling Groups, such as Launch",
+  notes: [
+    "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the machines that other faults of the drill have hit are healthy. The undo waits up to 15m for that.",
+  ],
   undoneBy: "resuming the processes that it suspended",
   triesUndo: true,
   example: { processes: ["Launch", "ReplaceUnhealthy"], for: "2m", select: { role: "etcd", zone: "any" } },
@@ -30,6 +38,9 @@ export default defineFault<{ processes: readonly Process[] }>({
   }),
   selects: ["role", "zone", "notZone", "tags", "names", "pick"],
   permissions: { iam: suspensionPermissions },
+  conditionalPermissions: [
+    { ...protectionPermissions, whenSet: ({ processes }) => processes.some((one) => replacingProcesses.includes(one)) },
+  ],
   traits: { wording: { clause: "Auto Scaling was suspended" } },
 
   async plan(spec, context) {
@@ -53,10 +64,12 @@ export default defineFault<{ processes: readonly Process[] }>({
     };
   },
 
+  preflight: ({ undo }, context) => preflightSuspension(suspensionRecord.parse(undo), context),
   inject: ({ undo }, context) => suspend(suspensionRecord.parse(undo), context),
   observe: ({ undo, settings }, context) => seenSuspended(suspensionRecord.parse(undo), processesOf(settings), context),
 
-  undoWithinMs,
+  undoWithinMs: resumeWithinMs,
+  protects: protectedGroups,
   undo: (undoRecord, context) => resume(suspensionRecord.parse(undoRecord), context),
   fromTags: suspensionFromTags,
   byHand: (undoRecord, environment) => resumeByHand(suspensionRecord.parse(undoRecord), environment),

@@ -37,8 +37,17 @@ import {
   stillOpen,
   type ChaosObject,
 } from "./shared/chaos-mesh-status.ts";
-import { annotationsFor, isOwn, kubectl, lookUntilFound, patiently, readLeft, withoutMarks } from "../undoing/index.ts";
-import { objectName } from "./shared/undo-records.ts";
+import {
+  annotationsFor,
+  isOwn,
+  kubectl,
+  lookUntilFound,
+  patiently,
+  readLeft,
+  withoutMarks,
+  type TagContext,
+} from "../undoing/index.ts";
+import { objectName, requireAdmitted } from "./shared/undo-records.ts";
 import { podNames, readPod, seenToEnd } from "./shared/kubernetes/pods.ts";
 
 const podRefs = z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() }));
@@ -155,9 +164,17 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     };
   },
 
+  async preflight({ undo }, context) {
+    const known = record.parse(undo);
+    const { resource, namespace } = refFor(known, context);
+    const client = await context.world.kubernetes();
+    const options = { signal: context.signal, dryRun: true };
+    await requireAdmitted("it", () => client.create(resource, namespace, objectFor(known, context), options), context);
+  },
+
   async inject({ undo }, context) {
     const known = record.parse(undo);
-    const { fault, lastsMs, chaos, spec } = known;
+    const { fault } = known;
     const client = await context.world.kubernetes();
     // Chaos Mesh selects pods by name, and a new pod may have taken a name since planning.
     const [pods, peers] = [
@@ -174,21 +191,7 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     // Without a target, the chaos would apply to all of their traffic.
     if (known.peers.length > 0 && peers.length === 0) throw new Error("none of the peers exists any more");
     const ref = refFor(known, context);
-    const object = {
-      apiVersion: chaosVersion,
-      kind: chaos,
-      metadata: {
-        name: ref.name,
-        annotations: annotationsFor(fault, lastsMs, { chaos }, context),
-        labels: { "app.kubernetes.io/managed-by": "firedrill" },
-      },
-      spec: {
-        ...spec,
-        ...selecting(pods),
-        ...(peers.length > 0 ? { target: selecting(peers) } : {}),
-        ...(kills(known) ? {} : { duration: `${Math.ceil((lastsMs + graceMs) / 1_000)}s` }),
-      },
-    };
+    const object = objectFor({ ...known, pods, peers }, context);
     await context.strike(
       [...pods, ...peers].map(({ uid }) => uid),
       async () => {
@@ -320,6 +323,25 @@ function refFor(
   context: Pick<FaultContext, "run">,
 ): ObjectRef & { readonly namespace: string } {
   return { resource: chaosResource(chaos), namespace, name: objectName(fault, context) };
+}
+
+function objectFor(known: z.output<typeof record>, context: TagContext): object {
+  const { fault, lastsMs, chaos, spec, pods, peers } = known;
+  return {
+    apiVersion: chaosVersion,
+    kind: chaos,
+    metadata: {
+      name: objectName(fault, context),
+      annotations: annotationsFor(fault, lastsMs, { chaos }, context),
+      labels: { "app.kubernetes.io/managed-by": "firedrill" },
+    },
+    spec: {
+      ...spec,
+      ...selecting(pods),
+      ...(peers.length > 0 ? { target: selecting(peers) } : {}),
+      ...(kills(known) ? {} : { duration: `${Math.ceil((lastsMs + graceMs) / 1_000)}s` }),
+    },
+  };
 }
 
 function selecting(pods: readonly PodRef[]) {

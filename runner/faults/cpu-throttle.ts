@@ -34,6 +34,7 @@ import {
   type Resize,
 } from "./shared/kubernetes/cpu-limits.ts";
 import { containerNames, containerOf, containerSchema, readPod } from "./shared/kubernetes/pods.ts";
+import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
 
 const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
 /** Stored on each pod before it is resized. */
@@ -98,6 +99,8 @@ export default defineFault<{ to: string; container?: string }>({
       objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
     };
   },
+
+  preflight: preflightMarks,
 
   async inject({ undo }, context) {
     const known = record.parse(undo);

@@ -1,5 +1,6 @@
 import { defineFault, podSelects, podTarget } from "../kinds/index.ts";
 import { goneWithinMs, pickDaemons, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
+import { preflightDeletions } from "./shared/kubernetes/dry-runs.ts";
 
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes a DaemonSet's pods on the selected nodes",
@@ -24,6 +25,7 @@ export default defineFault<{ graceSeconds?: number }>({
   },
 
   observe: ({ targets }, context) => seenToEnd(targets, context),
+  preflight: preflightDeletions,
   inject: ({ targets, settings }, context) =>
     podKilling.inject(targets, settings?.["graceSeconds"] as number | undefined, context),
 });

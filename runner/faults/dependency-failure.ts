@@ -95,6 +95,7 @@ export default defineFault<Failure>({
     };
   },
 
+  preflight: (plan, context) => halfFor(plan.undo).preflight!(plan, context),
   inject: (plan, context) => halfFor(plan.undo).inject(plan, context),
 
   async observe(plan, context) {

@@ -170,18 +170,24 @@ export default defineFault<{ to: number }>({
     return withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context);
   },
 
+  async preflight({ undo }, context) {
+    const { to, deployments, kind = "deployment" } = record.parse(undo);
+    const client = await context.world.kubernetes();
+    for (const { namespace, name, uid, original } of deployments) {
+      const dryRun = (replicas: number) => () =>
+        client.merge({ resource: resources[`${kind}s`], namespace, name }, scaledBack({ uid }, replicas), {
+          signal: context.signal,
+          dryRun: true,
+        });
+      await requireAdmitted("its undo", dryRun(original), context);
+      await requireAdmitted("it", dryRun(to), context);
+    }
+  },
+
   async inject({ undo, waitsMs = 0 }, context) {
     const { fault, lastsMs, to, deployments, mesh, kind = "deployment" } = record.parse(undo);
     const client = await context.world.kubernetes();
     const { value: label, labels } = hitLabelOf(fault, context);
-    for (const { namespace, name, uid, original } of deployments) {
-      const back = () =>
-        client.merge({ resource: resources[`${kind}s`], namespace, name }, scaledBack({ uid }, original), {
-          signal: context.signal,
-          dryRun: true,
-        });
-      await requireAdmitted(() => patiently(context, back));
-    }
     for (const { namespace, name, uid, original } of deployments) {
       const patch = {
         metadata: { uid, labels, annotations: annotationsFor(fault, lastsMs, { to, original, label, mesh }, context) },

@@ -23,6 +23,7 @@ export default defineFault<{ timeout: number }>({
   selects: memberSelects,
   needs: ["etcd"],
   permissions: { iam: [] },
+  etcdRights: ["defragment"],
   sparesZone: true,
   traits: { isChore: true, wording: { participle: "defragmented" } },
 

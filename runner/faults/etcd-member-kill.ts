@@ -17,6 +17,7 @@ import {
 import { inPod, type PodMember, type World } from "../platform/index.ts";
 import { podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
 import { termination } from "./shared/aws/termination.ts";
+import { preflightDeletions } from "./shared/kubernetes/dry-runs.ts";
 
 /** For a static pod this kills the node's machine, since deleting its mirror pod does nothing. */
 export default defineFault({
@@ -76,6 +77,8 @@ export default defineFault({
       ],
     };
   },
+
+  preflight: preflightDeletions,
 
   async inject(plan, context) {
     const machines = plan.targets.filter(({ kind }) => kind === "instance");

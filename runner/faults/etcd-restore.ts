@@ -63,6 +63,8 @@ export default defineFault<z.output<typeof schema>>({
     return `${says}; ${state.says}`;
   }),
 
+  etcdRights: ["keys"],
+
   async plan(spec, context) {
     const { world, inventory } = context;
     const targets = memberTargets(spec.id, inventory).map(({ survives: _survives, ...target }) => target);

@@ -40,7 +40,7 @@ export default defineFault({
   selects: [],
   needs: ["etcd"],
   permissions: { iam: [] },
-  etcdRights: ["alarms"],
+  etcdRights: ["alarms", "keys"],
   traits: { wording: { clause: "etcd was out of space" }, raisesAlarm: "NOSPACE" },
 
   async plan(spec, { inventory, lastsMs, world }) {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, matchesPattern } from "../core/index.ts";
+import { ExpectedError, matchesPattern, Refused } from "../core/index.ts";
 import { defineFault, inventoryRules, pickWorkloads, workloadSelects, workloadTarget } from "../kinds/index.ts";
 import { requireWorkloads } from "./shared/kubernetes/pods.ts";
 
@@ -53,6 +53,12 @@ export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>
             `${topic === "" ? "no topic is given" : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(", ") || "none"} in events.topics`,
           ],
     };
+  },
+
+  async preflight({ settings }, { world }) {
+    const { topic } = settings as unknown as Settings;
+    const { denied } = await (await world.events()).describe(topic);
+    if (denied.includes("Write")) throw new Refused([`these credentials may not write to topic ${topic}`]);
   },
 
   async inject({ targets, settings }, { world, strike, signal }) {

@@ -16,6 +16,7 @@ import {
   waitUntil,
 } from "../undoing/index.ts";
 import { pickDaemons, podNames, readPod } from "./shared/kubernetes/pods.ts";
+import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
 
 /**
  * The annotations on a proxy's pod that request a delay and confirm it. There is no standard for this; docs/faults.md
@@ -135,6 +136,9 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
       objections: objections.flatMap((one) => one ?? []),
     };
   },
+
+  preflight: (plan, context) =>
+    preflightMarks(plan, context, { annotations: { [delayKeys.delay]: record.parse(plan.undo).delay } }),
 
   async inject({ undo }, context) {
     const known = record.parse(undo);

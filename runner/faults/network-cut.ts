@@ -11,6 +11,7 @@ import {
   type PeersSelect,
 } from "./shared/machines/network-peers.ts";
 import {
+  checksNames,
   checksRules,
   countsHits,
   knocksAt,
@@ -67,6 +68,7 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
 
   scripts: (cut, { key }) => ({
     check: checksRules(effectsOf(cut)),
+    preflight: checksNames(cut.hosts),
     begin: makesRules(key, { hosts: cut.hosts ?? [], on: onPorts(cut.ports) }, effectsOf(cut)),
     restore: removesRules(key),
     seen: `${countsHits(key, { absent: "nothing is cut off", knocks: knocksAt(cut.hosts, cut.ports) })}

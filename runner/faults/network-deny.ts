@@ -21,6 +21,7 @@ import {
   ownAmong,
   patiently,
   readLeft,
+  type TagContext,
 } from "../undoing/index.ts";
 import {
   checksSchema,
@@ -31,8 +32,9 @@ import {
   type ConnectionCheck,
   type PolicyType,
 } from "./shared/kubernetes/network-policies.ts";
-import { objectName } from "./shared/undo-records.ts";
+import { objectName, requireAdmitted } from "./shared/undo-records.ts";
 import { podNames, readPod } from "./shared/kubernetes/pods.ts";
+import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
 
 type Direction = "both" | "ingress" | "egress";
 const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
@@ -123,6 +125,17 @@ export default defineFault<{ direction: Direction }>({
     };
   },
 
+  async preflight(plan, context) {
+    const known = record.parse(plan.undo);
+    const client = await context.world.kubernetes();
+    await preflightMarks(plan, context, { labels: { [cutOff]: objectName(known.fault, context) } });
+    const options = { signal: context.signal, dryRun: true };
+    for (const namespace of namespacesOf(known.pods)) {
+      const policy = policyFor(known, context);
+      await requireAdmitted("it", () => client.create(resources.networkpolicies, namespace, policy, options), context);
+    }
+  },
+
   async inject({ undo }, context) {
     const known = record.parse(undo);
     const { fault, lastsMs, types } = known;
@@ -147,13 +160,7 @@ export default defineFault<{ direction: Direction }>({
     const pods = known.pods.filter(({ uid }) => !gone.includes(uid));
     for (const namespace of namespacesOf(pods)) {
       const inIt = pods.filter((pod) => pod.namespace === namespace);
-      const annotations = annotationsFor(fault, lastsMs, { types, pods: inIt }, context);
-      const policy = {
-        apiVersion: "networking.k8s.io/v1",
-        kind: "NetworkPolicy",
-        metadata: { name, annotations, labels: { "app.kubernetes.io/managed-by": "firedrill" } },
-        spec: { podSelector: { matchLabels: { [cutOff]: name } }, policyTypes: types },
-      };
+      const policy = policyFor({ ...known, pods: inIt }, context);
       try {
         await context.strike(
           inIt.map(({ uid }) => uid),
@@ -297,4 +304,15 @@ async function planLooks(
 
 function namespacesOf(pods: readonly { readonly namespace: string }[]): string[] {
   return [...new Set(pods.map(({ namespace }) => namespace))].sort();
+}
+
+function policyFor({ fault, lastsMs, types, pods }: z.output<typeof record>, context: TagContext): object {
+  const name = objectName(fault, context);
+  const annotations = annotationsFor(fault, lastsMs, { types, pods }, context);
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: { name, annotations, labels: { "app.kubernetes.io/managed-by": "firedrill" } },
+    spec: { podSelector: { matchLabels: { [cutOff]: name } }, policyTypes: types },
+  };
 }

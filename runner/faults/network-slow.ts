@@ -18,6 +18,7 @@ import {
   bitRate,
   checksDefaultRoute,
   checksLanes,
+  checksNames,
   checksRules,
   countsHits,
   countsLate,
@@ -93,6 +94,7 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
     const effects = slowEffects(key, slowness);
     return {
       check: `${checksRules(effects)}${"peers" in settings ? "" : checksDefaultRoute("name the peers in the drill, such as peers: { role: etcd }")}\n${checksLanes(key, slowness, "loss and bandwidth work without it")}`,
+      preflight: checksNames(hosts),
       begin: `${makesRules(key, { hosts: hosts ?? "everybody", known, on: onPorts(ports) }, effects)}\n${startsLanes(key, slowness, hosts)}`,
       restore: `${removesRules(key)}\n${endsLanes(key)}`,
       seen: `${countsHits(key, { absent: "the network is not slowed down", knocks: knocksAt(hosts ?? known, ports), more: countsLate(key) })}

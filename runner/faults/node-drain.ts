@@ -26,6 +26,8 @@ import {
 } from "../undoing/index.ts";
 import { askBudgets, evict, evictionRules } from "./shared/kubernetes/eviction.ts";
 import { goneWithinMs, podNames, seenToEnd } from "./shared/kubernetes/pods.ts";
+import { preflightEvictions } from "./shared/kubernetes/dry-runs.ts";
+import { requireAdmitted } from "./shared/undo-records.ts";
 
 /** Stored on each node that was not already cordoned, by the patch that cordons it. */
 const left = z.strictObject({});
@@ -95,6 +97,22 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
         ...cordons.flatMap(({ name, annotations }) => alreadyAnnotated(`node ${name}`, annotations) ?? []),
       ],
     };
+  },
+
+  async preflight(plan, context) {
+    const { fault, lastsMs, nodes } = record.parse(plan.undo);
+    const client = await context.world.kubernetes();
+    for (const { name, uid } of nodes) {
+      const dryRun = (annotations: object, unschedulable: true | null) => () =>
+        client.merge(
+          { resource: resources.nodes, name },
+          { metadata: { uid, annotations }, spec: { unschedulable } },
+          { signal: context.signal, dryRun: true },
+        );
+      await requireAdmitted("its undo", dryRun(noAnnotations, null), context);
+      await requireAdmitted("it", dryRun(annotationsFor(fault, lastsMs, {}, context), true), context);
+    }
+    await preflightEvictions(plan, context);
   },
 
   async inject({ targets, undo, settings: given }, context) {

@@ -4,6 +4,7 @@ import { positiveDuration } from "../../scenarios/values.ts";
 import { defineFault, inventoryRules, pickPods, podSelects, podTarget } from "../kinds/index.ts";
 import { askBudgets, evict, evictionRules } from "./shared/kubernetes/eviction.ts";
 import { goneWithinMs, mirrorObjections, podNames, replacedBy, seenToEnd } from "./shared/kubernetes/pods.ts";
+import { preflightEvictions } from "./shared/kubernetes/dry-runs.ts";
 
 const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
 
@@ -46,6 +47,8 @@ export default defineFault<{ graceSeconds?: number; within: number }>({
   },
 
   observe: ({ targets }, context) => seenToEnd(targets, context),
+  preflight: preflightEvictions,
+
   async inject({ targets, settings: given }, context) {
     await evict(targets, settings.parse(given), context);
   },

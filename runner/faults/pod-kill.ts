@@ -1,5 +1,6 @@
 import { defineFault, pickPods, podSelects, podTarget } from "../kinds/index.ts";
 import { goneWithinMs, mirrorObjections, podKilling, seenToEnd } from "./shared/kubernetes/pods.ts";
+import { preflightDeletions } from "./shared/kubernetes/dry-runs.ts";
 
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes Kubernetes pods, ignoring disruption budgets",
@@ -24,6 +25,7 @@ export default defineFault<{ graceSeconds?: number }>({
   },
 
   observe: ({ targets }, context) => seenToEnd(targets, context),
+  preflight: preflightDeletions,
   inject: ({ targets, settings }, context) =>
     podKilling.inject(targets, settings?.["graceSeconds"] as number | undefined, context),
 });

@@ -8,6 +8,7 @@ import {
   pickWorkloads,
   workloadSelects,
   workloadTarget,
+  type ObserveContext,
 } from "../kinds/index.ts";
 import { resources, type Resource } from "../platform/index.ts";
 import { patiently } from "../undoing/index.ts";
@@ -22,6 +23,7 @@ import {
   rolloutRules,
 } from "./shared/kubernetes/rollouts.ts";
 import { partitionOf, takenAtOnce, whyNothingRestarts, type Live } from "./shared/kubernetes/update-strategy.ts";
+import { requireAdmitted } from "./shared/undo-records.ts";
 
 const resourceOf = {
   deployment: resources.deployments,
@@ -31,6 +33,8 @@ const resourceOf = {
 } as const;
 const restartedBy = "firedrill.dev/restarted-by";
 type Restartable = keyof typeof resourceOf;
+
+const restartedAt = "kubectl.kubernetes.io/restartedAt";
 
 export default defineFault({
   summary: "restarts the pods of workloads, as a rollout does",
@@ -82,23 +86,16 @@ export default defineFault({
     return withAdvice(inMesh, "control-plane", controlPlane.selected, context);
   },
 
+  async preflight({ targets }, context) {
+    const annotations = restartAnnotations(context);
+    for (const target of targets)
+      await requireAdmitted("it", () => restart(target, annotations, context, { dryRun: true }), context);
+  },
+
   async inject({ targets, waitsMs }, context) {
-    const client = await context.world.kubernetes();
-    const restartedAt = new Date(context.clock.wall()).toISOString().replace(/\.\d+/, "");
-    // No ownership marks: the pods would inherit them, and there is nothing to restore.
-    const annotations = { "kubectl.kubernetes.io/restartedAt": restartedAt, [restartedBy]: context.run.id };
-    for (const target of targets) {
-      const { namespace, name, id: uid } = target;
-      const patch = {
-        metadata: { uid },
-        spec: isRollout(target.workload) ? { restartAt: restartedAt } : { template: { metadata: { annotations } } },
-      };
-      await context.strike([uid], () =>
-        patiently(context, () =>
-          client.merge({ resource: resourceOfTarget(target), namespace, name }, patch, { signal: context.signal }),
-        ),
-      );
-    }
+    const annotations = restartAnnotations(context);
+    for (const target of targets)
+      await context.strike([target.id], () => patiently(context, () => restart(target, annotations, context)));
     if (waitsMs !== undefined) await waitUntilRestarted(targets, annotations, waitsMs, context);
   },
 
@@ -167,4 +164,23 @@ function newPodsOf({ status }: Live): number {
 
 function allPodsOf({ status }: Live): number {
   return (status && "currentNumberScheduled" in status ? status.currentNumberScheduled : status?.replicas) ?? 0;
+}
+
+/** No ownership marks: the pods would inherit them, and there is nothing to restore. */
+function restartAnnotations({ clock, run }: ObserveContext) {
+  return { [restartedAt]: new Date(clock.wall()).toISOString().replace(/\.\d+/, ""), [restartedBy]: run.id };
+}
+
+async function restart(
+  target: Target,
+  annotations: ReturnType<typeof restartAnnotations>,
+  { world, signal }: ObserveContext,
+  { dryRun = false } = {},
+): Promise<void> {
+  const { namespace, name, id: uid, workload } = target;
+  const spec = isRollout(workload)
+    ? { restartAt: annotations[restartedAt] }
+    : { template: { metadata: { annotations } } };
+  const ref = { resource: resourceOfTarget(target), namespace, name };
+  await (await world.kubernetes()).merge(ref, { metadata: { uid }, spec }, { signal, dryRun });
 }

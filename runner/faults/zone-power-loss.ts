@@ -2,15 +2,26 @@ import { z } from "zod";
 import { ExpectedError, withDeadline, type Instance, type Inventory } from "../core/index.ts";
 import type { Select } from "../../scenarios/select.ts";
 import { defineFault, matchGroups, targetOf } from "../kinds/index.ts";
-import { liveGroups, undoWithinMs, waitOutStaleTags } from "../undoing/index.ts";
+import { liveGroups, waitOutStaleTags } from "../undoing/index.ts";
 import { nodePoolRules, planNodePools } from "./shared/aws/node-pools-plan.ts";
-import { excludeNodePools, observeNodePools } from "./shared/aws/node-pools.ts";
+import { excludeNodePools, observeNodePools, preflightNodePools } from "./shared/aws/node-pools.ts";
 import { healthProcesses, planMachines, type PowerOff } from "./shared/aws/power-loss-machines.ts";
 import { powerFromTags, powerRecord, restorePower, restorePowerByHand } from "./shared/aws/power-loss-undo.ts";
 import { pendingWithinMs, stopInstances, stopPermissions, stopTargets } from "./shared/aws/stopped-instances.ts";
-import { suspensionPermissions } from "./shared/aws/suspension.ts";
+import {
+  protectedGroups,
+  protectionPermissions,
+  resumeWithinMs,
+  suspensionPermissions,
+} from "./shared/aws/suspension.ts";
 import { observeStates, termination } from "./shared/aws/termination.ts";
-import { excludeZone, exclusionPermissions, planExclusion, seenExcluded } from "./shared/aws/zone-exclusion.ts";
+import {
+  excludeZone,
+  exclusionPermissions,
+  planExclusion,
+  preflightExclusion,
+  seenExcluded,
+} from "./shared/aws/zone-exclusion.ts";
 import { startedInZone, surveyZone } from "./shared/aws/zone-starts.ts";
 
 const poolCheckMs = 3_000;
@@ -19,7 +30,10 @@ export default defineFault<{ machines?: PowerOff }>({
   summary: "cuts the power of a zone's instances, and blocks launches",
   description:
     "Auto Scaling Groups and Karpenter's node pools can't launch in the zone while it lasts. Those that have other zones refill there.",
-  notes: ["The drill can't hold if a machine that matches the selection starts in the zone while the fault lasts."],
+  notes: [
+    "The drill can't hold if a machine that matches the selection starts in the zone while the fault lasts.",
+    "With `machines: stop`, a group of one zone only gets its health checks back once its machines are healthy. The undo waits up to 15m for that.",
+  ],
   undoneBy: "starting the machines that it stopped, and allowing launches in the zone again",
   triesUndo: true,
   example: { for: "2m", select: { role: "etcd", zone: "any" } },
@@ -33,11 +47,8 @@ export default defineFault<{ machines?: PowerOff }>({
   selects: ["role", "zone", "tags", "names", "optedIn"],
   permissions: { iam: [...termination.permissions.iam, ...suspensionPermissions] },
   conditionalPermissions: [
-    {
-      neededFor: "machines: stop",
-      iam: [...stopPermissions, "elasticloadbalancing:DescribeTargetHealth"],
-      whenSet: ({ machines }) => machines === "stop",
-    },
+    { neededFor: "machines: stop", iam: stopPermissions, whenSet: ({ machines }) => machines === "stop" },
+    { ...protectionPermissions, whenSet: ({ machines }) => machines === "stop" },
     {
       neededFor: "groups in several zones",
       iam: exclusionPermissions,
@@ -97,6 +108,12 @@ export default defineFault<{ machines?: PowerOff }>({
     };
   },
 
+  async preflight({ undo }, context) {
+    const record = powerRecord.parse(undo);
+    await preflightExclusion(record, context);
+    if (record.nodePools) await preflightNodePools(record.nodePools, context);
+  },
+
   async inject(plan, injecting) {
     let record = powerRecord.parse(plan.undo);
     const context: typeof injecting = {
@@ -148,7 +165,8 @@ export default defineFault<{ machines?: PowerOff }>({
     return took ? [] : [says];
   },
 
-  undoWithinMs,
+  undoWithinMs: resumeWithinMs,
+  protects: protectedGroups,
   undo: (record, context) => restorePower(powerRecord.parse(record), context),
   fromTags: powerFromTags,
   byHand: (record, environment) => restorePowerByHand(powerRecord.parse(record), environment),

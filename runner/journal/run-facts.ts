@@ -127,6 +127,7 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
     absent,
   }),
   fact("no-observers", "Observers couldn't be started, so nothing was broken", { why: text }),
+  fact("refused", "The preflight of a fault failed, so nothing was broken", { why: text }),
   fact("no-single-holder", "A fault was refused, as its role had no holder, or may have had several", { why: text }),
   fact("not-injected", "A fault couldn't be injected", { fault: text, why: text, isStall }),
   fact("response-failed", "A response couldn't be carried out", { response: text, why: text }),
@@ -175,6 +176,7 @@ export const runNotes = [
     delayMs: number,
     waitMs: number.optional(),
   }),
+  fact("protecting", "A fault outlasts its time, as it protects machines that another fault has hit", { fault: text }),
   fact("time-limit", "A fault was undone because it had lasted as long as is allowed", {
     fault: text,
     lastedMs: number,

@@ -125,7 +125,7 @@ function exitCodeOf(history: History, value: VerdictValue): ExitCode {
   // In a measurement, firedrill has broken nothing itself.
   if (leftUnproxied && !history.faults.some(isMeasured)) return exitCodes.notUndone;
   if (ended?.outcome === "interrupted") return exitCodes.interrupted;
-  if (ended?.because?.code === "no-observers") return exitCodes.refused;
+  if (ended?.because?.code === "refused" || ended?.because?.code === "no-observers") return exitCodes.refused;
   if (ended?.because?.code === "no-single-holder" && all.length === 0) return exitCodes.refused;
   // A failed injection stops the drill like a stop condition.
   const brokeOff = ended?.outcome === "failed" && all.some(({ failedMs }) => failedMs !== null);

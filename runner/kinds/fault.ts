@@ -78,6 +78,13 @@ export interface EarlyEndCaveat {
   readonly reportedLate?: true;
 }
 
+/** A machine that a fault of the run hits as a whole. */
+export interface HitMachine {
+  readonly id: string;
+  /** If it has to come back by itself, as after a reboot: the wall-clock time when it went down. */
+  readonly downAtMs?: number | undefined;
+}
+
 /** The context for injecting and undoing. */
 export interface FaultContext {
   readonly world: World;
@@ -87,6 +94,8 @@ export interface FaultContext {
   readonly signal: AbortSignal;
   /** During undo: the clock time at which `signal` is aborted. */
   readonly deadlineMs?: number;
+  /** During undo: what all faults of the run have hit. Absent in a sweep, which can't tell. */
+  readonly hitMachines?: readonly HitMachine[] | undefined;
   /** During injection: aborted when the run is stopped. Long operations then end early and are undone. */
   readonly stopping?: AbortSignal;
   /** Says what is being waited for, or undefined for nothing. Shown to the user on a timeout. */
@@ -140,6 +149,18 @@ export interface InjectContext extends FaultContext {
    * Resolves once the record is on disk, so that the next step can be undone.
    */
   amend(undo: UndoRecord): Promise<void>;
+}
+
+export interface FaultPreflightContext extends Pick<FaultContext, "world" | "clock" | "run" | "signal" | "note"> {
+  readonly kind: string;
+  /** What all faults of the run are planned to hit. */
+  readonly hitMachines: readonly HitMachine[];
+  /**
+   * Names what the injection will put ownership tags on, before any call on it.
+   *
+   * @throws Refused if another fault of the run needs it at the same time
+   */
+  claim(ids: readonly string[]): void;
 }
 
 /** The context for checking whether a fault took effect. */
@@ -201,6 +222,13 @@ interface FaultCore<P> {
   plan(spec: FaultSpec & P, context: PlanContext): Promise<FaultPlan>;
   /** For a kind whose targets are in no inventory: the zones among which `zone: any` is drawn. Throws as `plan` does. */
   candidateZones?(spec: FaultSpec & P, context: Pick<PlanContext, "world" | "inventory">): Promise<readonly string[]>;
+  /**
+   * Tries the injection and the undo as far as that breaks nothing: as dry runs, or for real while they are no-ops. A run
+   * calls it for all its faults before it injects the first, and again for one whose undo record has changed since.
+   *
+   * @throws Refused if either would be rejected
+   */
+  preflight?(plan: FaultPlan, context: FaultPreflightContext): Promise<void>;
   /** Breaks what was planned. If it throws, part of it may have happened, so the undo still runs. */
   inject(plan: FaultPlan, context: InjectContext): Promise<void>;
 }
@@ -223,7 +251,7 @@ interface Guarded<P> {
   /** What it needs in addition with some settings, or for some plans. */
   readonly conditionalPermissions?: readonly ConditionalPermissions<P>[];
   /** What etcd must allow it. */
-  readonly etcdRights?: readonly "alarms"[];
+  readonly etcdRights?: readonly ("alarms" | "defragment" | "keys")[];
   eventRights?(spec: FaultSpec & P, environment?: Environment): readonly EventRight[];
   /** The AWS resources that a drill names for it, to which the printed IAM policy is narrowed. */
   readonly namedResources?: {
@@ -293,6 +321,11 @@ interface Undoable {
    * for a record, or the typical time without one.
    */
   readonly undoWithinMs?: number | ((record?: UndoRecord) => number);
+  /**
+   * The Auto Scaling Groups that it keeps from replacing unhealthy machines. It is undone after the faults that hit
+   * those, and they have to come back themselves.
+   */
+  protects?(record: UndoRecord): readonly string[];
   /** The commands with which a person can restore the record, for when {@link undo} fails. */
   byHand?(record: UndoRecord, environment: Environment, run: FaultContext["run"]): readonly string[];
 }

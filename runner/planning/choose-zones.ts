@@ -12,6 +12,7 @@ import {
 } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { selectableBy } from "./opted-in.ts";
+import { ownMachines, withOwnPod } from "./own-machine.ts";
 import { scopeHint } from "./scope.ts";
 import { ownZone } from "./affected-resources.ts";
 
@@ -29,7 +30,7 @@ interface ZonesInput {
  */
 export async function chooseZones(input: ZonesInput, chosen: Plan["zones"] = {}): Promise<Plan["zones"]> {
   const { scenario, world, inventory, seed } = input;
-  const own = ownZone(world.ownPlace, inventory);
+  const own = ownZone(withOwnPod(world.ownPlace, world.ownHost, inventory), inventory) ?? zoneOfSelectedHost(input);
   const zones = { ...chosen };
   const faults = scenario.faults
     .toSorted((a, b) => Number(!!a.optional) - Number(!!b.optional))
@@ -63,6 +64,18 @@ export async function chooseZones(input: ZonesInput, chosen: Plan["zones"] = {})
     }
   }
   return zones;
+}
+
+/** Only if a fault may select this machine: otherwise the choice, and so the plan's id, is the same on every machine. */
+function zoneOfSelectedHost({ scenario, kinds, world, inventory }: ZonesInput): string | undefined {
+  const own = ownMachines(world.ownHost, inventory);
+  if (own.length === 0 || world.environment.reach?.local) return undefined;
+  return scenario.faults.flatMap((spec) => {
+    const kind = kinds.faults[spec.kind];
+    const { zone: _zone, notZone: _notZone, ...select } = spec.select ?? {};
+    if (!kind?.selects.includes("role") || kind.sparesZone || selectsPods(select)) return [];
+    return matchInstances(selectableBy(spec, kind, { ...inventory, instances: own }, world.environment), select);
+  })[0]?.zone;
 }
 
 /** Undefined if nothing can be hit anywhere: any zone will then do for the plan to say why. */

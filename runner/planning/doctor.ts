@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
-import type { Kinds, Probe } from "../kinds/index.ts";
+import type { Fault, Kinds, Probe } from "../kinds/index.ts";
 import {
   isLook,
   mayWe,
@@ -237,7 +237,7 @@ const futureRevision = 2 ** 52;
 const timeoutMs = 3000;
 
 /**
- * The permissions that drills need and the etcd user lacks: members only give their data hash (HashKV) to root, and
+ * The permissions that drills need and the etcd user lacks: members only hash (HashKV) or defragment their data for root, and
  * newer versions also let only root raise and clear alarms.
  *
  * @returns reasons to refuse, and warnings, without duplicates
@@ -257,22 +257,26 @@ export async function lacksAtEtcd(
     ),
   ];
   const [comparing, recording] = [needing("hash"), needing("optional-hash")];
-  const raising = [
+  const faultsNeeding = (right: NonNullable<Fault["etcdRights"]>[number]): string[] => [
     ...new Set(
       drills.flatMap(({ faults }) =>
-        faults.flatMap(({ id, kind }) => (kinds.faults[kind]?.etcdRights?.includes("alarms") ? [id] : [])),
+        faults.flatMap(({ id, kind }) => (kinds.faults[kind]?.etcdRights?.includes(right) ? [id] : [])),
       ),
     ),
   ];
+  const [raising, defragmenting] = [faultsNeeding("alarms"), faultsNeeding("defragment")];
   const { etcd } = world.environment;
   const isAsked = (some: readonly string[]): boolean => etcd !== undefined && some.length > 0;
   const deniesHash =
-    isAsked([...comparing, ...recording]) &&
+    isAsked([...comparing, ...recording, ...defragmenting]) &&
     (await isDenied(world, (member) => member.hash(futureRevision, timeoutMs)));
   // That alarm was never raised, so clearing it changes nothing.
   const deniesAlarms =
     isAsked(raising) && (await isDenied(world, (member) => member.setNoSpace(noAlarmId, false, timeoutMs)));
-  const writing = needing("keys");
+  const writing = [
+    ...needing("keys").map((name) => `probe ${name}`),
+    ...faultsNeeding("keys").map((id) => `fault ${id}`),
+  ];
   const deniesKeys =
     isAsked(writing) && (await isDenied(world, async (member) => member.keys(`${etcd!.prefix}alarms/`, timeoutMs)));
   const login = etcd?.username === undefined ? "set etcd.username and etcd.password" : `grant it to ${etcd.username}`;
@@ -281,9 +285,10 @@ export async function lacksAtEtcd(
   return {
     shortcomings: [
       ...(deniesKeys
-        ? writing.map((name) => `probe ${name}: etcd denies access to the keys under ${etcd!.prefix}; ${login}`)
+        ? writing.map((who) => `${who}: etcd denies access to the keys under ${etcd!.prefix}; ${login}`)
         : []),
       ...(deniesHash ? comparing.map((name) => `probe ${name}: ${why}, or leave the probe out`) : []),
+      ...(deniesHash ? defragmenting.map((id) => `fault ${id}: etcd gives the right to defragment ${only}`) : []),
       ...(deniesAlarms
         ? raising.map((id) => `fault ${id}: etcd gives the right to raise and clear alarms ${only}`)
         : []),

@@ -137,6 +137,7 @@ async function planned(
       traffic: demandsOf(scenario, kinds, plan),
       asksEtcd: etcdDemandsOf(scenario, kinds),
       ownPlace: world.ownPlace,
+      ownHost: world.ownHost,
       span: { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, [...plan.faults, ...(plan.responses ?? [])]) },
     });
   // A refusal that no limit could lift is more informative than an exceeded limit.

@@ -23,6 +23,7 @@ import {
   etcdRefusals,
   kubernetesRefusals,
   type Identity,
+  type OwnHost,
   type OwnPlace,
   type UnverifiedLink,
 } from "../platform/index.ts";
@@ -36,6 +37,7 @@ import { passedLimits } from "./limits.ts";
 import { tooManyTasksOfService } from "./managed-guard.ts";
 import { machinesAmongUnknownNodes } from "./namespaced.ts";
 import { nodePoolSums } from "./node-pool-sums.ts";
+import { hitsOwnMachine, withOwnPod } from "./own-machine.ts";
 import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from "./plan.ts";
 import { outsideScope } from "./scope.ts";
 import { namespaceRefusals, targetPolicyRefusals } from "./target-policy.ts";
@@ -75,6 +77,7 @@ export interface GuardInput {
   readonly probeLogins?: readonly string[];
   /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
+  readonly ownHost?: OwnHost | undefined;
   /** Now, and how long it may take from now until everything has recovered. */
   readonly span?: Span | undefined;
 }
@@ -270,10 +273,14 @@ function deniedOrNotOptedIn({ environment, faults, inventory }: GuardInput): str
 
 /** Falls back on the inventory from before the run: the API that knows where the harness runs may be broken by now. */
 function ownPlaceHit(input: GuardInput): string[] {
-  const { ownPlace, environment, faults, inventory, before } = input;
+  const { ownPlace, ownHost, environment, faults, inventory, before } = input;
   const { zonesLost } = blastRadius(input);
   const seen = { ...inventory, kubernetes: inventory.kubernetes ?? before.kubernetes };
-  return [...new Set(faults.flatMap((fault) => hitsItself(fault, zonesLost, ownPlace, environment, seen)))];
+  const place = withOwnPod(ownPlace, ownHost, seen);
+  const asPod = faults.flatMap((fault) => hitsItself(fault, zonesLost, place, environment, seen));
+  return [
+    ...new Set(asPod.length > 0 ? asPod : faults.flatMap((fault) => hitsOwnMachine(fault, ownHost, environment, seen))),
+  ];
 }
 
 function tooManyZones(input: GuardInput): string | undefined {

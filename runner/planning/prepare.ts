@@ -213,6 +213,7 @@ export async function prepare(input: {
       probeLogins: loginsByProbes(scenario, kinds, world.environment),
       asksEtcd: etcdDemandsOf(scenario, kinds, plan),
       ownPlace: world.ownPlace,
+      ownHost: world.ownHost,
       span,
     }),
     ...ofResponses,

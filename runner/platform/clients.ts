@@ -4,6 +4,7 @@ import { callPace, type AwsHooks, type AwsLink, type CallCounts } from "./aws/in
 import { changeFeed } from "./changes.ts";
 import { lookupBy } from "./network.ts";
 import type { KubernetesConnection, KubernetesOptions, LoadedKubeconfig } from "./kubernetes/index.ts";
+import { ownHost, type OwnHost } from "./own-host.ts";
 import type { Variables } from "./proxy.ts";
 import { connectStores } from "./stores.ts";
 import type { ObserverPool } from "./observers/index.ts";
@@ -152,6 +153,7 @@ export function connect(
     version,
     mask,
     ownPlace,
+    ownHost: ownHost() as OwnHost | undefined,
     variables,
     stores,
 

@@ -30,6 +30,7 @@ export {
 export { brokerPods, runsOn, withAddresses, type ClusterMember } from "./brokers.ts";
 export { actFor, done, type Change, type ChangedService } from "./changes.ts";
 export { connect, connectInCluster, type OwnPlace } from "./clients.ts";
+export { printsNetworkId, type OwnHost } from "./own-host.ts";
 export {
   allMachines,
   launchesFail,

@@ -15,7 +15,7 @@ import {
   type JournalOptions,
   type RunNote,
 } from "../journal/index.ts";
-import { needsOf, type Kinds } from "../kinds/index.ts";
+import { needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
   awsRefusals,
@@ -25,7 +25,14 @@ import {
   pauseAfter,
   type World,
 } from "../platform/index.ts";
-import { arrivesWithinMs, observersLeftover, undoFault, type Undone } from "../undoing/index.ts";
+import {
+  arrivesWithinMs,
+  machinesAmong,
+  observersLeftover,
+  undoFault,
+  waitsForOthers,
+  type Undone,
+} from "../undoing/index.ts";
 import { orphanedCopies, type RunCopy } from "./run-copy.ts";
 
 /** A fault whose undo record was written, but whose undo was never verified. */
@@ -58,6 +65,7 @@ export interface LeftRun {
   readonly started: EntryBodies["run.started"];
   /** In the order of their injection. */
   readonly open: readonly OpenFault[];
+  readonly hitMachines?: readonly HitMachine[];
   /** These don't block other runs; they are deleted when the run is recovered. */
   readonly leftovers: readonly Leftover[];
   /** Targets that others had not brought back by the end of the run; no undo does that. */
@@ -111,6 +119,7 @@ export function leftRunIn(text: string, folder: string): LeftRun {
     folder,
     started,
     open: openFaults(entries, started),
+    hitMachines: entries.flatMap((one) => (one.type === "fault.intent" ? machinesAmong(one, Date.parse(one.at)) : [])),
     leftovers: leftoversOf(entries),
     missing: entries.findLast((entry) => entry.type === "returned")?.missing ?? [],
     isClosed: entries.some((entry) => entry.type === "run.ended" || "cleanedUpBy" in entry),
@@ -277,7 +286,10 @@ export async function recover(input: RecoverInput): Promise<string[]> {
     // In reverse order, except for those that must be waited for. Responses come after all faults: they keep customers
     // away from what is broken.
     const responds = (fault: OpenFault): boolean => isResponse(fault, started.scenario);
-    const turnOf = (fault: OpenFault): number => 2 * Number(responds(fault)) + Number(fault.isCutShort);
+    const turnOf = (fault: OpenFault): number =>
+      4 * Number(responds(fault)) +
+      2 * Number(waitsForOthers(input.kinds.faults[fault.kind], fault.record)) +
+      Number(fault.isCutShort);
     for (const fault of open.toReversed().sort((a, b) => turnOf(a) - turnOf(b))) {
       const undone = await undo("fault", fault, fault.isCutShort ? beganMs : undefined);
       journal.append("fault.undone", { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });
@@ -367,6 +379,7 @@ async function goingOn(
         run: { id: started.run, drill: started.scenario.name },
         timeoutMs: started.scenario.recovery.undoTimeout,
         cutShortMs,
+        hitMachines: run.hitMachines,
         note: (text) => journal.append("note", { text }),
       });
     });

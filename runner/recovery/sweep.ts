@@ -4,6 +4,7 @@ import {
   lateMs,
   nameOf,
   undoFault,
+  waitsForOthers,
   untagByHand,
   type Look,
   type SeenThing,
@@ -272,7 +273,10 @@ async function sortOut(seen: readonly SeenThing[], { world, kinds, clock, expire
         strange.push(notUnderstood(thing, { code: "failed", why: messageOf(error) }, world));
     }
   }
-  found.sort((a, b) => compare(b.found.since, a.found.since) || compare(b.found.run, a.found.run));
+  const turnOf = ({ fault, record }: Undoable): number => Number(waitsForOthers(fault, record));
+  found.sort(
+    (a, b) => turnOf(a) - turnOf(b) || compare(b.found.since, a.found.since) || compare(b.found.run, a.found.run),
+  );
   const others = Map.groupBy(seen.filter(isElsewhere), ({ mark }) =>
     JSON.stringify([mark.note!.environment, mark.run]),
   );

@@ -11,7 +11,7 @@ import {
 } from "../core/index.ts";
 import type { NotReplaced, Requirement, TargetRecord } from "../journal/index.ts";
 import { isNodeOf, isOutOfService, isOwnPod } from "../kinds/index.ts";
-import { membersByPod, membersThere, unitsOf } from "../platform/index.ts";
+import { replacingProcesses, membersByPod, membersThere, unitsOf } from "../platform/index.ts";
 import { podOwnerOf } from "./check-record.ts";
 import { managedRequirements } from "./managed.ts";
 import {
@@ -30,6 +30,8 @@ export interface OpenInput {
   readonly spec: Pick<FaultSpec, "comesBack">;
   /** Whether its kind has a check of its own for what it hit. */
   readonly hasOwnCheck: boolean;
+  /** The groups that the fault keeps from replacing their machines. */
+  readonly protectedGroups?: readonly string[] | undefined;
   /** The platform before the run's first fault. Counts come from here, so that each kill doesn't lower them. */
   readonly baseline: Inventory;
   /** The platform right before this fault, which may hit something that has appeared since. */
@@ -112,13 +114,18 @@ function member(id: string | undefined, { baseline, live }: OpenInput): Requirem
   return found.slice(0, 1).map((one) => ({ code: "member", id: one.id, name: one.name, serving }));
 }
 
-function machine(target: Target, { plan, live, listed, hasOwnCheck }: OpenInput): Requirement[] {
+function machine(target: Target, { plan, live, listed, hasOwnCheck, protectedGroups = [] }: OpenInput): Requirement[] {
   if (!target.survives && !plan.maySurvive) return [];
   const id = target.machine ?? target.id;
   const found = [...live.instances, ...(live.machines ?? [])].find((one) => one.id === id);
   if (!found) return [];
   const { name, address } = found;
-  if (!listed.has(id)) return [{ code: "machine", id, name: shortName(name), ...replaceable(target) }];
+  const suspended = live.groups.find((one) => one.name === target.group)?.suspended ?? [];
+  // What was protected from its group is only back as the same instance.
+  const isProtected =
+    protectedGroups.includes(target.group ?? "") || suspended.some((one) => replacingProcesses.includes(one));
+  if (!listed.has(id))
+    return [{ code: "machine", id, name: shortName(name), ...(!isProtected && replaceable(target)) }];
   return hasOwnCheck ? [] : [{ code: "host", id, name, address }];
 }
 

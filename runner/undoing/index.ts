@@ -34,6 +34,7 @@ export {
   readLeft,
   waitOutStaleTags,
   waitUntil,
+  type TagContext,
 } from "./ownership-tags.ts";
 export { dropLeftTables, tableCleanup, type LeftTable } from "./postgres-tables.ts";
 export {
@@ -51,6 +52,7 @@ export {
   NeedsHuman,
   arrivesWithinMs,
   lateMs,
+  machinesAmong,
   markedIn,
   notBegun,
   ownIds,
@@ -61,6 +63,7 @@ export {
   tagsRecord,
   undoFault,
   undoWithinMs,
+  waitsForOthers,
   type Standing,
   type Undone,
 } from "./undo.ts";

@@ -258,14 +258,16 @@ export async function onceVisible<T>(clock: Clock, signal: AbortSignal, call: ()
 export async function waitUntil(
   { clock, signal, stopping, awaits }: Pick<FaultContext, "clock" | "signal" | "stopping" | "awaits">,
   forMs: number,
-  otherwise: string,
+  otherwise: string | (() => string),
   isSo: () => Promise<boolean>,
 ): Promise<void> {
   const sinceMs = clock.now();
-  awaits?.(otherwise);
+  const says = (): string => (typeof otherwise === "string" ? otherwise : otherwise());
+  awaits?.(says());
   while (!(await isSo())) {
     stopping?.throwIfAborted();
-    if (clock.now() - sinceMs >= forMs) throw new Error(otherwise);
+    if (clock.now() - sinceMs >= forMs) throw new Error(says());
+    awaits?.(says());
     await clock.sleep(pauseMs(sinceMs, clock), signal);
   }
   awaits?.(undefined);

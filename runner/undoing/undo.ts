@@ -5,9 +5,10 @@ import {
   withDeadline,
   type Clock,
   type DependencyUse,
+  type FaultPlan,
   type UndoRecord,
 } from "../core/index.ts";
-import { undoMs, type Fault, type FaultContext } from "../kinds/index.ts";
+import { undoMs, type Fault, type FaultContext, type HitMachine } from "../kinds/index.ts";
 import { actFor, codeOf, isConflict, type World } from "../platform/index.ts";
 import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from "./ownership-tags.ts";
 
@@ -36,6 +37,7 @@ export interface UndoInput {
   readonly injection?: { readonly beganMs: number; readonly isSeen: boolean | undefined };
   /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
+  readonly hitMachines?: FaultContext["hitMachines"];
   note(text: string): void;
   /** As {@link FaultContext.markRestarted}; left out where nothing counts targets any more. */
   markRestarted?(ids: readonly string[]): void;
@@ -55,6 +57,22 @@ export interface Undone {
 }
 
 type UnproxiedPod = Parameters<NonNullable<FaultContext["lostProxy"]>>[0];
+
+/**
+ * For {@link FaultContext.hitMachines}.
+ *
+ * @param hitAtMs the wall-clock time when the fault took effect
+ */
+export function machinesAmong({ targets, undo }: Pick<FaultPlan, "targets" | "undo">, hitAtMs: number): HitMachine[] {
+  return targets.flatMap(({ kind, id, silenced }) =>
+    kind === "instance" ? { id, ...(silenced && !undo && { downAtMs: hitAtMs }) } : [],
+  );
+}
+
+/** Whether its undo waits for machines that other faults may still keep down, and so has to come after theirs. */
+export function waitsForOthers(fault: Fault | undefined, record: UndoRecord): boolean {
+  return (fault?.protects?.(record).length ?? 0) > 0;
+}
 
 /** Thrown by an undo that has done all it may, so that it isn't retried. The message says what a human must do. */
 export class NeedsHuman extends Error {
@@ -77,6 +95,7 @@ export async function undoFault({
   markRestarted = () => {},
   injection,
   cutShortMs,
+  hitMachines,
 }: UndoInput): Promise<Undone> {
   if (!fault.undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
   // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
@@ -116,6 +135,7 @@ export async function undoFault({
             run,
             signal,
             deadlineMs: untilMs,
+            hitMachines,
             note,
             awaits,
             notAsBefore,
@@ -189,7 +209,7 @@ export interface Restoring<T> {
    */
   restore(thing: T, looks: "ours" | "as before"): Promise<string | undefined>;
   /** The message if it was not restored. */
-  readonly otherwise: string;
+  readonly otherwise: string | (() => string);
   /** How long each must be reported as restored, if the call only starts the restoration. */
   readonly steadyMs?: number;
 }

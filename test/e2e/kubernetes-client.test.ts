@@ -78,6 +78,13 @@ describe("our client, against a real API server,", () => {
     await assert.rejects(client.podUid(pod), isGone);
   });
 
+  it("deletes nothing in a dry run", async () => {
+    const pod = await runningPod("web");
+    const before = await metadataOf(pod);
+    await client.deletePod(pod, { dryRun: true });
+    assert.deepEqual(await metadataOf(pod), before);
+  });
+
   const ref = ({ namespace, name }: PodRef) => ({ resource: resources.pods, namespace, name });
   const changes: Readonly<Record<string, (pod: PodRef) => Promise<unknown>>> = {
     deletion: (pod) => client.deletePod(pod),

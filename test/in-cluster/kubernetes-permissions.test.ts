@@ -120,7 +120,7 @@ describe("a harness's permissions in a cluster, in the lab", () => {
       textAt(root, "scenarios/catalogue/pod-kill.yaml").replace("at: 0s", "at: 25s"),
     );
     const run = startFiredrill(["run", drill, "--env", env, "--out", cluster.runs.path, "--yes"]);
-    await run.says(/phase: baseline/);
+    await run.says(/phase: inject/);
     await cluster.apply(
       ...roles.map((role) => ({
         ...role,

@@ -59,6 +59,35 @@ describe("zone-power-loss against moto", () => {
     await expectAsBefore();
   });
 
+  it("leaves a group's health checks suspended while the machine that was hit is marked as unhealthy", async () => {
+    const { instances, group: name } = await createAccount(moto);
+    const user = moto.newUser();
+    const processes = ["HealthCheck", "ReplaceUnhealthy"];
+    const drill = user.drill({
+      probes: { others: { kind: "instances-running", select: { role: "app", notZone: zones[0] }, timeout: "20s" } },
+      baseline: { for: "1s" },
+      faults: [
+        { id: "keep", kind: "asg-suspend", processes, select: { names: [name] } },
+        { id: "stop", kind: "instance-stop", after: "keep", for: "6s", select: { names: [instances[0]] } },
+      ],
+      slos: [{ name: "the other zones run", probe: "others", always: true }],
+      limits: { zones: 1, instances: 1 },
+      recovery: { timeout: "30s", stableFor: "1s", undoTimeout: "20s" },
+    });
+    const setHealth = (HealthStatus: string) =>
+      moto.boto3("autoscaling", "set_instance_health", { InstanceId: instances[0], HealthStatus });
+    const running = user.start("run", drill, "--env", "env.yaml", "--yes", "--no-watchdog");
+    await settlesAt("stopped", async () => (await instance(instances[0]!)).state, 100_000);
+    await setHealth("Unhealthy");
+    const { code, stdout } = await running.ended;
+    assert.equal(code, 6, stdout);
+    assert.match(stdout, /is marked as unhealthy by the group/);
+    assert.equal((await group()).suspended.length, 2);
+    await setHealth("Healthy");
+    await user.expectExit(0, "recover", "--env", "env.yaml");
+    assert.deepEqual([(await group()).suspended, (await instance(instances[0]!)).state], [[], "running"]);
+  });
+
   it("is undone from its tags alone after a SIGKILL", async () => {
     const { running, expectAsBefore } = await cutPower("5m", "--no-watchdog");
     running.child.kill("SIGKILL");

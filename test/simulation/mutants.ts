@@ -41,8 +41,8 @@ export const mutants: readonly Mutant[] = [
     name: "what could not be undone is forgotten at the end of a run",
     seed: 924,
     file: "runner/execution/inject.ts",
-    code: "if (verified) return;",
-    instead: "return;",
+    code: "if (!verified) {",
+    instead: "if (false) {",
   },
   {
     name: "an injection that failed is taken for one that has done nothing",

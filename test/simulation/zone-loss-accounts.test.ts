@@ -98,6 +98,26 @@ describe("aws-zone-loss in other accounts", function () {
     assert.match(said, /^(?!held).*ledger can no longer be hit/s);
   });
 
+  it("is refused before any failover if a group can't be given its zone back", async () => {
+    let changes: readonly string[] = [];
+    const before = (scene: Scene) => {
+      addManaged(scene);
+      ({ changes } = scene.platform.aws);
+    };
+    const said = await outcome({ before, weather: { ...fair, denied: "setPlacement" } });
+    assert.match(said, /Refused: fault power: its undo needs autoscaling:UpdateAutoScalingGroup.*Nothing was broken/s);
+    assert.deepEqual(
+      changes.filter((change) => !change.startsWith("ResumeProcesses")),
+      [],
+    );
+  });
+
+  it("says what was hit, and waits for it, if a later fault fails all the same", async () => {
+    const said = await outcome({ before: addManaged, weather: { ...fair, denied: "suspend" } });
+    assert.match(said, /power could not be injected.*Before that, .*ledger/s);
+    assert.doesNotMatch(said, /ledger[^.]*not back/);
+  });
+
   it("holds on a cluster whose node group moves pods when it rebalances", async () => {
     const policy = { optIn: { tags: permitted, labels: permitted } };
     assert.match(await outcome({ platform: { cluster: quickCluster }, policy }), /^held(?!.*Not hit)/);

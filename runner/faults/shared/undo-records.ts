@@ -1,8 +1,9 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { advice, exitCodes, ExpectedError, listed, messageOf, shortName, type Volume } from "../../core/index.ts";
+import { advice, ExpectedError, listed, messageOf, Refused, shortName, type Volume } from "../../core/index.ts";
 import type { FaultContext } from "../../kinds/index.ts";
-import { isConflict, isDenied, isGone, isPassing, missingRight, type MachineRef } from "../../platform/index.ts";
+import { codeOf, isConflict, isDenied, isGone, missingRight, type MachineRef } from "../../platform/index.ts";
+import { patiently } from "../../undoing/index.ts";
 
 export const machineRef = z.strictObject({ id: z.string(), name: z.string(), address: z.string().optional() });
 
@@ -24,7 +25,7 @@ export function objectName(fault: string, { run }: Pick<FaultContext, "run">): s
 }
 
 /**
- * Throws ExpectedError if the undo would be denied. Auto Scaling has no dry run, so the real undo is called while it is
+ * Throws Refused if the undo would be denied. Auto Scaling has no dry run, so the real undo is called while it is
  * still a no-op.
  *
  * @param right the permission it needs, in case the service doesn't name the missing one
@@ -39,6 +40,9 @@ export async function requireToUndo<T extends { readonly name: string }>(
     try {
       await undo(group);
     } catch (error) {
+      // As when a group's launch template names an image that is gone.
+      if (codeOf(error) === "ValidationError")
+        throw new Refused([`its undo would be rejected for ${shortName(group.name)}: ${messageOf(error)}`]);
       if (!isDenied(error)) throw error;
       const { lacks, role } = missingRight(error) ?? { lacks: await right(group) };
       denied.push({ name: shortName(group.name), needs: role === undefined ? lacks : `${lacks} on ${role}` });
@@ -52,24 +56,26 @@ export async function requireToUndo<T extends { readonly name: string }>(
         3,
       )}`,
   );
-  throw new ExpectedError(
-    `refused: its undo needs ${needs.join(" and ")}, which these credentials lack; grant it, see ${advice("permissions")}`,
-    exitCodes.refused,
-  );
+  throw new Refused([
+    `its undo needs ${needs.join(" and ")}, which these credentials lack; grant it, see ${advice("permissions")}`,
+  ]);
 }
 
 /**
- * Throws ExpectedError if a dry run of the undo is rejected. Being allowed the verb is not enough: an admission policy
- * may now reject what it accepted when the object was created.
+ * Throws Refused if Kubernetes rejects a dry run. Being allowed the verb is not enough: an admission policy may now
+ * reject what it accepted when the object was created. What is gone or has changed is left to the injection.
  */
-export async function requireAdmitted(dryRun: () => Promise<unknown>): Promise<void> {
+export async function requireAdmitted(
+  what: "it" | "its undo",
+  dryRun: () => Promise<unknown>,
+  context: Pick<FaultContext, "clock" | "signal" | "note">,
+): Promise<void> {
   try {
-    await dryRun();
+    await patiently(context, dryRun);
   } catch (error) {
-    if (isPassing(error) || !(error instanceof ExpectedError) || isGone(error) || isConflict(error)) throw error;
-    throw new ExpectedError(`refused: its undo would be rejected: ${messageOf(error)}`, exitCodes.refused, {
-      cause: error,
-    });
+    if (isGone(error) || isConflict(error)) return;
+    if (context.signal.aborted || !(error instanceof ExpectedError)) throw error;
+    throw new Refused([`${what} would be rejected: ${messageOf(error)}`]);
   }
 }
 

@@ -149,3 +149,6 @@ export function ruleText({ number, egress, action, cidr, only = {} }: AclRule): 
 
 /** For a target group that doesn't report its `noticedMs`: AWS's default of two checks, 30 seconds apart. */
 export const usuallyNoticedMs = 65_000;
+
+/** A group needs all of these to replace an unhealthy member, so suspending any of them protects its machines. */
+export const replacingProcesses: readonly string[] = ["HealthCheck", "ReplaceUnhealthy", "Terminate"];

@@ -157,7 +157,7 @@ function toGroup(group: AutoScalingGroup): Omit<Group, "roles"> {
     ...(group.AvailabilityZoneDistribution?.CapacityDistributionStrategy === "balanced-only" && {
       isBalancedOnly: true,
     }),
-    ...(group.HealthCheckType?.includes("ELB") && { healthCheckedBy: group.TargetGroupARNs ?? [] }),
+    ...healthChecksOf(group),
     ...(group.WarmPoolConfiguration && { hasWarmPool: true }),
     ...(group.Operator?.Principal ? { managedBy: group.Operator.Principal } : {}),
     tags: tagsOf(group.Tags),
@@ -171,6 +171,15 @@ function toGroup(group: AutoScalingGroup): Omit<Group, "roles"> {
     })),
     suspended: (group.SuspendedProcesses ?? []).map((process) => process.ProcessName ?? ""),
     ...templateOf(group),
+  };
+}
+
+function healthChecksOf({ HealthCheckType = "", TargetGroupARNs = [], LoadBalancerNames = [] }: AutoScalingGroup) {
+  const isBalanced = HealthCheckType.includes("ELB");
+  return {
+    ...(isBalanced && { healthCheckedBy: TargetGroupARNs }),
+    ...(isBalanced && LoadBalancerNames.length > 0 && { healthCheckedByClassic: LoadBalancerNames }),
+    ...(HealthCheckType.includes("VPC_LATTICE") && { isCheckedByLattice: true as const }),
   };
 }
 

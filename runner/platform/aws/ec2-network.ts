@@ -46,6 +46,7 @@ export interface NetworkInterface {
   readonly vpc: string;
   readonly subnet?: string;
   readonly zone?: string;
+  readonly address?: string;
   /** The ids of its security groups, sorted. */
   readonly groups: readonly string[];
   /**
@@ -195,6 +196,7 @@ export function networkCalls({ sdk, send, describe }: Ec2Connection) {
               groups,
               ...(owner.SubnetId && { subnet: owner.SubnetId }),
               ...(owner.AvailabilityZone && { zone: owner.AvailabilityZone }),
+              ...(owner.PrivateIpAddress && { address: owner.PrivateIpAddress }),
               ...(description && { description }),
               ...(owner.OwnerId && { account: owner.OwnerId }),
               ...(owner.RequesterId && { requester: owner.RequesterId }),

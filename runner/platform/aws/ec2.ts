@@ -275,6 +275,7 @@ function toInstance(instance: SdkInstance): Ec2Instance {
     name: tags["Name"] || tags["aws:autoscaling:groupName"] || id,
     zone: instance.Placement?.AvailabilityZone ?? "",
     state: instance.State?.Name ?? "unknown",
+    ...stopReasonOf(instance),
     address: instance.PrivateIpAddress || undefined,
     ...(addresses.length > 0 ? { addresses } : {}),
     ...(secondary.length > 0 ? { secondary } : {}),
@@ -296,6 +297,11 @@ function toInstance(instance: SdkInstance): Ec2Instance {
       ...(isFromLaunch(DeviceName, instance) && { isFromLaunch: true as const }),
     })),
   };
+}
+
+function stopReasonOf({ StateReason }: SdkInstance): Pick<Instance, "stopReason"> {
+  const { Code = "", Message } = StateReason ?? {};
+  return /^(Client|Server)\.(?!UserInitiated)/.test(Code) ? { stopReason: Message ?? Code } : {};
 }
 
 /** EC2 reports whole seconds. Nothing can be attached later until the instance runs, which takes longer than this. */

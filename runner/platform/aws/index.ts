@@ -8,6 +8,7 @@ export {
   usuallyNoticedMs,
   missingRight,
   readOnlyInWebAcl,
+  replacingProcesses,
   ruleText,
   turnOf,
   type AclRule,

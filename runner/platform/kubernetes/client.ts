@@ -78,13 +78,13 @@ export interface KubernetesClient {
     resource: Resource,
     namespace: string | undefined,
     object: object,
-    options?: CallOptions,
+    options?: CallOptions & { readonly dryRun?: boolean },
   ): Promise<T>;
   /** Deletes exactly this object; it is fine if it is already gone. */
   remove(ref: ObjectRef, uid: string, options?: CallOptions): Promise<void>;
 
   /** @throws KubernetesFailure: 404 when it is gone, 409 when another pod now has its name */
-  deletePod(pod: PodRef, options?: EndOptions): Promise<void>;
+  deletePod(pod: PodRef, options?: EndOptions & { readonly dryRun?: boolean }): Promise<void>;
   /**
    * Requests an eviction, as `kubectl drain` does; a dry run only checks whether it would be allowed, and uses none of
    * the budget.
@@ -150,9 +150,16 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
     preconditions: { uid },
     ...(graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds }),
   });
-  const remove = async (ref: ObjectRef, uid: string, { graceSeconds, ...options }: EndOptions = {}): Promise<void> => {
-    const body = { apiVersion: "v1", kind: "DeleteOptions", ...deleteOptions(uid, graceSeconds) };
-    await connection.request({ ...requestFor("delete", ref), body }, options);
+  const remove = async (ref: ObjectRef, uid: string, given: EndOptions & { dryRun?: boolean } = {}): Promise<void> => {
+    const { graceSeconds, dryRun = false, ...options } = given;
+    // The API server ignores the query of a deletion that has a body, so a dry run has to be asked for in the body.
+    const body = {
+      apiVersion: "v1",
+      kind: "DeleteOptions",
+      ...deleteOptions(uid, graceSeconds),
+      ...(dryRun && { dryRun: ["All"] }),
+    };
+    await connection.request({ ...requestFor("delete", ref), body, ...asDryRun(dryRun) }, options);
   };
   /** A Role can allow reading its own Namespace, and the built-in ones do. */
   const namespacesByName = async (
@@ -215,8 +222,8 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
     all,
     merge: (ref, body, { dryRun = false, ...options } = {}) =>
       connection.request({ ...requestFor("patch", ref), body, ...asDryRun(dryRun) }, options),
-    create: (resource, namespace, body, options) =>
-      connection.request({ ...requestFor("create", { resource, namespace }), body }, options),
+    create: (resource, namespace, body, { dryRun = false, ...options } = {}) =>
+      connection.request({ ...requestFor("create", { resource, namespace }), body, ...asDryRun(dryRun) }, options),
     remove: (ref, uid, options) => unlessGone(remove(ref, uid, options)),
 
     deletePod: (pod, options) => remove(refOf(pod), pod.uid, options),

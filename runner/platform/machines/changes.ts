@@ -198,6 +198,8 @@ rmdir "$home" 2>/dev/null
 tell "$key is restored"
 echo "$said"`;
 
+const noTimer = "this machine has no timer to restore it with: install setsid, from the util-linux package";
+
 /**
  * Without systemd, a separate process acts as the timer: in its own session, it outlives the one that started it. It
  * prints its pid once it is running, and is waited for until it closes its output.
@@ -208,7 +210,7 @@ if [ -d /run/systemd/system ] && systemd-run --quiet --collect --unit="$key" --o
 else
   timer=$(setsid /bin/sh -c 'echo $$; exec > /dev/null; sleep "$1"; '"$waits" "$d" "$lasts" < /dev/null 2> /dev/null &)
 fi
-[ -n "$timer" ] || { rm -rf "$d"; echo 'this machine has no timer to restore it with: install setsid, from the util-linux package'; exit 1; }
+[ -n "$timer" ] || { rm -rf "$d"; echo '${noTimer}'; exit 1; }
 echo "$timer" > timer`;
 
 export const beginningScript = (change: MachineChange): string => `${inFolder(change.key)}
@@ -295,3 +297,6 @@ export function marksIn(said: string): MachineMark[] {
     tags: tagsSchema.parse(JSON.parse(text!)),
   }));
 }
+
+/** For planning: whether the machine could restore a change by itself. */
+export const checksTimer = `[ -d /run/systemd/system ] || command -v setsid > /dev/null || echo ${quoted(`refused: ${noTimer}`)}`;

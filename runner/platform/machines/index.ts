@@ -4,6 +4,7 @@ export {
   restoredBefore,
   restoresItselfAfterMs,
   restoringCommand,
+  checksTimer,
   tellsFolder,
   type MachineChange,
 } from "./changes.ts";

@@ -10,8 +10,8 @@ describe("asg-launch-failure", () => {
     const [one, plan] = await planned(asgLaunchFailure, selecting("peer-2", "peer-3"));
     one.aws.meddle = (what) => (what === "UpdateAutoScalingGroup peer-3" ? awsError("AccessDenied", "no") : undefined);
     await assert.rejects(
-      one.inject(plan),
-      /^ExpectedError: refused: its undo needs ec2:RunInstances from launch template lt-\w+ for peer-3, /,
+      one.preflight(plan),
+      /^Refused: refused: its undo needs ec2:RunInstances from launch template lt-\w+ for peer-3, /,
     );
     assert.deepEqual(one.aws.changes, ["UpdateAutoScalingGroup peer-2", "UpdateAutoScalingGroup peer-3"]);
     assert.equal(one.aws.altered, 0);

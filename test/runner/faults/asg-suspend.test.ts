@@ -16,7 +16,7 @@ describe("asg-suspend", () => {
   it("suspends nothing that it may not resume, and then has nothing to undo", async () => {
     const [one, plan] = await planned(asgSuspend, selecting("peer-2", "peer-3"));
     one.aws.meddle = (what) => (what === "ResumeProcesses peer-3" ? awsError("AccessDenied", "no") : undefined);
-    await assert.rejects(one.inject(plan), {
+    await assert.rejects(one.preflight(plan), {
       exitCode: 3,
       message:
         "refused: its undo needs autoscaling:ResumeProcesses for peer-3, which these credentials lack; grant it, see firedrill permissions",

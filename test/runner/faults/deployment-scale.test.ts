@@ -8,7 +8,7 @@ describe("deployment-scale", () => {
   it("scales nothing where a policy would reject the original count", async () => {
     const [one, plan] = await planned(deploymentScale, { select: web, to: 2 });
     one.kubernetes.admits = ({ spec }) => spec.replicas <= 3;
-    await assert.rejects(one.inject(plan), { exitCode: 3, message: /^refused: its undo would be rejected: / });
+    await assert.rejects(one.preflight(plan), { exitCode: 3, message: /^refused: its undo would be rejected: / });
     assert.equal(one.kubernetes.get("deployments", "web").spec.replicas, 6);
   });
 

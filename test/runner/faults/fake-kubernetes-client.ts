@@ -93,11 +93,14 @@ export function clientOf(cluster: FakeKubernetes, change: Change): KubernetesCli
       resource: { name: string },
       namespace: string | undefined,
       object: Raw,
+      { dryRun = false } = {},
     ) =>
       answered(async () => {
         const made = { ...copyOf(object), metadata: { ...object.metadata, namespace } };
         if (cluster.objects.has(keyOf({ resource: resource.name, namespace, name: object.metadata.name })))
           throw failure(409, "AlreadyExists");
+        if (dryRun && !cluster.admits(made)) throw failure(422, "Invalid");
+        if (dryRun) return made as T;
         await change(`create ${resource.name} ${object.metadata.name}`, () => void cluster.put(resource.name, made));
         return made as T;
       }),
@@ -121,10 +124,12 @@ export function clientOf(cluster: FakeKubernetes, change: Change): KubernetesCli
         cluster.reads.push("get pods");
         return found({ resource: "pods", namespace, name }).metadata.uid as string;
       }),
-    deletePod: async ({ namespace, name, uid }, { graceSeconds } = {}) =>
+    deletePod: async ({ namespace, name, uid }, { graceSeconds, dryRun = false } = {}) =>
       answered(async () => {
         const place = { resource: "pods", namespace, name };
         const pod = same(found(place), { uid });
+        if (dryRun && !cluster.admits(pod)) throw failure(422, "Invalid");
+        if (dryRun) return;
         await change(`delete pods ${name}${graceSeconds === undefined ? "" : ` grace ${graceSeconds}`}`, () =>
           endPod(cluster, pod, graceSeconds),
         );

@@ -22,6 +22,7 @@ export interface UnderTest {
   /** From now on, AWS's answers are stale. */
   tellsLate(late: Late | undefined): void;
   plan(spec?: Record<string, unknown>): Promise<FaultPlan>;
+  preflight(plan: FaultPlan): Promise<void>;
   inject(plan: FaultPlan, run?: string, also?: Pick<InjectContext, "stopping" | "allMarked">): Promise<void>;
   undo(plan: FaultPlan, run?: string): Promise<string>;
   /** Checks once whether it took effect. */
@@ -121,6 +122,8 @@ export function underTest(
           },
         ),
       ),
+    preflight: (plan) =>
+      clock.until(fault.preflight!(plan, { ...context("run-1", plan), hitMachines: plan.targets, claim: () => {} })),
     inject: (plan, run = "run-1", also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
     undo: (plan, run = "run-1") =>
       clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),

@@ -157,7 +157,10 @@ describe("route-error and route-delay", () => {
       httpRoute(one.kubernetes);
       const plan = await one.plan(spec);
       change(one.kubernetes);
-      await assert.rejects(one.inject(plan), error);
+      await assert.rejects(
+        one.preflight(plan).then(() => one.inject(plan)),
+        error,
+      );
       assert.doesNotMatch(one.aws.changes.join(), /httproutes/);
     });
 

@@ -41,7 +41,7 @@ describe("keeping groups out of a zone", () => {
     const { one, plan } = await planned();
     one.aws.meddle = (what) => (what === "UpdateAutoScalingGroup peer-2" ? awsError("AccessDenied", "no") : undefined);
     await assert.rejects(
-      one.inject(plan),
+      one.preflight(plan),
       /its undo needs autoscaling:UpdateAutoScalingGroup .*iam:PassRole.* for peer-2/,
     );
     assert.equal(one.aws.altered, 0);

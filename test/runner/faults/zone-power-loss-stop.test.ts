@@ -39,10 +39,33 @@ describe("zone-power-loss with machines: stop", () => {
       attributes: {},
     });
     Object.assign(aws.groups.get("peer-4")!, { healthCheckedBy: ["arn:peers"] });
-    clock.schedule(clock.now() + 90_000, () => (target.state = "healthy"));
-    aws.meddle = (call) => void assert.ok(!call.startsWith("Resume") || target.state === "healthy");
+    clock.schedule(clock.now() + 600_000, () => (target.state = "healthy"));
+    let meanwhile: string[] = [];
+    clock.schedule(clock.now() + 599_000, () => (meanwhile = suspended(aws)));
     await undo(plan);
-    assert.deepEqual([suspended(aws), notes], [[], []]);
+    assert.deepEqual([meanwhile, suspended(aws)], [["HealthCheck", "ReplaceUnhealthy"], []]);
+    assert.match(notes.join(), /peer-4 \(i-4\) is unhealthy in target group/);
+  });
+
+  it("says why EC2 stopped a machine again, and leaves its protection and its tags to a later sweep", async () => {
+    const [{ aws, clock, undo, sweep }, plan] = await injected(fault, spec);
+    const stopReason = "Client.InternalError: Client error on launch";
+    const machine = Object.assign(aws.instances.get("i-4")!, { stopReason });
+    Object.defineProperty(machine, "state", { get: () => "stopped", set: () => {}, configurable: true });
+    const fromMs = clock.now();
+    await assert.rejects(undo(plan), /peer-4 \(EC2 stopped it: Client.InternalError.*kms:CreateGrant/);
+    assert.ok(clock.now() - fromMs >= 15 * 60_000);
+    assert.equal((await sweep()).forHuman.length, 1);
+    assert.deepEqual(suspended(aws), ["HealthCheck", "ReplaceUnhealthy"]);
+    Object.defineProperty(machine, "state", { value: "stopped", writable: true });
+    assert.deepEqual([(await sweep()).forHuman, suspended(aws)], [[], []]);
+  });
+
+  it("refuses a group that goes by a Classic Load Balancer, before anything is touched", async () => {
+    const [one, plan] = await planned(fault, spec);
+    Object.assign(one.aws.groups.get("peer-4")!, { healthCheckedByClassic: ["front"] });
+    await assert.rejects(one.preflight(plan), /group peer-4 are healthy again: .*Classic Load Balancers/);
+    assert.deepEqual(one.aws.changes, []);
   });
 
   it("is held when a group in three zones replaces its stopped member", async () => {
@@ -132,7 +155,13 @@ describe("zone-power-loss with machines: stop", () => {
     it(`restores all the rest when one machine ${name}, and asks for a human`, async () => {
       const { run, aws } = await liveThrough({ fault, spec, beforeUndo });
       assert.equal(run.verdict.exitCode, 6, run.verdict.headline);
-      assert.deepEqual([states(aws), suspended(aws)], [[state, "running", "running"], []]);
+      assert.deepEqual(
+        [states(aws), suspended(aws)],
+        [
+          [state, "running", "running"],
+          ["HealthCheck", "ReplaceUnhealthy"],
+        ],
+      );
     });
 
   it("keeps health checks suspended while starts fail for a minute", async () => {

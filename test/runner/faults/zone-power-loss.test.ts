@@ -14,9 +14,6 @@ describe("zone-power-loss", () => {
     const [one] = await injected(zonePowerLoss, zoneB);
     assert.deepEqual(one.aws.changes, [
       // Resuming what isn't suspended changes nothing, but fails where the undo would.
-      "ResumeProcesses peer-4",
-      "ResumeProcesses peer-5",
-      "ResumeProcesses peer-6",
       "CreateOrUpdateTags peer-4 peer-5 peer-6",
       "SuspendProcesses peer-4",
       "SuspendProcesses peer-5",

@@ -108,7 +108,7 @@ describe("the verdict on a run", () => {
       "fault extra could not be injected",
       "inconclusive",
       4,
-      /^The run failed: fault extra could not be injected\.$/,
+      /^The run failed: fault extra could not be injected\. Before that, .+\.$/,
     ],
     [
       "not-undone",

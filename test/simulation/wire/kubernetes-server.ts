@@ -110,13 +110,14 @@ export class KubernetesServer {
       }
       case "create":
         if (resource.plural === "selfsubjectaccessreviews") return whole({ ...body, status: { allowed: true } });
-        return whole(await client.create(ref.resource, namespace, body));
+        return whole(await client.create(ref.resource, namespace, body, { dryRun }));
       case "patch":
         return whole(await client.merge(ref, body, { dryRun }));
       case "delete": {
         // The query only counts if there is no body.
         const { ref: one, graceSeconds } = pod(body);
-        await (resource.plural === "pods" ? client.deletePod(one, { graceSeconds }) : client.remove(ref, one.uid));
+        const options = { graceSeconds, dryRun: body.dryRun?.[0] === "All" };
+        await (resource.plural === "pods" ? client.deletePod(one, options) : client.remove(ref, one.uid));
         return success;
       }
       case "create eviction": {

@@ -6,7 +6,14 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError, listed } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type { EffectCheck, FaultContext, InjectContext, ObserveContext, TaggedResource } from "../../../kinds/index.ts";
+import type {
+  EffectCheck,
+  FaultContext,
+  FaultPreflightContext,
+  InjectContext,
+  ObserveContext,
+  TaggedResource,
+} from "../../../kinds/index.ts";
 import {
   isConflict,
   kubernetesRefusals,
@@ -103,7 +110,7 @@ async function changePool(
   ref: PoolRef,
   change: Change,
   { fault, zone }: NodePoolsRecord,
-  context: FaultContext,
+  context: ObserveContext,
   { dryRun = false } = {},
 ): Promise<void> {
   const client = await context.world.kubernetes();
@@ -128,18 +135,25 @@ async function changePool(
   }
 }
 
-/** Changes no pool unless dry runs of the change and of its undo pass for all of them. */
+/** Refuses unless dry runs of the change and of its undo pass for all pools. */
+export async function preflightNodePools(record: NodePoolsRecord, context: FaultPreflightContext): Promise<void> {
+  const { fault, lastsMs, zone, pools } = record;
+  const annotations = annotationsFor(fault, lastsMs, { zone, claims: [] }, context);
+  for (const ref of pools) {
+    const dryRun = (change: Change) => () => changePool(ref, change, record, context, { dryRun: true });
+    await requireAdmitted("its undo", dryRun({ excluded: false, paused: false, annotations: noAnnotations }), context);
+    await requireAdmitted("it", dryRun({ excluded: true, paused: true, annotations }), context);
+  }
+}
+
 export async function excludeNodePools(record: NodePoolsRecord, context: InjectContext): Promise<void> {
   const { fault, lastsMs, zone, pools } = record;
   const { world, clock, signal } = context;
   if (pools.length === 0) return;
   const claims = await patiently(context, async () => listNodeClaims(await world.kubernetes(), { zone, signal }));
   const annotations = annotationsFor(fault, lastsMs, { zone, claims: claims.map(({ name }) => name) }, context);
-  const changeAll = async (change: Change, dryRun: boolean): Promise<void> => {
-    for (const ref of pools) await patiently(context, () => changePool(ref, change, record, context, { dryRun }));
-  };
-  await requireAdmitted(() => changeAll({ excluded: false, paused: false, annotations: noAnnotations }, true));
-  for (const dryRun of [true, false]) await changeAll({ excluded: true, paused: true, annotations }, dryRun);
+  for (const ref of pools)
+    await patiently(context, () => changePool(ref, { excluded: true, paused: true, annotations }, record, context));
   await clock.sleep(cacheLagMs, signal);
 }
 

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { nodePoolKey, shortName, type Instance, type Inventory, type Target } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import type { FaultContext, InjectContext, PlanContext, TaggedResource } from "../../../kinds/index.ts";
-import { codeOf } from "../../../platform/index.ts";
+import { codeOf, replacingProcesses } from "../../../platform/index.ts";
 import {
   alreadyTagged,
   awsCommand,
@@ -51,9 +51,6 @@ export const lostByStopping =
 
 const gone: readonly string[] = ["shutting-down", "terminated"];
 
-/** What a group must be able to do to replace an instance that was stopped. */
-const replacing = ["HealthCheck", "ReplaceUnhealthy", "Terminate"];
-
 /**
  * Whether its group or Karpenter replaces a stopped instance. Groups leave instances in standby alone, as those are
  * meant to be stopped and started.
@@ -62,7 +59,7 @@ export function isReplaced({ id, group: name, tags }: Instance, { groups }: Inve
   if (name === undefined) return nodePoolKey in tags;
   const group = groups.find((one) => one.name === name);
   const isStandby = group?.members.some(({ instanceId, lifecycle }) => instanceId === id && lifecycle === "Standby");
-  return !isStandby && !group?.suspended.some((process) => replacing.includes(process));
+  return !isStandby && !group?.suspended.some((process) => replacingProcesses.includes(process));
 }
 
 /** Only a persistent Spot request allows a stop, and even then there may be no capacity to start it again. */
@@ -169,6 +166,15 @@ export function startByHand(instances: readonly StoppedInstance[], environment: 
   );
 }
 
+/** EC2 accepts a start by credentials that may not use a volume's key, and then stops the machine again. */
+function whyStopped(reason: string | undefined): string {
+  if (reason === undefined) return "";
+  const advice = /^Client\.(InternalError|InvalidKMSKey)/.test(reason)
+    ? `; if a volume is encrypted, its key has to be enabled, and whoever starts the machine needs ${keyPermission} on it`
+    : "";
+  return ` (EC2 stopped it: ${reason}${advice})`;
+}
+
 /**
  * Starts instances again, and removes the marks from all marked ones.
  *
@@ -186,15 +192,20 @@ export async function startAgain(
   const called = new Map(which.map(({ id, name }) => [id, name]));
   // One machine that can't start, for lack of capacity or of a key, must not keep the others down.
   const failures: unknown[] = [];
+  /** By id, with the reason if EC2 gave one. */
+  const down = new Map<string, string | undefined>(which.map(({ id }) => [id, undefined]));
   const said = await restoreAll(context, {
     things: which,
-    otherwise: `still not running: ${which.map(({ name }) => name).join(", ")}`,
+    otherwise: () =>
+      `still not running: ${[...(down.size > 0 ? down : called).keys()].map((id) => `${called.get(id)}${whyStopped(down.get(id))}`).join(", ")}`,
     steadyMs: 1_000,
     async look() {
       if (failures.length > 0) throw failures[0];
       const now = await look(which);
       return which.map(({ id, name, replaced = false }) => {
         const instance = now.find((one) => one.id === id);
+        if (!instance || [...gone, "running"].includes(instance.state)) down.delete(id);
+        else down.set(id, instance.stopReason ?? down.get(id));
         if (!instance || gone.includes(instance.state))
           return { left: `${name} was replaced by its group, or terminated: left unchanged`, expected: replaced };
         called.set(id, shortName(instance.name));

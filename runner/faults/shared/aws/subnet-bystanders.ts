@@ -58,10 +58,13 @@ export async function subnetBystanders(
     const name = one.instance ?? one.description ?? id;
     const isForeign = one.account !== undefined && one.account !== aws?.accountId;
     const role = isForeign || one.instance !== undefined ? undefined : serviceRole(one);
-    if (role !== undefined) return [{ kind: "interface", id, name, zone, roles: [role], tags: one.tags ?? {} }];
+    // It may be that of the task in which firedrill runs.
+    const own = world.ownHost?.addresses.filter((address) => address === one.address) ?? [];
+    const where = { zone, ...(own.length > 0 && { addresses: own }) };
+    if (role !== undefined) return [{ kind: "interface", id, name, ...where, roles: [role], tags: one.tags ?? {} }];
     // It may be anything, so limits count it as a machine.
     const whose = isForeign ? `${name} of account ${one.account}` : name;
-    return [{ kind: "instance", id, name: whose, zone, roles: [unknownOwner], ...nodeOn(id, inventory) }];
+    return [{ kind: "instance", id, name: whose, ...where, roles: [unknownOwner], ...nodeOn(id, inventory) }];
   });
   const found = [...new Map(targets.map((target) => [target.id, target])).values()].sort(byName);
   const isBalancer = ({ kind, roles: own }: Target): boolean => kind === "interface" && own.includes(loadBalancers);

@@ -1,7 +1,16 @@
 import { z } from "zod";
-import { shortName, type Group } from "../../../core/index.ts";
+import { listed, messageOf, Refused, shortName, type Group, type UndoRecord } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type { FaultContext, InjectContext, TaggedResource, ObserveContext, EffectCheck } from "../../../kinds/index.ts";
+import type {
+  ConditionalPermissions,
+  FaultContext,
+  FaultPreflightContext,
+  InjectContext,
+  TaggedResource,
+  ObserveContext,
+  EffectCheck,
+} from "../../../kinds/index.ts";
+import { isDenied, replacingProcesses } from "../../../platform/index.ts";
 import {
   awsCommand,
   inTags,
@@ -13,8 +22,18 @@ import {
   restoreAll,
   taggedByAnother,
   tagsRecord,
+  undoWithinMs,
 } from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../undo-records.ts";
+import {
+  awaitHealthByHand,
+  failedChecks,
+  healthChecksOf,
+  healthChecksSchema,
+  healthPermissions,
+  membersAmong,
+  membersAtRisk,
+} from "./group-health.ts";
 
 export const processNames = [
   "Launch",
@@ -37,6 +56,8 @@ export const suspensionRecord = z.strictObject({
   lastsMs: z.number(),
   groups: z.array(left.extend({ name: z.string() })),
   marks: tagsRecord,
+  /** From the injection on, by the name of each group that it protects: for the commands that a human is given. */
+  healthChecks: z.record(z.string(), healthChecksSchema).optional(),
 });
 type SuspensionRecord = z.output<typeof suspensionRecord>;
 
@@ -93,9 +114,67 @@ function isChanged({ name: _name, suspends, ...others }: GroupRecord): boolean {
   return suspends.length > 0 || Object.keys(others).length > 0;
 }
 
+const isReplacing = (process: string): boolean => replacingProcesses.includes(process);
+const isProtecting = ({ suspends }: GroupRecord): boolean => suspends.some(isReplacing);
+
+/** For `Fault.protects`, of any record that extends a suspension. */
+export function protectedGroups(record: UndoRecord): string[] {
+  const groups = z.array(suspensionRecord.shape.groups.element.loose()).safeParse(record["groups"]).data ?? [];
+  return groups.filter(isProtecting).map(({ name }) => name);
+}
+
+/** Terraform allows a machine ten minutes to start, and a target group's default checks take another three. */
+const healthyWithinMs = 15 * 60_000;
+const healthPollMs = 2_000;
+
+/** For `Fault.undoWithinMs`. */
+export function resumeWithinMs(record?: UndoRecord): number {
+  return record && protectedGroups(record).length > 0 ? healthyWithinMs : undoWithinMs;
+}
+
+export const protectionPermissions: ConditionalPermissions = {
+  neededFor: "groups with ELB health checks, while it keeps them from replacing machines",
+  iam: healthPermissions,
+  whenPlanned: ({ undo }) => undo !== null && protectedGroups(undo).length > 0,
+};
+
+/** Refuses unless the processes can be resumed, and it can be told when that is safe. */
+export async function preflightSuspension({ groups }: SuspensionRecord, context: FaultPreflightContext): Promise<void> {
+  const { world, signal, hitMachines } = context;
+  context.claim(groups.filter(isChanged).map(({ name }) => name));
+  const changed = groups.filter(({ suspends }) => suspends.length > 0);
+  if (changed.length === 0) return;
+  const autoScaling = await world.autoScaling();
+  const live = await autoScaling.groups({ names: changed.map(({ name }) => name), signal });
+  for (const planned of changed) {
+    const group = live.find(({ name }) => name === planned.name);
+    if (!group || !isProtecting(planned) || membersAmong(group, hitMachines).length === 0) continue;
+    await failedChecks(group, context).catch((error: unknown) => {
+      if (!isDenied(error) && !group.isCheckedByLattice && !group.healthCheckedByClassic) throw error;
+      throw new Refused([
+        `its undo couldn't tell when the machines of group ${shortName(group.name)} are healthy again: ${messageOf(error)}`,
+      ]);
+    });
+  }
+  // What others have suspended since the plan was made is not ours to resume.
+  const isRunning = (name: string, process: string): boolean =>
+    live.some((group) => group.name === name && !group.suspended.includes(process));
+  await requireToUndo(
+    changed,
+    ({ name, suspends }) =>
+      autoScaling.resume(
+        name,
+        suspends.filter((process) => isRunning(name, process)),
+        signal,
+      ),
+    () => "autoscaling:ResumeProcesses",
+  );
+}
+
 export async function suspend(record: SuspensionRecord, context: InjectContext): Promise<void> {
   const { fault, lastsMs, groups } = record;
   const autoScaling = await context.world.autoScaling();
+  const protecting = await autoScaling.groups({ names: protectedGroups(record), signal: context.signal });
   const changed = groups.filter(({ suspends }) => suspends.length > 0);
   // Groups with the same changes are tagged in one call.
   const alike = [...Map.groupBy(groups.filter(isChanged), (group) => JSON.stringify(changesOf(group))).values()].map(
@@ -107,17 +186,10 @@ export async function suspend(record: SuspensionRecord, context: InjectContext):
   await context.amend({
     ...record,
     marks: Object.fromEntries(alike.flatMap(({ names, tags }) => names.map((name) => [name, tags]))),
+    ...(protecting.length > 0 && {
+      healthChecks: Object.fromEntries(protecting.map((group) => [group.name, healthChecksOf(group)])),
+    }),
   });
-  try {
-    await requireToUndo(
-      changed,
-      ({ name, suspends }) => autoScaling.resume(name, suspends, context.signal),
-      () => "autoscaling:ResumeProcesses",
-    );
-  } catch (error) {
-    await context.amend({ ...record, marks: {} });
-    throw error;
-  }
   for (const { names, tags } of alike) await autoScaling.tag(names, tags, context.signal);
   for (const { name, suspends } of changed) await autoScaling.suspend(name, suspends, context.signal);
 }
@@ -141,10 +213,10 @@ export async function seenSuspended(
   });
 }
 
-export function resumeByHand({ groups }: SuspensionRecord, environment: Environment): string[] {
-  return groups
-    .filter(({ suspends }) => suspends.length > 0)
-    .map(({ name, suspends }) =>
+/** Pasted as they stand, the commands hand no machine back to its group before it is healthy. */
+export function resumeByHand({ groups, healthChecks }: SuspensionRecord, environment: Environment): string[] {
+  return groups.flatMap(({ name, suspends }) => {
+    const command = (processes: readonly string[]): string =>
       awsCommand(
         environment,
         "autoscaling",
@@ -152,25 +224,92 @@ export function resumeByHand({ groups }: SuspensionRecord, environment: Environm
         "--auto-scaling-group-name",
         name,
         "--scaling-processes",
-        ...suspends,
-      ),
+        ...processes,
+      );
+    const { replacing, others } = Object.groupBy(suspends, (process) =>
+      isReplacing(process) ? "replacing" : "others",
     );
+    return [
+      ...(others ? [command(others)] : []),
+      ...(replacing
+        ? [[...awaitHealthByHand(name, healthChecks?.[name], environment), command(replacing)].join(" && ")]
+        : []),
+    ];
+  });
 }
 
-export async function resume({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<string> {
-  if (hasNotBegun({ marks })) return notBegun;
-  const { world, signal } = context;
-  const autoScaling = await world.autoScaling();
-  const changed = groups.filter(({ suspends }) => suspends.length > 0);
-  const names = groups.filter(isChanged).map(({ name }) => name);
-  const before = groups.length - names.length;
+/**
+ * Resumes what was suspended. A group only gets back the processes that replace members once the machines that were hit
+ * are healthy. Until then it keeps its tags too, so that a sweep finds it.
+ *
+ * @param notStarted the machines that this undo has yet to start
+ */
+export async function resume(
+  record: SuspensionRecord,
+  context: FaultContext,
+  notStarted: ReadonlySet<string> = new Set(),
+): Promise<string> {
+  if (hasNotBegun(record)) return notBegun;
+  const { clock, signal, deadlineMs = clock.now() + healthyWithinMs } = context;
+  let waiting = record.groups.filter(isChanged);
+  const before = record.groups.length - waiting.length;
+  const said: string[] = [];
+  let told = "";
+  for (;;) {
+    const risks = await risksIn({ ...record, groups: waiting.filter(isProtecting) }, context, notStarted);
+    const { kept = [], free = [] } = Object.groupBy(waiting, ({ name }) => (risks.has(name) ? "kept" : "free"));
+    const harmless = kept.map(({ name, suspends }) => ({
+      name,
+      suspends: suspends.filter((one) => !isReplacing(one)),
+    }));
+    said.push(...(await resumeNow({ ...record, groups: [...free, ...harmless] }, context)));
+    await untag({ ...record, groups: free }, context);
+    waiting = kept.map(({ name, suspends }) => ({ name, suspends: suspends.filter(isReplacing) }));
+    if (waiting.length === 0) break;
+    const says = waiting
+      .map(
+        ({ name, suspends }) =>
+          `group ${shortName(name)} keeps ${suspends.join(" and ")} suspended, as it would otherwise terminate a machine: ${listed(risks.get(name)!, 3)}`,
+      )
+      .join("; ");
+    if (clock.now() > deadlineMs) throw new Error(says);
+    context.awaits?.(says);
+    if (says !== told && notStarted.size === 0) context.note((told = says));
+    await clock.sleep(healthPollMs, signal);
+  }
+  context.awaits?.(undefined);
   const untouched = before > 0 ? `; ${before} already had it suspended and were left unchanged` : "";
-  const look = () => autoScaling.groups({ names, signal });
-  const said = await restoreAll(context, {
+  return `${said.join("; ") || "nothing to resume"}${untouched}`;
+}
+
+/** By the name of each group that would terminate machines: which, and why. */
+async function risksIn(
+  { fault, groups, marks }: SuspensionRecord,
+  context: FaultContext,
+  notStarted: ReadonlySet<string>,
+): Promise<Map<string, string[]>> {
+  const risks = new Map<string, string[]>();
+  if (groups.length === 0) return risks;
+  const autoScaling = await context.world.autoScaling();
+  for (const group of await autoScaling.groups({ names: groups.map(({ name }) => name), signal: context.signal })) {
+    if (taggedByAnother(group.name, group.tags, marks?.[group.name], fault, context) !== undefined) continue;
+    const atRisk = await membersAtRisk(group, context, notStarted);
+    if (atRisk.length > 0) risks.set(group.name, atRisk);
+  }
+  return risks;
+}
+
+async function resumeNow({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<string[]> {
+  const { world, signal } = context;
+  const changed = groups.filter(({ suspends }) => suspends.length > 0);
+  if (changed.length === 0) return [];
+  const autoScaling = await world.autoScaling();
+  const names = changed.map(({ name }) => name);
+  return restoreAll(context, {
     things: changed,
     otherwise: `still suspended: ${names.join(", ")}`,
     async look() {
-      const now = await look();
+      const now = await autoScaling.groups({ names, signal });
       return changed.map(({ name, suspends }) => {
         const group = now.find((one) => one.name === name);
         if (!group) return { left: `group ${shortName(name)} is gone` };
@@ -186,7 +325,13 @@ export async function resume({ fault, groups, marks }: SuspensionRecord, context
       return looks === "ours" ? `resumed ${what}` : `${what} was already resumed`;
     },
   });
-  const still = (await look()).filter(
+}
+
+async function untag({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<void> {
+  if (groups.length === 0) return;
+  const { world, signal } = context;
+  const autoScaling = await world.autoScaling();
+  const still = (await autoScaling.groups({ names: groups.map(({ name }) => name), signal })).filter(
     ({ name, tags }) => taggedByAnother(name, tags, marks?.[name], fault, context) === undefined,
   );
   await removeOwnershipTags(
@@ -194,5 +339,4 @@ export async function resume({ fault, groups, marks }: SuspensionRecord, context
     still.map(({ name: id, tags }) => ({ id, tags })),
     (ids, tags) => autoScaling.untag(ids, tags, signal),
   );
-  return `${said.join("; ") || "nothing to resume"}${untouched}`;
 }

@@ -4,6 +4,7 @@ import type { Environment } from "../../../environment/index.ts";
 import type {
   EffectCheck,
   FaultContext,
+  FaultPreflightContext,
   InjectContext,
   ObserveContext,
   PlanContext,
@@ -21,7 +22,7 @@ import {
   type Standing,
 } from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../undo-records.ts";
-import { resume, resumeByHand, suspend, suspensionRecord } from "./suspension.ts";
+import { preflightSuspension, resume, resumeByHand, suspend, suspensionRecord } from "./suspension.ts";
 
 type LiveGroup = Omit<Group, "roles">;
 
@@ -182,7 +183,22 @@ export function exclusionFromTags(fault: string, things: readonly TaggedResource
   return { fault, lastsMs: 0, groups };
 }
 
-/** Tries the undo, tags the groups, suspends their processes, and only then takes the zone away. */
+/** Refuses unless the groups can be given their zone and their processes back. */
+export async function preflightExclusion(record: ExclusionRecord, context: FaultPreflightContext): Promise<void> {
+  await preflightSuspension(record, context);
+  const autoScaling = await context.world.autoScaling();
+  await requireToUndo(
+    narrowedIn(record),
+    async (group) => {
+      await requireAsPlanned(group, record.fault, context);
+      await autoScaling.setPlacement(group.name, group.by, group.original, context.signal);
+    },
+    () =>
+      "autoscaling:UpdateAutoScalingGroup (and, if AWS checks the launch template, ec2:RunInstances and iam:PassRole)",
+  );
+}
+
+/** Tags the groups, suspends their processes, and only then takes the zone away. */
 export async function excludeZone(record: ExclusionRecord, context: InjectContext): Promise<void> {
   const { zone } = record;
   if (!zone) return suspend(record, context);
@@ -190,16 +206,10 @@ export async function excludeZone(record: ExclusionRecord, context: InjectContex
   const autoScaling = await world.autoScaling();
   const narrowed = narrowedIn(record);
   const members: string[] = [];
-  await requireToUndo(
-    narrowed,
-    async (group) => {
-      const live = await requireAsPlanned(group, record.fault, context);
-      members.push(...live.members.filter((one) => one.zone === zone.name).map(({ instanceId }) => instanceId));
-      await autoScaling.setPlacement(group.name, group.by, group.original, signal);
-    },
-    () =>
-      "autoscaling:UpdateAutoScalingGroup (and, if AWS checks the launch template, ec2:RunInstances and iam:PassRole)",
-  );
+  for (const group of narrowed) {
+    const live = await requireAsPlanned(group, record.fault, context);
+    members.push(...live.members.filter((one) => one.zone === zone.name).map(({ instanceId }) => instanceId));
+  }
   const begun: ExclusionRecord = { ...record, zone: { ...zone, members } };
   await suspend(begun, context);
   for (const group of narrowed) {
@@ -212,7 +222,7 @@ export async function excludeZone(record: ExclusionRecord, context: InjectContex
 async function requireAsPlanned(
   { name, by, original }: NarrowedGroup,
   fault: string,
-  context: FaultContext,
+  context: ObserveContext,
 ): Promise<LiveGroup> {
   const [group] = await (await context.world.autoScaling()).groups({ names: [name], signal: context.signal });
   if (!group || !isSameSet(group[by], original))
@@ -252,10 +262,14 @@ function launchedAnyway({ name, members }: LiveGroup, { zone }: ExclusionRecord)
 }
 
 /** Puts the zone back before it resumes AZRebalance, which would otherwise empty the zone. */
-export async function restoreZone(record: ExclusionRecord, context: FaultContext): Promise<string> {
+export async function restoreZone(
+  record: ExclusionRecord,
+  context: FaultContext,
+  notStarted?: ReadonlySet<string>,
+): Promise<string> {
   if (hasNotBegun(record)) return notBegun;
   const narrowed = narrowedIn(record);
-  if (narrowed.length === 0) return resume(record, context);
+  if (narrowed.length === 0) return resume(record, context, notStarted);
   const { world, signal } = context;
   const autoScaling = await world.autoScaling();
   const names = narrowed.map(({ name }) => name);
@@ -295,7 +309,11 @@ export async function restoreZone(record: ExclusionRecord, context: FaultContext
       return looks === "ours" ? `restored ${what}` : `${what} were already restored`;
     },
   });
-  const resumed = await resume({ ...record, groups: record.groups.filter(({ name }) => !failures.has(name)) }, context);
+  const resumed = await resume(
+    { ...record, groups: record.groups.filter(({ name }) => !failures.has(name)) },
+    context,
+    notStarted,
+  );
   if (failures.size > 0) throw failures.values().next().value;
   return [...new Set([...said, resumed])].join("; ");
 }

@@ -51,6 +51,7 @@ import {
 } from "./restart.ts";
 import { attemptsIn, dependencyScripts } from "./scripts.ts";
 import { dependencyName, describeFailure, storedFailure, type Failure } from "./settings.ts";
+import { preflightMarks } from "../kubernetes/dry-runs.ts";
 
 const podSchema = z.strictObject({
   namespace: z.string(),
@@ -108,6 +109,8 @@ export const inPods = {
       ],
     };
   },
+
+  preflight: preflightMarks,
 
   async inject({ undo, settings, before }, context) {
     const planned = record.parse(undo);

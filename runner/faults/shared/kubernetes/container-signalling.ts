@@ -47,6 +47,7 @@ import { byExec } from "./signal-by-exec.ts";
 import { fromEphemeralContainer } from "./signal-from-ephemeral.ts";
 import { fromNode } from "./signal-from-node.ts";
 import { signalMark, signalTarget, wayNames, type SignalTarget, type WayName } from "./signal-way.ts";
+import { preflightMarks } from "./dry-runs.ts";
 
 const ways = { exec: byExec, node: fromNode, "ephemeral-container": fromEphemeralContainer };
 const wayOf = ({ via = "exec" }: SignalTarget) => ways[via];
@@ -127,6 +128,8 @@ export const signalling = {
     ],
   },
   observesFromNodes: true,
+
+  preflight: preflightMarks,
 
   async inject({ undo, settings: given }, context) {
     const { signal: name, pods } = settings.parse(given);

@@ -1,12 +1,13 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import { shortName, type Target } from "../../../core/index.ts";
+import { Refused, shortName, type Target } from "../../../core/index.ts";
 import { machineSelects, type Fault, type FaultContext, type PlanContext } from "../../../kinds/index.ts";
 import {
   onMachineByHand,
   restoredBefore,
   restoresItselfAfterMs,
   restoringCommand,
+  checksTimer,
   tellsFolder,
   type MachineChange,
 } from "../../../platform/index.ts";
@@ -20,6 +21,8 @@ import { machineRef, refOfMachine } from "../undo-records.ts";
 export interface ChangeScripts extends Pick<MachineChange, "begin" | "restore" | "seen"> {
   /** Runs while planning. Changes nothing, and prints a `refused: …` line for each unmet requirement. */
   readonly check: string;
+  /** The same before the drill's first fault, for what depends on the settings that planning has settled. */
+  readonly preflight?: string | undefined;
 }
 
 export interface ScriptPlace {
@@ -136,13 +139,15 @@ export function changesMachines<P extends object, S extends object = P>(
         context,
         hits === "processes" || spec.process ? { process: spec.process } : undefined,
         (process) =>
-          `${tellsFolder}\n${kind.scripts(own as S, { key: changeKey("plan", spec.id), process, facts: {} }).check}`,
+          `${tellsFolder}\n${checksTimer}\n${kind.scripts(own as S, { key: changeKey("plan", spec.id), process, facts: {} }).check}`,
       );
       const settings = (await kind.settle?.(spec, context, chosen.drawn)) ?? (own as S);
       const before = await kind.around?.(settings, context, chosen.drawn);
       const footprints = Object.fromEntries(chosen.places.map(({ target, footprint }) => [target, footprint]));
       const ports = kind.ports?.(settings);
       const targets = chosen.targets.map((one) => (ports ? limitedToPorts(one, ports, context.inventory) : one));
+      // The guard only knows this machine by its addresses.
+      const itself = sparesZone || ports ? [] : chosen.places.filter((one) => one.isOwnMachine && !one.process);
       return {
         ...(before && { before }),
         ...(chosen.places.some(({ process }) => process) && {
@@ -166,15 +171,37 @@ export function changesMachines<P extends object, S extends object = P>(
           })),
           settings,
         },
-        objections: [...refusalsOf(chosen.places), ...(kind.objections?.(settings, chosen.places) ?? [])],
+        objections: [
+          ...refusalsOf(chosen.places),
+          ...itself.map(
+            ({ machine }) => `firedrill itself runs on ${shortName(machine.name)}; select another, or run it elsewhere`,
+          ),
+          ...(kind.objections?.(settings, chosen.places) ?? []),
+        ],
       };
+    },
+
+    async preflight({ undo, before: { footprints: _footprints, ...before } = {} }, context) {
+      const { fault, places, settings } = record.parse(undo);
+      const refusals = places.map(async (one) => {
+        const { preflight } = scriptsFor({ ...settings, ...before }, keyFor(context, fault, one), one);
+        if (!preflight) return [];
+        const { output } = await (await context.world.machines()).run(one.machine, preflight, context);
+        return [...output.matchAll(/^refused: (.*)$/gm)].map(([, why]) => `${shortName(one.machine.name)}: ${why}`);
+      });
+      const reasons = (await Promise.all(refusals)).flat();
+      if (reasons.length > 0) throw new Refused(reasons);
     },
 
     async inject({ undo, before: { footprints: _footprints, ...before } = {} }, context) {
       const { fault, lastsMs, places, settings } = record.parse(undo);
       const machines = await context.world.machines();
       const begun = places.map((one) => {
-        const { check: _check, ...scripts } = scriptsFor({ ...settings, ...before }, keyFor(context, fault, one), one);
+        const {
+          check: _check,
+          preflight: _preflight,
+          ...scripts
+        } = scriptsFor({ ...settings, ...before }, keyFor(context, fault, one), one);
         const change = {
           ...scripts,
           key: keyFor(context, fault, one),

@@ -18,6 +18,8 @@ export interface Packets {
   readonly on?: readonly string[] | undefined;
 }
 
+const unresolved = "does not resolve here; give its address in the environment file";
+
 /** What happens to the packets, as nftables statements. */
 export interface PacketEffects {
   readonly arriving?: readonly string[];
@@ -118,7 +120,7 @@ for name in ${listed
     .map(quoted)
     .join(" ")}; do
   found=$(${isEverybody ? "timeout 1 " : ""}getent ahosts "$name" | awk '{ print $1 }' | sort -u)
-  if [ -n "$found" ]; then echo "$found" >> ends; ${isEverybody ? "" : 'else echo "$name does not resolve here; give its address in the environment file"; exit 1; '}fi
+  if [ -n "$found" ]; then echo "$found" >> ends; ${isEverybody ? "" : `else echo "$name ${unresolved}"; exit 1; `}fi
 done
 ${
   isEverybody
@@ -136,6 +138,15 @@ table inet ${table} {
 firedrill-rules
 sed -n '/:/ { s/.*/add element inet ${table} six { & }/p; d; }; s/.*[.].*/add element inet ${table} four { & }/p' ends >> rules
 nft -f rules || exit 1`;
+}
+
+/** Whether the peers that are given by name resolve there; undefined if none is. */
+export function checksNames(hosts: readonly string[] = []): string | undefined {
+  const names = hosts.filter((host) => isIP(host) === 0);
+  if (names.length === 0) return undefined;
+  return `for name in ${names.map(quoted).join(" ")}; do
+  [ -n "$(getent ahosts "$name")" ] || echo "refused: $name ${unresolved}"
+done`;
 }
 
 export const removesRules = (table: string): string => `tables=$(nft list tables) || exit 1

@@ -24,6 +24,7 @@ import {
   listedMachines,
   ownAddresses,
   parseAddresses,
+  printsNetworkId,
   usesPorts,
   type MachineRef,
   markingErrors,
@@ -50,6 +51,8 @@ export interface Looked extends Place {
   readonly facts: Readonly<Record<string, string>>;
   /** For a whole machine: the other machines that are the same computer, and so are hit too. */
   readonly also: readonly Instance[];
+  /** firedrill runs on it, under whatever name or address it was reached. */
+  readonly isOwnMachine?: boolean;
 }
 
 interface Candidate {
@@ -167,6 +170,7 @@ export async function choosePlaces(
           footprint: footprintOf(tree),
           facts,
           also,
+          isOwnMachine: !client.isOneMachine && own.some((line) => line === world.ownHost?.networkId),
         },
         target: targetAt(one, members[0], tree, processes.length, machines),
       };
@@ -187,6 +191,7 @@ export async function choosePlaces(
 
 /** Prints the name and the addresses of a computer. */
 const tellsItself = `sed 's/^/own: /' /proc/sys/kernel/hostname
+echo "own: ${printsNetworkId}"
 ip -o addr 2>/dev/null | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/own: \\1/p'`;
 
 /**

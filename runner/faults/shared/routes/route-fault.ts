@@ -106,6 +106,20 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
 
   plan: planRoutes,
 
+  async preflight({ undo }, context) {
+    const record = recordSchema.parse(undo);
+    const client = await context.world.kubernetes();
+    const options = { signal: context.signal, dryRun: true };
+    for (const edit of editsOf(record, objectName(record.fault, context))) {
+      const { ref, type, uid, isNew, before, after } = edit;
+      const merge = (rules: unknown) => () =>
+        client.merge(ref, { metadata: { uid }, spec: { [rulesKeyOf(type)]: rules } }, options);
+      const create = () => client.create(ref.resource, ref.namespace, newRoute(edit, record, {}), options);
+      if (!isNew) await requireAdmitted("its undo", merge(before), context);
+      await requireAdmitted("it", isNew ? create : merge(after), context);
+    }
+  },
+
   async inject({ undo, settings, targets, before }, context) {
     const record = recordSchema.parse(undo);
     const { fault, lastsMs, namespace, ...left } = record;
@@ -199,12 +213,11 @@ async function change(edit: RouteEdit, fault: string, annotations: object, conte
   const { resourceVersion, uid: now, annotations: theirs } = live?.metadata ?? {};
   if (now !== uid || alreadyAnnotated(title, theirs) || !isDeepStrictEqual(rulesOf(type, live), before))
     throw new Error(`${title} has changed since the plan was made`);
-  const patch = (rules: unknown) => ({
-    metadata: { uid, resourceVersion, annotations },
-    spec: { [rulesKeyOf(type)]: rules },
-  });
-  await requireAdmitted(() => client.merge(ref, patch(before), { signal, dryRun: true }));
-  await client.merge(ref, patch(after), { signal });
+  await client.merge(
+    ref,
+    { metadata: { uid, resourceVersion, annotations }, spec: { [rulesKeyOf(type)]: after } },
+    { signal },
+  );
 }
 
 /** @returns whether there was anything to restore */

@@ -1,0 +1,60 @@
+// The run and its watchdog would die with the machine that they run on, and leave everything else broken.
+import type { Instance, Inventory, PlannedFault, Target } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
+import { isNodeOf } from "../kinds/index.ts";
+import type { OwnHost, OwnPlace } from "../platform/index.ts";
+
+/** How a machine is known to be this one, as a clause; undefined if it isn't. */
+function signOf(host: OwnHost, { id, address, addresses = [], secondary = [], subnet }: Instance): string | undefined {
+  // VPCs may use the same addresses.
+  if (host.instanceId !== undefined && subnet !== undefined)
+    return id === host.instanceId ? "its id is this machine's" : undefined;
+  const shared = [address, ...addresses, ...secondary].find((one) => one !== undefined && host.addresses.includes(one));
+  if (shared !== undefined) return `this machine has its address ${shared}`;
+  const isNamed = host.name !== "localhost" && address?.toLowerCase() === host.name.toLowerCase();
+  return isNamed ? `this machine is called ${host.name}` : undefined;
+}
+
+/** The machines of the inventory that are this one: it may be listed under several names. */
+export function ownMachines(host: OwnHost | undefined, { instances, machines = [] }: Inventory): Instance[] {
+  return host ? [...instances, ...machines].filter((one) => signOf(host, one) !== undefined) : [];
+}
+
+/** A pod without the downward API, such as that of a CI job, still has its own name and address. */
+export function withOwnPod(
+  place: OwnPlace | undefined,
+  host: OwnHost | undefined,
+  { kubernetes }: Inventory,
+): OwnPlace | undefined {
+  if (!host || place?.node !== undefined) return place;
+  const pod = kubernetes?.pods.find(({ name, address = "" }) => name === host.name && host.addresses.includes(address));
+  return pod ? { ...place, pod: pod.name, namespace: pod.namespace, node: pod.node } : place;
+}
+
+/** Why a fault must not be injected if it would stop or cut off this machine. Its processes are fair game. */
+export function hitsOwnMachine(
+  { id, targets, bystanders = [], sparesZone }: PlannedFault,
+  host: OwnHost | undefined,
+  { reach, machines: listed = [] }: Environment,
+  inventory: Inventory,
+): string[] {
+  if (!host || sparesZone) return [];
+  const machines = new Map(ownMachines(host, inventory).map((one) => [one.id, signOf(host, one)]));
+  // Whoever says that all machines are this one means to hit it.
+  if (reach?.local) for (const { name } of listed) machines.delete(name);
+  const node = inventory.kubernetes?.nodes.find(({ address = "" }) => host.addresses.includes(address));
+  const signOfTarget = (target: Target): string | undefined => {
+    const shared = target.addresses?.find((one) => host.addresses.includes(one));
+    if (target.kind !== "pod" && shared !== undefined) return `this machine has its address ${shared}`;
+    if (target.kind !== "instance" || target.ports) return undefined;
+    const isOwnNode = node && !reach?.local && isNodeOf(target, node);
+    return machines.get(target.id) ?? (isOwnNode ? `this machine has the address of node ${node.name}` : undefined);
+  };
+  return [...targets, ...bystanders].flatMap((target) => {
+    const sign = signOfTarget(target);
+    const who = target.name === target.id ? target.id : `${target.name} (${target.id})`;
+    return sign === undefined
+      ? []
+      : `fault ${id} would hit ${who}, on which firedrill itself runs (${sign}); select another, or run it elsewhere`;
+  });
+}
