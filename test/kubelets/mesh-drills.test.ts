@@ -82,13 +82,12 @@ function foreseen(seen: Witnessed, report: JudgedRun): void {
   assert.ok(report.notes.some(({ text }) => text.includes("expect an outage")));
 }
 
-const dropsRequests = {
-  when: "requests in flight aren't retried",
-  kinds: ["linkerd"],
-  workload: { args: ["--answer-ms=500"] },
+const stopsOldPodsFirst = {
+  when: "the old pods go first",
+  recreate: true,
   exitCode: 1,
-  check: (_: Witnessed, report: JudgedRun) => assertBroken(report, "requests"),
-  remedy: { names: /retries/ },
+  check: foreseen,
+  remedy: { names: /maxUnavailable: 0/ },
 } as const satisfies Partial<Row>;
 
 const onlyPod = {
@@ -119,7 +118,16 @@ const rows: Row[] = [
     },
   },
   { ...kill, ...expiredIssuer(30), kinds: ["istio"] },
-  { ...kill, ...dropsRequests, set: { ...kill.set, path: "/", "at-least": "99.9%" } },
+  {
+    ...kill,
+    when: "requests in flight aren't retried",
+    kinds: ["linkerd"],
+    set: { ...kill.set, path: "/", "at-least": "99.9%" },
+    workload: { args: ["--answer-ms=500"] },
+    exitCode: 1,
+    check: (_, report) => assertBroken(report, "requests"),
+    remedy: { names: /retries/ },
+  },
   {
     ...kill,
     when: "callers don't retry",
@@ -216,15 +224,7 @@ const rows: Row[] = [
     exitCode: 1,
     check: lostRequests,
   },
-  {
-    ...discovery,
-    when: "the old pods go first",
-    kinds: ["istio"],
-    recreate: true,
-    exitCode: 1,
-    check: foreseen,
-    remedy: { names: /maxUnavailable: 0/ },
-  },
+  { ...discovery, ...stopsOldPodsFirst, kinds: ["istio"] },
   {
     ...identity,
     when: "the new pod gets its certificate afterwards",
@@ -265,12 +265,7 @@ const rows: Row[] = [
       assert.match(verdict.headline, new RegExp(`${unmeshed(seen)!.metadata!.name}.* without its proxy`)),
     remedy: { names: /failurePolicy: Fail/i, apply: ({ mesh }) => mesh.configure({ failurePolicy: "Fail" }) },
   },
-  {
-    ...restart,
-    ...dropsRequests,
-    workload: { args: ["--drain-ms=0", "--answer-ms=500"] },
-    set: { path: "/", "at-least": "99.5%" },
-  },
+  { ...restart, ...stopsOldPodsFirst, kinds: ["linkerd"] },
   {
     ...restart,
     when: "proxies reconnect",
