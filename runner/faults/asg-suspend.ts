@@ -39,7 +39,10 @@ export default defineFault<{ processes: readonly Process[] }>({
   selects: ["role", "zone", "notZone", "tags", "names", "pick"],
   permissions: { iam: suspensionPermissions },
   conditionalPermissions: [
-    { ...protectionPermissions, whenSet: ({ processes }) => processes.some((one) => replacingProcesses.includes(one)) },
+    {
+      ...protectionPermissions,
+      whenSet: ({ processes = [] }) => processes.some((one) => replacingProcesses.includes(one)),
+    },
   ],
   traits: { wording: { clause: "Auto Scaling was suspended" } },
 

@@ -85,7 +85,10 @@ export const httpService: ServiceSupport = {
       return { spec: { ...request, url: origin + path }, asks: `${spec["method"] as string} ${origin}${path}` };
     // Without a readiness probe it may lack the health service, so that is only tried if the drill needs requests.
     if (protocol === "grpc" && (readiness || (service.mesh && !(tcpFallback ?? spec.optional))))
-      return { ...grpcService.aim(asKind("grpc", spec), service, environment), caveat: "only calls gRPC's health check" };
+      return {
+        ...grpcService.aim(asKind("grpc", spec), service, environment),
+        caveat: "only calls gRPC's health check",
+      };
 
     const isOther = protocol === "grpc" || protocol === "tcp";
     const doubt =

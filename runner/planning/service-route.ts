@@ -43,7 +43,11 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
 
   const { says, observers, host: reached = host, ...route } = await chooseRoute(written, service, context);
-  const { spec, asks, onlyAsks, caveat } = kind.service!.aim(settings, { ...service, host: reached }, world.environment);
+  const { spec, asks, onlyAsks, caveat } = kind.service!.aim(
+    settings,
+    { ...service, host: reached },
+    world.environment,
+  );
   if (written.optional && route.obstacle) throw new ExpectedError(route.obstacle);
   const missesGrpc = route.mesh && "url" in spec && ref.port === undefined && service.grpcPorts.length > 0;
   if (missesGrpc && written["mesh"] === true && service.protocol === "grpc")

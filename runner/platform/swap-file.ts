@@ -40,7 +40,7 @@ export async function swapFile(path: string, body: string | Buffer | undefined, 
   const entry = join(turn, id);
   await mkdir(staged, { mode: privateFolder.mode });
   try {
-    if (body === undefined) await mkdir(join(staged, id));
+    if (body === undefined) await mkdir(join(staged, id), { mode: privateFolder.mode });
     else await writeFile(join(staged, id), body, { flag: "wx", flush: swap.flush ?? false, ...privateFile });
     await swap.share?.(join(staged, id), staged);
     await takeTurn(staged, turn, swap);

@@ -111,8 +111,10 @@ async function completeStored(name: string, state: RunState, input: LostRunsInpu
   try {
     const folder = join(temporary, name);
     await mkdir(folder, privateFolder);
-    if (!(await store.download(name, folder)))
-      await writeFile(join(folder, journalFileName), await store.started.lastCheckpoint(name), privateFile);
+    if (!(await store.download(name, folder))) {
+      const journal = await store.started.lastCheckpoint(name);
+      await writeFile(join(folder, journalFileName), journal, { flag: "wx", ...privateFile });
+    }
     const before = await readLeftRun(folder);
     if (before.started.run !== basename(folder)) throw new Error(`its journal is that of ${before.started.run}`);
     const run = await withFindings(before, state, input);

@@ -263,11 +263,12 @@ export async function waitUntil(
 ): Promise<void> {
   const sinceMs = clock.now();
   const says = (): string => (typeof otherwise === "string" ? otherwise : otherwise());
-  awaits?.(says());
+  let said = says();
+  awaits?.(said);
   while (!(await isSo())) {
     stopping?.throwIfAborted();
     if (clock.now() - sinceMs >= forMs) throw new Error(says());
-    awaits?.(says());
+    if (says() !== said) awaits?.((said = says()));
     await clock.sleep(pauseMs(sinceMs, clock), signal);
   }
   awaits?.(undefined);

@@ -59,10 +59,11 @@ describe("text from the platform", () => {
     const bare =
       /(firedrill recover|(firedrill|kubectl|aws|etcdctl) [^`;]*--(out|env|break-lock|run|set|prefix|namespace|[\w-]+-name)) ([\w.]+=)?\$\{(?!quoted\(|shellWords\(|runId \? quoted)/;
     // emit writes only names that it has checked or chosen.
-    const lines = globSync("{cli,runner,reports}/**/*.ts", { cwd: root, exclude: ["cli/schedule/emit/**"] }).flatMap((file) =>
-      textAt(root, file)
-        .split("\n")
-        .map((line) => `${file}: ${line}`),
+    const lines = globSync("{cli,runner,reports}/**/*.ts", { cwd: root, exclude: ["cli/schedule/emit/**"] }).flatMap(
+      (file) =>
+        textAt(root, file)
+          .split("\n")
+          .map((line) => `${file}: ${line}`),
     );
     assert.deepEqual(
       lines.filter((line) => bare.test(line)),

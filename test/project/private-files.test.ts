@@ -6,9 +6,9 @@ const makes =
   /(?<!async )\b(mkdir|mkdirSync|writeFile|writeFileSync|createWriteStream|appendFileSync|appendFile|openSync|open)\((?!.*"r")[^)]/;
 /** Calls that create no files, or none for a run. */
 const others: readonly (readonly [file: RegExp, line: RegExp, why: string])[] = [
-  [/^cli\/emit\/emit\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
+  [/^cli\/schedule\/emit\/emit\.ts$/, /mkdir|writeFile/, "manifests to be committed and applied"],
   [/^cli\/import\/import\.ts$/, /mkdir|writeFile/, "drills to be committed"],
-  [/^cli\/approval\/approve\.ts$/, /mkdir|writeFile/, "an approval is for others"],
+  [/^cli\/approve\/approve\.ts$/, /mkdir|writeFile/, "an approval is for others"],
   [/^cli\/terminal\/step-summary\.ts$/, /appendFile(Sync)?\(summary/, "a file of the CI system"],
   [/./, /\bopen\((name\)|.*constants\.O_RDONLY)/, "files that are read"],
   [/^runner\/core\/own-files\.ts$/, /openSync\(|writeFileSync\(file,/, "private unless its caller says otherwise"],

@@ -24,7 +24,7 @@ export type Locate = () => Promise<string | undefined>;
 export async function temporaryRun(run: string, journal: string | Buffer): Promise<string> {
   const folder = join(await mkdtemp(join(tmpdir(), "firedrill-watchdog-")), run);
   await mkdir(folder, privateFolder);
-  await writeFile(join(folder, journalFileName), journal, privateFile);
+  await writeFile(join(folder, journalFileName), journal, { flag: "wx", ...privateFile });
   return folder;
 }
 

@@ -312,7 +312,7 @@ export function undoesEverything(
     for (const command of commands)
       assert.match(
         command,
-        /^aws (ec2|autoscaling|fis|wafv2|arc-zonal-shift) [a-z-]+ --[a-z-]+ .*--region eu-west-1$|--region eu-west-1\) |^\$\(command -v sudo\) sh \/run\/firedrill-faults\/\S+\/restore\.sh now$|^cd \/ops && \/ops\/power\.sh on |^etcdctl --endpoints http:\/\/\S+ (alarm disarm|del \S+)$|^kubectl --kubeconfig \S+ --context staging /,
+        /^aws (ec2|autoscaling|fis|wafv2|arc-zonal-shift) (wait )?[a-z-]+ --[a-z-]+ .*--region eu-west-1$|--region eu-west-1\) |^\$\(command -v sudo\) sh \/run\/firedrill-faults\/\S+\/restore\.sh now$|^cd \/ops && \/ops\/power\.sh on |^etcdctl --endpoints http:\/\/\S+ (alarm disarm|del \S+)$|^kubectl --kubeconfig \S+ --context staging /,
       );
   });
 

@@ -36,7 +36,7 @@ describe("asking a candidate for a role", () => {
       "502": undefined,
     };
     for (const [name, holds] of Object.entries(expected)) assert.equal((await ask(name)).holds, holds, name);
-    assert.match((await ask("200-replica")).says, /role is "replica"/);
+    assert.match((await ask("200-replica")).says, /role is \[hidden, see quoteResponses\]/);
     assert.partialDeepStrictEqual(await ask("hangs", 50), { holds: undefined, says: "no answer within 50ms" });
     assert.partialDeepStrictEqual(await (await askerFor(lookup))("200-master"), {
       holds: undefined,

@@ -13,7 +13,7 @@ describe("a watchdog that can't start to undo", () => {
     const scenario = { faults: [], recovery: { timeout: minuteMs } };
     const entries = [
       { type: "run.started", t: 0, run: "run-1", scenario, environment: {} },
-      { type: "fault.intent", t: 1, fault: "away", undo: {} },
+      { type: "fault.intent", t: 1, fault: "away", targets: [], undo: {} },
     ];
     put(folder, "journal.ndjson", entries.map((entry) => `${JSON.stringify(entry)}\n`).join(""));
     // The journal is a real file, so time only passes in the pauses.
