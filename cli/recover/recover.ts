@@ -71,9 +71,11 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
 /** The locks on this machine of the named environment, which may have been drilled from a checkout that is gone. */
 async function deadHere(options: RecoverOptions): Promise<LockRecord[]> {
   if (options.env === undefined) return [];
-  const { environment } = (await chooseEnvironment(options, "name"))!;
   const held = (await recordsIn(locksOfMachine(process.env, realClock))).map(({ record }) => record);
-  return held.filter((record) => record.environment === environment.name && !isUnderWay(record));
+  const dead = held.filter((record) => !isUnderWay(record));
+  if (dead.length === 0) return [];
+  const { environment } = (await chooseEnvironment(options, "name"))!;
+  return dead.filter((record) => record.environment === environment.name);
 }
 
 /** Dead runs that the locks reveal outside `--out`, each with a remedy. */
