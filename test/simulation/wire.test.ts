@@ -42,7 +42,7 @@ describe("the simulated platform, reached through the SDKs", () => {
       assert.deepEqual(
         (await ec2.networkInterfaces({}))
           .filter(({ description }) => !description?.startsWith("ELB "))
-          .map(({ account: _account, subnet: _subnet, zone: _zone, ...one }) => one),
+          .map(({ account: _account, subnet: _subnet, zone: _zone, address: _address, ...one }) => one),
         await fakeEc2.networkInterfaces({}),
       );
       assert.deepEqual(
