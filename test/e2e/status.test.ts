@@ -7,6 +7,7 @@ import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { makeRun } from "../runner/campaigns/schedule/written-run.ts";
 import { tempFolder, setVariable } from "../scratch.ts";
+import { dueOnce } from "./due-once.ts";
 import { expectExit, startFiredrill } from "./firedrill.ts";
 import { answers, expectAnswer } from "./in-process.ts";
 
@@ -75,18 +76,18 @@ describe("firedrill status and gameday schedule", function () {
     writeFileSync(at("environment.yaml"), "name: nowhere\n");
     writeFileSync(
       at("gameday.yaml"),
-      `name: weekly\ntitle: Weekly\nenvironment: environment.yaml\ntimeZone: Europe/London\nschedule: [ { name: leader, cron: '${cron}', drills: [ { drill: etcd-leader-loss } ] } ]\n`,
+      `name: weekly\ntitle: Weekly\nenvironment: environment.yaml\ntimeZone: UTC\nschedule: [ { name: leader, cron: '${cron}', drills: [ { drill: etcd-leader-loss } ] } ]\n`,
     );
     return at("gameday.yaml");
   }
 
   it("skips a slot whose drill can't run there, says why, and doesn't retry it", async () => {
-    const words = ["gameday", "schedule", files("* * * * *"), "--once", "--state", at("state"), "--out", at("runs")];
+    const words = ["gameday", "schedule", files(dueOnce()), "--once", "--state", at("state"), "--out", at("runs")];
     const { stdout } = await expectExit(2, ...words);
     assert.match(stdout, /skipped: leader@\S+: drill etcd-leader-loss: .*the environment file names no etcd/);
     const [, ...records] = await readRecords(at("state"));
     assert.deepEqual(
-      records.filter(({ type }) => type !== "missed").map(({ type }) => type),
+      records.map(({ type }) => type),
       ["claimed", "skipped", "stopped"],
     );
   });
@@ -105,7 +106,7 @@ describe("firedrill status and gameday schedule", function () {
       const status = await expectExit(0, "status", "--state", at("state"), "--out", at("runs"));
       if (
         /^scheduler {6}running: process \d+ on \S+, since /m.test(status.stdout) &&
-        /02-29 00:00 Europe\/London/.test(status.stdout)
+        /02-29 00:00 UTC/.test(status.stdout)
       )
         break;
     }

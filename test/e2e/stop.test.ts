@@ -5,6 +5,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../eventually.ts";
 import { textAt } from "../scratch.ts";
+import { dueOnce } from "./due-once.ts";
 import { collect, root, type Running } from "./firedrill.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
@@ -69,7 +70,7 @@ describe("ending a series of runs", function () {
   });
 
   it("stop ends a slot and the one queued behind it, but not from a machine that doesn't share the lock", async () => {
-    const slot = { cron: "* * * * *", drills: [{ drill: "./long.json" }, { drill: "./long.json" }] };
+    const slot = { cron: dueOnce(), drills: [{ drill: "./long.json" }, { drill: "./long.json" }] };
     write("day.json", {
       name: "day",
       title: "A day",
@@ -102,7 +103,7 @@ describe("ending a series of runs", function () {
       limits: { instances: 1, zones: 1 },
     });
     const runSlot = (name: string) => {
-      const schedule = [{ name, cron: "* * * * *", drills: [{ drill: "./short.json" }] }];
+      const schedule = [{ name, cron: dueOnce(), drills: [{ drill: "./short.json" }] }];
       write("day.json", { name: "day", title: "A day", timeZone: "UTC", betweenKills: "20h", schedule });
       return service.start(["gameday", "schedule", "day.json", ...env, "--state", "slots", "--once", "--out", name]);
     };
@@ -116,7 +117,7 @@ describe("ending a series of runs", function () {
       name: "day",
       title: "A day",
       timeZone: "UTC",
-      schedule: [{ name: "a", cron: "* * * * *", drills: [{ drill: "./long.json" }] }],
+      schedule: [{ name: "a", cron: dueOnce(), drills: [{ drill: "./long.json" }] }],
     });
     await service.expect(0, "stop", "--hold", "incident 42", ...env);
     await service.expect(3, "gameday", "schedule", "day.json", ...env, "--state", "slots", "--once");

@@ -8,6 +8,7 @@ import type { Listing } from "../../runner/history/index.ts";
 import { eventually } from "../eventually.ts";
 import { indexObject, podKill } from "../runner/history/stored-runs.ts";
 import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
+import { dueOnce } from "./due-once.ts";
 import { all } from "./sample.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 import { makeSshKeys } from "./ssh-keys.ts";
@@ -98,7 +99,7 @@ describe("a team's runs", function () {
         "short.json",
         textAt(runner.folder, "short.json").replace("{", '{"limits":{"instances":1,"zones":1},'),
       );
-      const schedule = [{ name: "a", cron: "* * * * *", drills: [{ drill: "./short.json" }] }];
+      const schedule = [{ name: "a", cron: dueOnce(), drills: [{ drill: "./short.json" }] }];
       put(
         runner.folder,
         "day.json",

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { put, textAt } from "../scratch.ts";
+import { dueOnce } from "./due-once.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
 describe("a drill whose fault has a lasting side effect", function () {
@@ -34,7 +35,8 @@ describe("a drill whose fault has a lasting side effect", function () {
       JSON.stringify({ ...drill, slos, recovery: { timeout: "8s", stableFor: "500ms" } }),
     );
     const drills = [{ drill: "./short.json" }, { drill: "./short.json" }];
-    const schedule = ["a", "b"].map((name) => ({ name, cron: "* * * * *", drills }));
+    const cron = dueOnce();
+    const schedule = ["a", "b"].map((name) => ({ name, cron, drills }));
     const day = { name: "day", title: "A day", timeZone: "UTC", countdown: "0s", onBroken: "go-on", drills, schedule };
     put(service.folder, "day.json", JSON.stringify(day));
   });
