@@ -39,6 +39,7 @@ export const awsManner: Manner = {
     "launchBasics",
     "groups",
     "activities",
+    "failedRefresh",
     "accountId",
     "endsBefore",
     "targetGroups",
@@ -89,8 +90,8 @@ export interface CallsInput {
   readonly process: SimulatedProcess;
   readonly weather: Weather;
   readonly rng: Rng;
-  /** Called at each moment of a call that changes something; the process may die there. */
-  changes(action: string, moment: Moment): void;
+  /** Numbers a call that changes something. The result is called at each of its moments; the process may die there. */
+  beginChange(action: string): (moment: Moment) => void;
   changed(): void;
   counted(): void;
 }
@@ -117,10 +118,11 @@ export async function carry<T>(
   const legMs = (): number =>
     rng.next() < weather.slowShare ? 1_000 + rng.next() * 8_000 : 1 + (rng.next() * weather.answersWithinMs) / 2;
   input.counted();
-  if (isChange) input.changes(action, "before");
+  const at = isChange ? input.beginChange(action) : undefined;
+  at?.("before");
   if (process.isDead()) return never;
   const sentMs = process.clock.now();
-  if (isChange) input.changes(action, "sent");
+  at?.("sent");
   // A sent request arrives even if its sender dies.
   const gate: Gate = {
     pass() {
@@ -131,7 +133,7 @@ export async function carry<T>(
     },
     done() {
       if (isChange) input.changed();
-      if (isChange) input.changes(action, "meanwhile");
+      at?.("meanwhile");
     },
   };
   const answer = await process.hears(
@@ -139,7 +141,7 @@ export async function carry<T>(
   );
   await process.clock.sleep(legMs());
   const isLost = rng.next() < weather.lostShare || process.clock.now() - sentMs > manner.deadlineMs;
-  if (isChange && !isLost) input.changes(action, "after");
+  if (!isLost) at?.("after");
   return process.isDead() ? never : { answer, isLost };
 }
 

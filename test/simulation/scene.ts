@@ -199,7 +199,7 @@ export class Scene {
     at: (change: number, moment: Moment, itself: Pick<Actor, "kill">) => void = () => {},
   ): Actor {
     const process = startProcess(this.clock);
-    let change = -1;
+    let begun = 0;
     let told = this.changes();
     let hadMajority = true;
     const kill = (why: string): void => {
@@ -207,11 +207,8 @@ export class Scene {
       this.tell(`${who} is killed ${why}`);
       process.kill();
     };
-    const onChange = (action: string, moment: Moment): void => {
-      if (moment === "before") {
-        change += 1;
-        hadMajority = this.platform.etcd.hasMajority();
-      }
+    const onChange = (change: number, action: string, moment: Moment): void => {
+      if (moment === "before") hadMajority = this.platform.etcd.hasMajority();
       // A dry run changes nothing.
       if (moment === "meanwhile" && this.changes() > told) {
         told = this.changes();
@@ -244,7 +241,7 @@ export class Scene {
         weather,
         seed: this.#seed,
         policy: this.#policy,
-        changes: onChange,
+        beginChange: (action) => onChange.bind(undefined, begun++, action),
         counted: () => void (this.calls += 1),
         wire: this.#wire,
       }),

@@ -107,7 +107,7 @@ interface WorldInput {
   readonly weather: Weather;
   readonly seed: number;
   readonly policy: DrawnPolicy | undefined;
-  readonly changes: CallsInput["changes"];
+  readonly beginChange: CallsInput["beginChange"];
   counted(): void;
   /** For a process that has the real clients. */
   readonly wire: Wire | undefined;
@@ -121,7 +121,7 @@ export function worldFor({
   weather,
   seed,
   policy,
-  changes,
+  beginChange,
   counted,
   wire,
 }: WorldInput): World {
@@ -131,7 +131,7 @@ export function worldFor({
     process,
     weather,
     rng: seeded(seedFor(seed, `weather from ${clock.now()}`)),
-    changes,
+    beginChange,
     changed: () => platform.changed(),
     counted,
   };
@@ -143,19 +143,21 @@ export function worldFor({
     (member: EtcdMemberClient): EtcdMemberClient["setNoSpace"] =>
     async (id, ...how) => {
       if (id === noAlarmId) return member.setNoSpace(id, ...how);
-      changes("setNoSpace", "before");
+      const at = beginChange("setNoSpace");
+      at("before");
       const instead = platform.aws.meddle?.("setNoSpace");
       if (instead instanceof Error) throw instead;
       if (instead !== "ignored") await process.hears(member.setNoSpace(id, ...how));
-      changes("setNoSpace", "after");
+      at("after");
     };
   const etcd = { ...clients, members: clients.members.map((member) => ({ ...member, setNoSpace: setsSpace(member) })) };
-  /** A command takes effect at once, and the process may die there, as at a call to AWS. */
-  const onMachine = async <T>(action: string, make: () => Promise<T>): Promise<T> => {
-    changes(action, "before");
+  /** A command or a failover takes effect at once, and the process may die there, as at a call to EC2. */
+  const atOnce = async <T>(action: string, make: () => Promise<T>): Promise<T> => {
+    const at = beginChange(action);
+    at("before");
     if (process.isDead()) return process.hears(new Promise<never>(() => {}));
     const done = await process.hears(make().finally(() => platform.changed()));
-    changes(action, "after");
+    at("after");
     return done;
   };
   const autoScaling = async (): Promise<AutoScalingClient> => {
@@ -229,7 +231,7 @@ export function worldFor({
   const world: Partial<Record<keyof World, unknown>> = {
     ...(connected ?? fakes),
     written: nothingWritten,
-    ...platform.aws.managed.clients(),
+    ...platform.aws.managed.clients(atOnce),
     // ARC, FIS and WAF speak JSON, and commands in containers go through a WebSocket: neither is simulated.
     ...(connected && {
       eks: fakes.eks,
@@ -249,9 +251,9 @@ export function worldFor({
             output: knockedOn(platform.aws, args[1]) ?? platform.services?.answer(args[0].id, args[1]) ?? ran.output,
           };
         },
-        act: (...args: Parameters<typeof client.act>) => onMachine("act", () => client.act(...args)),
-        begin: (...args: Parameters<typeof client.begin>) => onMachine("begin", () => client.begin(...args)),
-        restore: (...args: Parameters<typeof client.restore>) => onMachine("restore", () => client.restore(...args)),
+        act: (...args: Parameters<typeof client.act>) => atOnce("act", () => client.act(...args)),
+        begin: (...args: Parameters<typeof client.begin>) => atOnce("begin", () => client.begin(...args)),
+        restore: (...args: Parameters<typeof client.restore>) => atOnce("restore", () => client.restore(...args)),
       };
     },
     commands: async () => {
@@ -260,7 +262,7 @@ export function worldFor({
         ...client,
         run: (command, options) =>
           options?.mark
-            ? onMachine("command", () => client.run(command, options))
+            ? atOnce("command", () => client.run(command, options))
             : client.run(command, options).finally(() => platform.changed()),
       } satisfies CommandsClient;
     },

@@ -56,7 +56,7 @@ describe("aws-zone-loss in an account with groups, databases, caches and tasks",
   });
 
   it("leaves nothing broken, and fails nothing over twice, after a SIGKILL at any call", async () => {
-    for (let atChange = 0, kills = 0; ; atChange += 1) {
+    for (let atChange = 0; ; atChange += 1) {
       const { ending, wanted, after, aws } = await lived(
         {},
         {
@@ -71,9 +71,7 @@ describe("aws-zone-loss in an account with groups, databases, caches and tasks",
       );
       const events = aws.managed.events.map(({ SourceIdentifier, Message }) => `${SourceIdentifier}: ${Message}`);
       assert.deepEqual(events, [...new Set(events)]);
-      if (ending.how === "killed") kills += 1;
-      // The kill misses some calls, so a run that ends by itself doesn't mean that all were tried.
-      else if (atChange >= aws.changes.length) return assert.ok(kills > 10, `${kills} kills`);
+      if (ending.how !== "killed") return assert.equal(atChange, aws.changes.length, "it was killed at every call");
     }
   });
 

@@ -37,6 +37,7 @@ const sdk = new Proxy(
 ) as never;
 
 type Input = Record<string, string | undefined> & { Filters?: Filter[]; tasks: string[]; containerInstances: string[] };
+type Carry = (action: string, call: () => Promise<void>) => Promise<void>;
 type Handlers = Record<string, (input: Input) => object | void>;
 
 export class FakeManaged {
@@ -143,24 +144,23 @@ export class FakeManaged {
     for (const task of this.tasks) task.lastStatus = task.desiredStatus = "STOPPED";
   }
 
-  clients() {
+  /** @param carry wraps each call that changes something */
+  clients(carry: Carry = (_action, call) => call()) {
     const clock = { wall: () => this.wall() };
     return {
-      rds: async () => rdsClient(sdk, this.#serve(this.#rds()), clock),
-      elasticache: async () => elastiCacheClient(sdk, this.#serve(this.#elastiCache()), clock),
-      ecs: async () => ecsClient(sdk, this.#serve(this.#ecs())),
+      rds: async () => rdsClient(sdk, this.#serve(this.#rds(), carry), clock),
+      elasticache: async () => elastiCacheClient(sdk, this.#serve(this.#elastiCache(), carry), clock),
+      ecs: async () => ecsClient(sdk, this.#serve(this.#ecs(), carry)),
     };
   }
 
-  #serve(handlers: Handlers): never {
+  #serve(handlers: Handlers, carry: Carry): never {
     const send = async ({ action, input }: { action: string; input: Input }) => {
       if (action === "DescribeEvents")
         return { Events: having(this.events, "SourceIdentifier", input["SourceIdentifier"]) };
       if (/^(Describe|List)/.test(action)) return structuredClone(handlers[action]!(input));
-      return this.#change(
-        [action, ...Object.values(input).filter(Boolean)].join(" "),
-        () => void handlers[action]!(input),
-      );
+      const what = [action, ...Object.values(input).filter(Boolean)].join(" ");
+      return carry(action, () => this.#change(what, () => void handlers[action]!(input)));
     };
     return { send, sendOnce: send, close: () => {} } as never;
   }

@@ -97,7 +97,7 @@ class Team implements Site {
       weather: fair,
       seed: seedFor(this.#life.seed, process.name),
       policy: undefined,
-      changes() {},
+      beginChange: () => () => {},
       counted() {},
       wire: undefined,
     });
