@@ -1,11 +1,12 @@
 import { exitCodes, ExpectedError, messageOf, randomSeed, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { conditionalFor, loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
   discover,
   eventRightsIn,
   eventRightsOf,
   examine,
+  examineConditional,
   examineEvents,
   lacksAtEtcd,
   openLimits,
@@ -85,33 +86,6 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     process.stdout.write(await boundsOf(usual, { world, kinds, isGranted: missing.length === 0, file: chosen.file }));
     return absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
   });
-}
-
-/** The permissions that only some targets need. */
-async function examineConditional(scenarios: readonly Scenario[], kinds: Kinds, world: World) {
-  const rights = rightsOf(scenarios, kinds, {
-    looks: true,
-    environment: world.environment,
-    limitedTo: await visibleNamespaces(world),
-  });
-  const optional = new Set(
-    scenarios.flatMap(({ faults }) => faults.flatMap(({ kind }) => kinds.faults[kind]!.permissions.optionalRbac ?? [])),
-  );
-  const conditional = new Set(
-    scenarios.flatMap(({ faults }) => faults.flatMap((spec) => conditionalFor(kinds.faults[spec.kind], spec))),
-  );
-  const found = { missing: new Set<string>(), unknown: new Set<string>() };
-  for (const { iam, rbac: rules = [], neededFor } of [
-    ...[...optional].map((rule) => ({ iam: [], rbac: [rule], neededFor: rule.neededFor })),
-    ...[...conditional].filter((one) => one.whenPlanned !== undefined),
-  ]) {
-    if (neededFor === undefined) continue;
-    const rbac = rights.rbac.filter(({ resource }) => rules.some(({ resources }) => resources.includes(resource)));
-    const { missing, unknown } = await examine({ ...rights, iam, rbac }, world, { scenarios, kinds });
-    for (const line of missing) found.missing.add(`${line}, which is needed for ${neededFor}`);
-    for (const line of unknown) found.unknown.add(`${line} (needed for ${neededFor})`);
-  }
-  return found;
 }
 
 /** Only a warning: drills run without these rights. */

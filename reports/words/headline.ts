@@ -267,16 +267,16 @@ function brokenBesides({ slos }: RunFacts, when: string): string[] {
   ];
 }
 
-/**
- * Three things that a reader must not mix up: what firedrill restored, what the platform brought back, and what is
- * still missing.
- */
 /** For a run that could not go on. A rolling fault that was halted has said what it was waiting for. */
 function hitSoFar(run: RunFacts, basis: Parameters<typeof leftBehind>[1]): string[] {
   if (run.run.ending?.code === "halted" || run.faults.every(({ injectedMs }) => injectedMs === null)) return [];
   return [`before that, ${whatWasHit(run).clause}`, leftBehind(run, basis)];
 }
 
+/**
+ * Three things that a reader must not mix up: what firedrill restored, what the platform brought back, and what is
+ * still missing.
+ */
 function leftBehind(
   run: RunFacts,
   { wasUndone, notBack, stillBad = [], watched }: Extract<RunFacts["verdict"]["basis"], { code: "ended-early" }>,

@@ -48,6 +48,13 @@ function startOf({ after, at = 0 }: FaultSpec, drill: Drill): Pick<Slot, "origin
   return { origin, startMs: startMs + at };
 }
 
+/** Whether a fault is in force when one that the drill lists later begins. A rolling one may go on for any time. */
+export function isInForceFor({ spec, origin, startMs, endMs }: Slot, later: FaultSpec, drill: Drill): boolean {
+  const start = startOf(later, drill);
+  if (later.rolling && spec.for !== undefined) return false;
+  return start.origin === origin && startMs <= start.startMs && start.startMs < endMs;
+}
+
 /** The faults that are to be in force together with this one, and for how long: zero if neither has a `for`. */
 export function overlapsOf(slot: Slot, slots: readonly Slot[]): { readonly other: Slot; readonly forMs: number }[] {
   return slots.flatMap((other) => {

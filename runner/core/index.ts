@@ -142,6 +142,7 @@ export {
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,
+  isInForceFor,
   isKill,
   maxExtensionMs,
   overlapsOf,

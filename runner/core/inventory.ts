@@ -91,9 +91,8 @@ export interface Group extends Scoped {
   readonly hasWarmPool?: true;
   /** The ARNs of the target groups whose health checks make it replace members. */
   readonly healthCheckedBy?: readonly string[];
-  /** The same for Classic Load Balancers, by name. */
-  readonly healthCheckedByClassic?: readonly string[];
-  readonly isCheckedByLattice?: true;
+  /** What else does, whose health checks firedrill doesn't read. */
+  readonly otherHealthCheck?: "a Classic Load Balancer" | "VPC Lattice";
   /** The service that manages it, and alone may change it. */
   readonly managedBy?: string;
   /** Processes that are suspended, such as `Launch`. */

@@ -11,6 +11,7 @@ import {
 import { maxFaultDurationMs } from "../environment/index.ts";
 import { needsOf } from "../kinds/index.ts";
 import {
+  claimsOf,
   discover,
   droppedSincePlan,
   focusOf,
@@ -31,7 +32,7 @@ import type { StreamState } from "./ask-repeatedly.ts";
 import { awaitedAlerts, holdFaults } from "./hold-faults.ts";
 import { Injection, type InjectionInput } from "./injection.ts";
 import { extendedRecord, Overlaps } from "./overlaps.ts";
-import { preflightFaults, preflightIfChanged } from "./preflight.ts";
+import { needsNewPreflight, preflightFault, preflightFaults } from "./preflight.ts";
 import { noteFact } from "./record.ts";
 import { StalePlan, watchForStalls, type Stalls } from "./stalls.ts";
 
@@ -247,7 +248,11 @@ export class Injector {
       // Planning a runbook asks the broken platform, which may hang until the fault is undone.
       if (this.#input.kinds.faults[spec.kind]?.mayRespond && isResponse(spec, this.#input.scenario)) allMarked();
       const { fault, inventory, lookedMs } = await this.#planLive(spec, signal);
-      await preflightIfChanged(fault, this.#input, (ids) => this.#requireUnmarked(spec.id, ids), signal);
+      if (needsNewPreflight(fault, this.#input.plan)) {
+        // Trying its undo could otherwise undo another fault.
+        this.#requireUnmarked(spec.id, claimsOf(fault, this.#input.kinds));
+        await preflightFault(fault, this.#input, signal);
+      }
       signal.throwIfAborted();
       if (renewal && (this.#stalls?.since(renewal.askedMs) || lookedMs - renewal.answeredMs > maxRenewalAgeMs))
         return false;

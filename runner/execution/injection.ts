@@ -184,7 +184,7 @@ export class Injection {
   /** Whether it keeps a group from replacing a machine on which the other is still in force. */
   protects(other: Injection): boolean {
     const groups = other !== this && other.isOpen && this.isOpen ? this.kind.protects?.(this.record) : undefined;
-    return other.strikes.hit().some(({ kind, group = "" }) => kind === "instance" && groups?.includes(group));
+    return other.strikes.hit().some(({ group }) => groups?.some(({ name }) => name === group));
   }
 
   /** @param responses the drill's responses to this fault */

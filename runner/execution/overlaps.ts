@@ -1,11 +1,12 @@
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { isKill, maxExtensionMs, overlapsOf, slotsOf, type Plan, type Slot, type UndoRecord } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
+import { sharedClaim } from "../planning/index.ts";
 import type { Injection, InjectionInput } from "./injection.ts";
 
 const checkEveryMs = 50;
 
-type Input = Pick<InjectionInput, "scenario" | "world" | "clock"> & { readonly plan: Plan };
+type Input = Pick<InjectionInput, "scenario" | "world" | "clock" | "kinds"> & { readonly plan: Plan };
 
 /**
  * Injections take time and run one after another. This makes faults overlap as the drill says all the same, and keeps
@@ -50,14 +51,15 @@ export class Overlaps {
     }
   }
 
-  /** A fault that is to start after the end of others keeps that distance if they are extended. */
+  /** A fault that is to start after the end of others keeps that distance if they are extended, or have what it needs. */
   async waitForEarlier({ id }: FaultSpec, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#input;
+    const { clock, kinds } = this.#input;
     const slot = this.#slots.find(({ spec }) => spec.id === id);
     if (!slot) return;
     for (const other of this.#slots) {
       const gapMs = slot.startMs - other.endMs;
-      if (gapMs < 0 || other.origin !== slot.origin || this.maxExtensionMs(other.spec) === 0) continue;
+      if (gapMs < 0 || other.origin !== slot.origin) continue;
+      if (this.maxExtensionMs(other.spec) === 0 && sharedClaim(slot.fault, other.fault, kinds) === undefined) continue;
       while (clock.now() < this.#endOf(other) + gapMs) await clock.sleep(checkEveryMs, signal);
     }
   }

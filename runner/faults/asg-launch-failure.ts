@@ -140,11 +140,15 @@ export default defineFault({
     };
   },
 
+  claims(undoRecord) {
+    const { groups, exclusion } = record.parse(undoRecord);
+    return [...groups, ...(exclusion?.groups ?? [])].map(({ name }) => name);
+  },
+
   async preflight({ undo }, context) {
     const { groups, exclusion } = record.parse(undo);
     const { world, signal } = context;
     const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
-    context.claim(groups.map(({ name }) => name));
     await requireAsPlanned(groups, autoScaling, ec2, signal);
     await requireToUndo(
       groups,

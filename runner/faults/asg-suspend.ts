@@ -4,6 +4,7 @@ import { defineFault, pickGroupNames } from "../kinds/index.ts";
 import { replacingProcesses } from "../platform/index.ts";
 import { liveGroups, waitOutStaleTags } from "../undoing/index.ts";
 import {
+  changedGroups,
   noRoomToSuspend,
   planSuspension,
   preflightSuspension,
@@ -28,7 +29,7 @@ const processesOf = (settings: unknown): readonly string[] =>
 export default defineFault<{ processes: readonly Process[] }>({
   summary: "suspends processes of Auto Scaling Groups, such as Launch",
   notes: [
-    "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the machines that other faults of the drill have hit are healthy. The undo waits up to 15m for that.",
+    "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the group's machines are healthy. The undo waits up to 15m for that.",
   ],
   undoneBy: "resuming the processes that it suspended",
   triesUndo: true,
@@ -67,6 +68,7 @@ export default defineFault<{ processes: readonly Process[] }>({
     };
   },
 
+  claims: (undoRecord) => changedGroups(suspensionRecord.parse(undoRecord)),
   preflight: ({ undo }, context) => preflightSuspension(suspensionRecord.parse(undo), context),
   inject: ({ undo }, context) => suspend(suspensionRecord.parse(undo), context),
   observe: ({ undo, settings }, context) => seenSuspended(suspensionRecord.parse(undo), processesOf(settings), context),

@@ -35,6 +35,7 @@ import {
 } from "./shared/kubernetes/cpu-limits.ts";
 import { containerNames, containerOf, containerSchema, readPod } from "./shared/kubernetes/pods.ts";
 import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
+import { claimsPods } from "./shared/undo-records.ts";
 
 const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
 /** Stored on each pod before it is resized. */
@@ -100,6 +101,7 @@ export default defineFault<{ to: string; container?: string }>({
     };
   },
 
+  claims: claimsPods,
   preflight: preflightMarks,
 
   async inject({ undo }, context) {

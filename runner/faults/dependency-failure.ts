@@ -22,6 +22,7 @@ import {
 } from "./shared/dependencies/settings.ts";
 import { subresource } from "./shared/kubernetes/ephemeral-containers.ts";
 import { changesMachines } from "./shared/machines/change.ts";
+import { claimsPods } from "./shared/undo-records.ts";
 
 const about = {
   summary: "makes one dependency of pods or machines fail",
@@ -95,6 +96,7 @@ export default defineFault<Failure>({
     };
   },
 
+  claims: claimsPods,
   preflight: (plan, context) => halfFor(plan.undo).preflight!(plan, context),
   inject: (plan, context) => halfFor(plan.undo).inject(plan, context),
 

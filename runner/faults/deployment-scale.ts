@@ -170,6 +170,8 @@ export default defineFault<{ to: number }>({
     return withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context);
   },
 
+  claims: (undoRecord) => record.parse(undoRecord).deployments.map(({ uid }) => uid),
+
   async preflight({ undo }, context) {
     const { to, deployments, kind = "deployment" } = record.parse(undo);
     const client = await context.world.kubernetes();

@@ -99,6 +99,8 @@ export default defineFault<{ acl: string; url: string }>({
     };
   },
 
+  claims: (undoRecord) => [`web ACL ${record.parse(undoRecord).acl}`],
+
   async inject({ undo, targets }, context) {
     const planned = record.parse(undo);
     const { fault, lastsMs, acl: name, id } = planned;

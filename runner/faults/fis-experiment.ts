@@ -111,6 +111,8 @@ export default defineFault<FisSettings>({
 
   plan: async (spec, context) => planExperiment(spec, await templateOf(spec, context.world), context),
 
+  claims: (undoRecord) => record.parse(undoRecord).instances.map(({ id }) => id),
+
   async inject(plan, context) {
     const planned = record.parse(plan.undo);
     const { fault, lastsMs, template, instances } = planned;

@@ -107,6 +107,8 @@ export default defineFault<{ port?: number }>({
     };
   },
 
+  claims: (undoRecord) => record.parse(undoRecord).interfaces.map(({ id }) => id),
+
   async inject({ undo }, context) {
     const planned = record.parse(undo);
     const { fault, lastsMs, vpc, interfaces } = planned;

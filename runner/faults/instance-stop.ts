@@ -18,7 +18,7 @@ import {
   taggingObjections,
   whyUnstoppable,
 } from "./shared/aws/stopped-instances.ts";
-import { observeStates, protectedOnes } from "./shared/aws/termination.ts";
+import { observeStates, protectedOnes, volumesLostToo } from "./shared/aws/termination.ts";
 
 export default defineFault<{ how?: "shutdown" | "crash" }>({
   summary: "stops EC2 instances; their groups may replace them",
@@ -56,10 +56,13 @@ export default defineFault<{ how?: "shutdown" | "crash" }>({
           .flatMap((one) => whyUnstoppable(one) ?? [])
           .map((why) => `${why}; select other instances, or use instance-terminate`),
         ...(await protectedOnes(picked, ["disableApiStop"], world)),
+        ...volumesLostToo(replaced),
         ...ofTags,
       ],
     };
   },
+
+  claims: (undoRecord) => stoppedRecord.parse(undoRecord).instances.map(({ id }) => id),
 
   inject: ({ undo, settings }, context) =>
     stopInstances(stoppedRecord.parse(undo), context, { shutdown: settings?.["how"] !== "crash" }),

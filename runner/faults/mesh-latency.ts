@@ -17,6 +17,7 @@ import {
 } from "../undoing/index.ts";
 import { pickDaemons, podNames, readPod } from "./shared/kubernetes/pods.ts";
 import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
+import { claimsPods } from "./shared/undo-records.ts";
 
 /**
  * The annotations on a proxy's pod that request a delay and confirm it. There is no standard for this; docs/faults.md
@@ -137,6 +138,7 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
     };
   },
 
+  claims: claimsPods,
   preflight: (plan, context) =>
     preflightMarks(plan, context, { annotations: { [delayKeys.delay]: record.parse(plan.undo).delay } }),
 

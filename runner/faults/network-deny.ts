@@ -32,7 +32,7 @@ import {
   type ConnectionCheck,
   type PolicyType,
 } from "./shared/kubernetes/network-policies.ts";
-import { objectName, requireAdmitted } from "./shared/undo-records.ts";
+import { claimsPods, objectName, requireAdmitted } from "./shared/undo-records.ts";
 import { podNames, readPod } from "./shared/kubernetes/pods.ts";
 import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
 
@@ -124,6 +124,8 @@ export default defineFault<{ direction: Direction }>({
       ...(objections.length > 0 ? {} : await planLooks(picked, types, { inventory, world })),
     };
   },
+
+  claims: claimsPods,
 
   async preflight(plan, context) {
     const known = record.parse(plan.undo);

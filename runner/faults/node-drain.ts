@@ -99,6 +99,8 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
     };
   },
 
+  claims: (undoRecord) => record.parse(undoRecord).nodes.map(({ uid }) => uid),
+
   async preflight(plan, context) {
     const { fault, lastsMs, nodes } = record.parse(plan.undo);
     const client = await context.world.kubernetes();

@@ -111,6 +111,8 @@ export default defineFault({
     };
   },
 
+  claims: (undoRecord) => record.parse(undoRecord).volumes.map(({ id }) => id),
+
   async inject({ undo }, context) {
     const planned = record.parse(undo);
     const { fault, lastsMs, volumes } = planned;

@@ -192,6 +192,8 @@ export default defineFault<{ scope: Scope; port?: number } & SubnetChoice>({
     };
   },
 
+  claims: (undoRecord) => partitionRecord.parse(undoRecord).subnets.map(({ id }) => id),
+
   async inject({ undo, targets }, context) {
     const planned = partitionRecord.parse(undo);
     const { fault, lastsMs, vpc, subnets, scope, denied = [] } = planned;

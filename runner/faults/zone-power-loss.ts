@@ -9,6 +9,7 @@ import { healthProcesses, planMachines, type PowerOff } from "./shared/aws/power
 import { powerFromTags, powerRecord, restorePower, restorePowerByHand } from "./shared/aws/power-loss-undo.ts";
 import { pendingWithinMs, stopInstances, stopPermissions, stopTargets } from "./shared/aws/stopped-instances.ts";
 import {
+  changedGroups,
   protectedGroups,
   protectionPermissions,
   resumeWithinMs,
@@ -106,6 +107,11 @@ export default defineFault<{ machines?: PowerOff }>({
         lost.some(({ state }) => state === "pending") && { waitsMs: pendingWithinMs + (groups.plan.waitsMs ?? 0) }),
       objections: [...survey.objections, ...machines.objections, ...marked, ...groups.objections, ...pools.objections],
     };
+  },
+
+  claims(undoRecord) {
+    const { instances = [], nodePools, ...record } = powerRecord.parse(undoRecord);
+    return [...changedGroups(record), ...instances.map(({ id }) => id), ...(nodePools?.pools ?? []).map(({ name }) => `node pool ${name}`)];
   },
 
   async preflight({ undo }, context) {

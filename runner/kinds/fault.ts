@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import type { faultBase, FaultSpec } from "../../scenarios/schema.ts";
-import type { Clock, DependencyUse, FaultPlan, FaultTraits, Inventory, Rng, UndoRecord } from "../core/index.ts";
+import type { Clock, DependencyUse, FaultPlan, FaultTraits, Group, Inventory, Rng, UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
 import type { EventRight } from "./event-rights.ts";
@@ -78,7 +78,7 @@ export interface EarlyEndCaveat {
   readonly reportedLate?: true;
 }
 
-/** A machine that a fault of the run hits as a whole. */
+/** A machine that a fault of the run hits, as a whole or in one of its processes. */
 export interface HitMachine {
   readonly id: string;
   /** If it has to come back by itself, as after a reboot: the wall-clock time when it went down. */
@@ -155,12 +155,6 @@ export interface FaultPreflightContext extends Pick<FaultContext, "world" | "clo
   readonly kind: string;
   /** What all faults of the run are planned to hit. */
   readonly hitMachines: readonly HitMachine[];
-  /**
-   * Names what the injection will put ownership tags on, before any call on it.
-   *
-   * @throws Refused if another fault of the run needs it at the same time
-   */
-  claim(ids: readonly string[]): void;
 }
 
 /** The context for checking whether a fault took effect. */
@@ -322,10 +316,15 @@ interface Undoable {
    */
   readonly undoWithinMs?: number | ((record?: UndoRecord) => number);
   /**
+   * The ids of what only one fault can change at a time, as it carries that fault's ownership tags. Faults that claim
+   * the same are refused if they overlap, and otherwise wait for each other.
+   */
+  claims?(record: UndoRecord): readonly string[];
+  /**
    * The Auto Scaling Groups that it keeps from replacing unhealthy machines. It is undone after the faults that hit
    * those, and they have to come back themselves.
    */
-  protects?(record: UndoRecord): readonly string[];
+  protects?(record: UndoRecord): readonly Pick<Group, "name" | "suspended">[];
   /** The commands with which a person can restore the record, for when {@link undo} fails. */
   byHand?(record: UndoRecord, environment: Environment, run: FaultContext["run"]): readonly string[];
 }

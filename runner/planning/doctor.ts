@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
-import type { Fault, Kinds, Probe } from "../kinds/index.ts";
+import { conditionalFor, type Fault, type Kinds, type Probe } from "../kinds/index.ts";
 import {
   isLook,
   mayWe,
@@ -70,6 +70,33 @@ export async function examine(
     ...(parts[1]?.untried && { untried: parts[1].untried }),
     checked: found.reduce((total, { checked }) => total + checked, 0),
   };
+}
+
+/** The permissions that only some targets need. */
+export async function examineConditional(scenarios: readonly Scenario[], kinds: Kinds, world: World) {
+  const rights = rightsOf(scenarios, kinds, {
+    looks: true,
+    environment: world.environment,
+    limitedTo: await visibleNamespaces(world),
+  });
+  const optional = new Set(
+    scenarios.flatMap(({ faults }) => faults.flatMap(({ kind }) => kinds.faults[kind]!.permissions.optionalRbac ?? [])),
+  );
+  const conditional = new Set(
+    scenarios.flatMap(({ faults }) => faults.flatMap((spec) => conditionalFor(kinds.faults[spec.kind], spec))),
+  );
+  const found = { missing: new Set<string>(), unknown: new Set<string>() };
+  for (const { iam, rbac: rules = [], neededFor } of [
+    ...[...optional].map((rule) => ({ iam: [], rbac: [rule], neededFor: rule.neededFor })),
+    ...[...conditional].filter((one) => one.whenPlanned !== undefined),
+  ]) {
+    if (neededFor === undefined) continue;
+    const rbac = rights.rbac.filter(({ resource }) => rules.some(({ resources }) => resources.includes(resource)));
+    const { missing, unknown } = await examine({ ...rights, iam, rbac }, world, { scenarios, kinds });
+    for (const line of missing) found.missing.add(`${line}, which is needed for ${neededFor}`);
+    for (const line of unknown) found.unknown.add(`${line} (needed for ${neededFor})`);
+  }
+  return found;
 }
 
 /** Why a drill may not start, each with a remedy; empty if it may. {@link prepare} reports absent platforms itself. */
@@ -237,8 +264,8 @@ const futureRevision = 2 ** 52;
 const timeoutMs = 3000;
 
 /**
- * The permissions that drills need and the etcd user lacks: members only hash (HashKV) or defragment their data for root, and
- * newer versions also let only root raise and clear alarms.
+ * The permissions that drills need and the etcd user lacks: members only hash (HashKV) or defragment their data for
+ * root, and newer versions also let only root raise and clear alarms.
  *
  * @returns reasons to refuse, and warnings, without duplicates
  */

@@ -2,8 +2,9 @@
 export { drillFingerprint, isSameSigner, seedOf, whyNotApproved, type GivenApproval } from "./approval.ts";
 export { mostDown, workloadSums } from "./blast-radius.ts";
 export { longestDrillMs, longestFaultMs, outsideHours, withLag, type Calendar } from "./calendar.ts";
+export { claimsOf, sharedClaim } from "./claims.ts";
 export { failoverLimits } from "./fault-duration.ts";
-export { examine, lacksAtEtcd, notGranted, type InstancesFor } from "./doctor.ts";
+export { examine, examineConditional, lacksAtEtcd, notGranted, type InstancesFor } from "./doctor.ts";
 export { droppedSincePlan } from "./opted-in.ts";
 export { focusOf } from "./focus.ts";
 export { needsWholeRegion } from "./scope.ts";

@@ -5,13 +5,16 @@ import { isNodeOf } from "../kinds/index.ts";
 import type { OwnHost, OwnPlace } from "../platform/index.ts";
 
 /** How a machine is known to be this one, as a clause; undefined if it isn't. */
-function signOf(host: OwnHost, { id, address, addresses = [], secondary = [], subnet }: Instance): string | undefined {
+function signOf(host: OwnHost, machine: Instance): string | undefined {
+  const { id, name, address, addresses = [], secondary = [], subnet } = machine;
   // VPCs may use the same addresses.
   if (host.instanceId !== undefined && subnet !== undefined)
     return id === host.instanceId ? "its id is this machine's" : undefined;
   const shared = [address, ...addresses, ...secondary].find((one) => one !== undefined && host.addresses.includes(one));
   if (shared !== undefined) return `this machine has its address ${shared}`;
-  const isNamed = host.name !== "localhost" && address?.toLowerCase() === host.name.toLowerCase();
+  // A machine that is listed without an address is reached by its name. Either name may lack the domain.
+  const [own, other] = [host.name, address ?? name].map((one) => `${one.toLowerCase()}.`) as [string, string];
+  const isNamed = !own.startsWith("localhost.") && (own.startsWith(other) || other.startsWith(own));
   return isNamed ? `this machine is called ${host.name}` : undefined;
 }
 

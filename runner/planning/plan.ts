@@ -21,6 +21,7 @@ import {
 import { maxFaultDurationMs } from "../environment/index.ts";
 import { describeSelect, leaderOf, type Kinds, type PlanContext } from "../kinds/index.ts";
 import { actFor, membersByPod, usesPorts, type World } from "../platform/index.ts";
+import { withProtection } from "./group-protection.ts";
 import { explainHidden, planUnlessManaged } from "./managed-instances.ts";
 import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
@@ -85,7 +86,7 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
         zones,
         world,
         kinds,
-        inventory: some,
+        inventory: withProtection(some, spec, { scenario, faults, kinds }),
         earlier: { inventory, planned: targetsBefore(spec, scenario, faults) },
         seed,
         lastsMs: maxFaultDurationMs(spec, scenario, world.environment),

@@ -34,6 +34,8 @@ import { mayStandIn } from "./affected-resources.ts";
 import { fingerprint, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
+import { claimRefusals } from "./claims.ts";
+import { replacementWarnings, unreadableHealthChecks } from "./group-protection.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
 import { changesByProbes, refusalsFor, tlsNotVerified } from "./guard.ts";
@@ -217,6 +219,8 @@ export async function prepare(input: {
       span,
     }),
     ...ofResponses,
+    ...claimRefusals(scenario, plan, kinds),
+    ...unreadableHealthChecks(plan, inventory, kinds),
     ...allowRefusals(scenario, kinds, world.environment),
     ...observerRefusals(scenario, plan, world.environment, inventory, kinds),
   ];
@@ -238,6 +242,7 @@ export async function prepare(input: {
     ...probeWarnings,
     ...loadWarnings(scenario),
     ...notReplacedWarnings(scenario, plan, inventory),
+    ...replacementWarnings({ scenario, faults: plan.faults, kinds }, inventory),
     ...lockHostWarnings(plan, inventory, world.environment),
     ...atEtcd.warnings,
     ...ofCredentials.warnings,

@@ -64,8 +64,8 @@ type UnproxiedPod = Parameters<NonNullable<FaultContext["lostProxy"]>>[0];
  * @param hitAtMs the wall-clock time when the fault took effect
  */
 export function machinesAmong({ targets, undo }: Pick<FaultPlan, "targets" | "undo">, hitAtMs: number): HitMachine[] {
-  return targets.flatMap(({ kind, id, silenced }) =>
-    kind === "instance" ? { id, ...(silenced && !undo && { downAtMs: hitAtMs }) } : [],
+  return targets.flatMap(({ kind, id, machine = id, silenced }) =>
+    kind === "instance" || kind === "process" ? { id: machine, ...(silenced && !undo && { downAtMs: hitAtMs }) } : [],
   );
 }
 

@@ -130,12 +130,13 @@ describe("a drill in simulated time", () => {
     assert.match(await says('"duplicates":2'), /0 to 0 events came again, and the verdict on that is broken/);
   });
 
-  it("refuses two faults that would tag one group at the same time, before the first", async () => {
-    const { journal } = await live(calm, kinds);
+  it("stops before a second fault tags the first one's target, even if neither its plan nor AWS shows that", async () => {
+    const { claims: _claims, ...unforeseen } = kinds.faults["asg-suspend"]!;
+    const { journal } = await live(calm, { ...kinds, faults: { ...kinds.faults, "asg-suspend": unforeseen } });
     const ended = parseJournal(journal, "journal").find((entry) => entry.type === "run.ended");
     assert.match(
       ended?.reason ?? "",
-      /^fault second: fault first changes peer-1 at the same time; let one begin after the other has ended/,
+      /^fault second could not be injected: refused: fault first has changed peer-1 and is not undone yet/,
     );
   });
 

@@ -178,8 +178,8 @@ function healthChecksOf({ HealthCheckType = "", TargetGroupARNs = [], LoadBalanc
   const isBalanced = HealthCheckType.includes("ELB");
   return {
     ...(isBalanced && { healthCheckedBy: TargetGroupARNs }),
-    ...(isBalanced && LoadBalancerNames.length > 0 && { healthCheckedByClassic: LoadBalancerNames }),
-    ...(HealthCheckType.includes("VPC_LATTICE") && { isCheckedByLattice: true as const }),
+    ...(isBalanced && LoadBalancerNames.length > 0 && { otherHealthCheck: "a Classic Load Balancer" as const }),
+    ...(HealthCheckType.includes("VPC_LATTICE") && { otherHealthCheck: "VPC Lattice" as const }),
   };
 }
 

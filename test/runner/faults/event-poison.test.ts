@@ -23,6 +23,13 @@ describe("event-poison", () => {
     );
   });
 
+  it("is refused by its preflight if the brokers deny writing", async () => {
+    const { aws, clock } = underTest(eventPoison);
+    const events = async () => ({ describe: async () => ({ denied: ["Write"] }) });
+    const one = underTest(eventPoison, aws, Object.assign(aws.world(), { events }), clock);
+    await assert.rejects(one.preflight(await one.plan({ select })), /may not write to topic orders\.placed/);
+  });
+
   it("objects to a topic that the environment does not allow", async () => {
     const { objections } = await underTest(eventPoison).plan({ select, topic: "payments.made" });
     assert.deepEqual(objections, [

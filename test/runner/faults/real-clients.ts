@@ -36,7 +36,7 @@ export async function injectOn(
     strike: (_ids, call) => call(),
     amend: async (amended) => void (record = amended),
   };
-  await fault.preflight?.(plan, { ...context, hitMachines: [], claim: () => {} });
+  await fault.preflight?.(plan, { ...context, hitMachines: [] });
   await fault.inject(plan, context);
   return () => fault.undo!(record, context);
 }

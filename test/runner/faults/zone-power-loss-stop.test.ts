@@ -61,13 +61,6 @@ describe("zone-power-loss with machines: stop", () => {
     assert.deepEqual([(await sweep()).forHuman, suspended(aws)], [[], []]);
   });
 
-  it("refuses a group that goes by a Classic Load Balancer, before anything is touched", async () => {
-    const [one, plan] = await planned(fault, spec);
-    Object.assign(one.aws.groups.get("peer-4")!, { healthCheckedByClassic: ["front"] });
-    await assert.rejects(one.preflight(plan), /group peer-4 are healthy again: .*Classic Load Balancers/);
-    assert.deepEqual(one.aws.changes, []);
-  });
-
   it("is held when a group in three zones replaces its stopped member", async () => {
     const { run, aws } = await liveThrough({
       fault,

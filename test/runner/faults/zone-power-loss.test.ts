@@ -13,7 +13,6 @@ describe("zone-power-loss", () => {
   it("suspends launches before it kills", async () => {
     const [one] = await injected(zonePowerLoss, zoneB);
     assert.deepEqual(one.aws.changes, [
-      // Resuming what isn't suspended changes nothing, but fails where the undo would.
       "CreateOrUpdateTags peer-4 peer-5 peer-6",
       "SuspendProcesses peer-4",
       "SuspendProcesses peer-5",

@@ -95,21 +95,6 @@ describe("the guard, when firedrill runs in a pod", () => {
   });
 });
 
-describe("the guard, when firedrill runs on a machine of the platform", () => {
-  const ownHost = { name: "ci", addresses: [platform.instances[0]!.address!] };
-  const rows: [what: string, fault: PlannedFault, isRefused: boolean][] = [
-    ["its machine", terminate(1), true],
-    ["its machine as a bystander", { ...terminate(2), bystanders: terminate(1).targets }, true],
-    ["the CPU or a disk of its machine", { ...terminate(1), sparesZone: true }, false],
-    ["another machine of its zone", { ...terminate(2), hitsZone: true }, false],
-  ];
-  for (const [what, fault, isRefused] of rows)
-    it(`${isRefused ? "refuses" : "allows"} ${what}`, () => {
-      const refusals = refusalsFor(guardInput(platform, [fault], { ownHost })).join("\n");
-      assert.equal(/peer-1 \(i-1\), on which firedrill itself runs/.test(refusals), isRefused, refusals);
-    });
-});
-
 describe("firedrill's own location", () => {
   it("comes from what Kubernetes gives a pod", () => {
     const given = {

@@ -81,6 +81,21 @@ describe("a drill that compares etcd's data", () => {
   });
 });
 
+describe("a drill whose etcd user lacks a right", () => {
+  const denied = async () => Promise.reject(new EtcdFailure("refused", "etcdserver: permission denied"));
+  const member = { host: "a", port: 2379, members: async () => [], hash: denied, keys: denied };
+  const etcd = { endpoints: ["http://a:2379"], clusterId: "c1", username: "drills", password: "p" };
+  const fleet = { members: [member], warm: async () => {}, statuses: async () => [] };
+  for (const [right, says] of [
+    ["defragment", /^fault f: etcd gives the right to defragment only to users with the root role/m],
+    ["keys", /^fault f: etcd denies access to the keys under /m],
+  ] as const)
+    it(`is refused if a fault needs it: ${right}`, async () => {
+      const world = bareWorld({ etcd }, { etcd: async () => fleet });
+      assert.match((await prepared(world, { kinds: stopWith({ etcdRights: [right] }) })).refusals.join("\n"), says);
+    });
+});
+
 describe("a drill on targets that an earlier run tagged", () => {
   /** AWS reports the tags for this long. */
   const refusalsWhen = async (toldForMs: number): Promise<readonly string[]> => {

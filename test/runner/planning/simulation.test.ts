@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import { examineConditional } from "../../../runner/planning/doctor.ts";
 import { namedArns } from "../../../runner/planning/iam/actions.ts";
 import { simulate, type Examples } from "../../../runner/planning/iam/checks.ts";
 import type { SimulatedCalls, SimulatedRight } from "../../../runner/platform/aws/iam.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { awsError } from "../faults/fake-errors.ts";
+import { awsWorld, drillOf, kinds } from "./prepared.ts";
 
 const arn = "arn:aws:autoscaling:eu-west-1:123456789012:autoScalingGroup:1:autoScalingGroupName/peer-1";
 const examples: Examples = {
@@ -137,4 +139,27 @@ describe("doctor's query to the AWS policy simulator", () => {
       assert.match(told.why, why);
     });
   }
+});
+
+describe("doctor, on the permissions that only some targets need,", () => {
+  const drill = drillOf([{ id: "f", kind: "zone-power-loss", select: { role: "etcd", zone: "eu-west-1b" } }], {});
+  const examined = (simulate: (principal: string, calls: SimulatedCalls) => Promise<unknown>) => {
+    const sts = async () => ({ accountId: async () => "", callerArn: () => "arn:aws:iam::123456789012:user/drills" });
+    const ec2 = async () => ({ ...(await awsWorld().ec2()), examples: async () => ({}), mayWe: async () => "allowed" });
+    const world = awsWorld({ environment: sampleEnvironment(), sts, ec2, iam: async () => ({ simulate }) });
+    return examineConditional([drill], kinds, world);
+  };
+  const answering = (isAllowed: boolean) =>
+    examined(async (_principal, { actions }) => actions.map((action) => ({ action, isAllowed, missing: [] })));
+
+  it("lists as unknown what it can't check", async () => {
+    const { missing, unknown } = await examined(() => Promise.reject(failure("AccessDenied")));
+    assert.match([...unknown].join(), /autoscaling:UpdateAutoScalingGroup.*\(needed for groups in several zones\)/);
+    assert.equal(missing.size, 0);
+  });
+
+  it("lists as missing what is denied, and nothing that is allowed", async () => {
+    assert.match([...(await answering(false)).missing].join(), /may not autoscaling:UpdateAutoScalingGroup/);
+    assert.deepEqual(await answering(true), { missing: new Set(), unknown: new Set() });
+  });
 });

@@ -1,23 +1,12 @@
 // Whether an Auto Scaling Group would terminate a member, were its health checks running.
-import { z } from "zod";
 import { messageOf, shortName, type Group, type GroupMember } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type { FaultContext, HitMachine } from "../../../kinds/index.ts";
-import { replacingProcesses, usuallyNoticedMs, type RegisteredTarget } from "../../../platform/index.ts";
+import type { FaultContext } from "../../../kinds/index.ts";
+import { isDenied, replacingProcesses, usuallyNoticedMs, type RegisteredTarget } from "../../../platform/index.ts";
 import { awsCommand } from "../../../undoing/index.ts";
 
 type LiveGroup = Omit<Group, "roles">;
 type Reader = Pick<FaultContext, "world" | "signal">;
-
-export const healthPermissions = ["elasticloadbalancing:DescribeTargetHealth"];
-
-/** The load balancers whose health checks a group goes by. */
-export const healthChecksSchema = z.strictObject({ targetGroups: z.array(z.string()), classic: z.array(z.string()) });
-type HealthChecks = z.output<typeof healthChecksSchema>;
-
-export function healthChecksOf({ healthCheckedBy = [], healthCheckedByClassic = [] }: LiveGroup): HealthChecks {
-  return { targetGroups: [...healthCheckedBy], classic: [...healthCheckedByClassic] };
-}
 
 /** Nothing checks such a target, so it can't fail. */
 function isUnchecked({ state, reason }: RegisteredTarget): boolean {
@@ -30,29 +19,30 @@ function isUnchecked({ state, reason }: RegisteredTarget): boolean {
  * @throws if one of them can't be read
  */
 export async function failedChecks(group: LiveGroup, { world, signal }: Reader): Promise<Map<string, string>> {
-  if (group.isCheckedByLattice) throw new Error("firedrill doesn't read the health checks of VPC Lattice");
-  const { targetGroups, classic } = healthChecksOf(group);
+  if (group.otherHealthCheck) throw new Error(`firedrill doesn't read those of ${group.otherHealthCheck}`);
   const failed = new Map<string, string>();
-  for (const arn of targetGroups)
+  for (const arn of group.healthCheckedBy ?? [])
     for (const target of await (await world.loadBalancing()).targets(arn, signal)) {
       const { id, state, reason } = target;
       if (state !== "healthy" && !isUnchecked(target))
         failed.set(id, `is ${state} in target group ${arn.split("/")[1] ?? arn}${reason ? ` (${reason})` : ""}`);
     }
-  if (classic.length > 0) throw new Error("firedrill doesn't read Classic Load Balancers");
   return failed;
 }
 
-/** The members that are in service or on their way there, of those that were hit; all of them if that is unknown. */
-export function membersAmong({ members }: LiveGroup, hit: readonly HitMachine[] | undefined): GroupMember[] {
-  return members.filter(
-    ({ instanceId, lifecycle }) =>
-      /^(InService|Pending)/.test(lifecycle) && (hit?.some(({ id }) => id === instanceId) ?? true),
-  );
+/** How long the group's load balancers may go on reporting a dead machine as healthy. */
+async function noticedWithinMs({ healthCheckedBy = [] }: LiveGroup, { world, signal }: Reader): Promise<number> {
+  if (healthCheckedBy.length === 0) return 0;
+  const all = await (await world.loadBalancing()).targetGroups(signal).catch((error: unknown) => {
+    if (isDenied(error)) return [];
+    throw error;
+  });
+  return Math.max(...healthCheckedBy.map((arn) => all.find((one) => one.arn === arn)?.noticedMs ?? usuallyNoticedMs));
 }
 
 /**
- * One clause for each machine that the group would terminate.
+ * One clause for each machine that the group would terminate. One that no fault has hit counts if it runs and is known
+ * to be unhealthy, as it may depend on what was hit.
  *
  * @param notStarted these count as stopped, whatever EC2 reports: it may be reporting the time before the fault
  */
@@ -62,29 +52,31 @@ export async function membersAtRisk(
   notStarted: ReadonlySet<string>,
 ): Promise<string[]> {
   const { world, clock, signal, hitMachines } = context;
-  const members = membersAmong(group, hitMachines);
+  const members = group.members.filter(({ lifecycle }) => /^(InService|Pending)/.test(lifecycle));
   if (members.length === 0) return [];
   const instances = await (await world.ec2()).instances({ ids: members.map(({ instanceId }) => instanceId), signal });
-  const alive = instances.filter(({ state }) => state !== "shutting-down" && state !== "terminated");
-  if (alive.length === 0) return [];
   const [failed] = await Promise.allSettled([failedChecks(group, context)]);
   signal.throwIfAborted();
-  const isBalanced = Object.values(healthChecksOf(group)).flat().length > 0;
+  const noticedMs = hitMachines?.some(({ downAtMs }) => downAtMs !== undefined)
+    ? await noticedWithinMs(group, context)
+    : 0;
   const isProtecting = group.suspended.some((process) => replacingProcesses.includes(process));
-  const riskOf = (id: string, state: string): string | undefined => {
+  const riskOf = ({ instanceId: id, healthy, lifecycle }: GroupMember, state: string): string | undefined => {
+    const hits = hitMachines?.filter((one) => one.id === id);
+    const isHit = hits?.length !== 0;
+    if (state === "shutting-down" || state === "terminated") return undefined;
+    if (!isHit && (state !== "running" || lifecycle !== "InService")) return undefined;
     if (state !== "running") return `is ${state}`;
     if (notStarted.has(id)) return "has not been started yet";
-    if (!members.find(({ instanceId }) => instanceId === id)!.healthy)
-      return `is marked as unhealthy by the group (if it is well, run ${markHealthy(id, world.environment)})`;
+    if (!healthy) return `is marked as unhealthy by the group (if it is well, run ${markHealthy(id, world.environment)})`;
     // Whoever has resumed the group by hand has settled what we can't find out.
     if (failed.status === "rejected")
-      return isProtecting ? `may be failing its health checks (${messageOf(failed.reason)})` : undefined;
-    const { downAtMs = -Infinity } = hitMachines?.findLast((one) => one.id === id) ?? {};
-    const isTooEarly = isBalanced && clock.wall() < downAtMs + usuallyNoticedMs;
+      return isHit && isProtecting ? `may be failing its health checks (${messageOf(failed.reason)})` : undefined;
+    const isTooEarly = noticedMs > 0 && hits?.some(({ downAtMs = -Infinity }) => clock.wall() < downAtMs + noticedMs);
     return failed.value.get(id) ?? (isTooEarly ? "went down too recently for its load balancer to tell" : undefined);
   };
-  return alive.flatMap(({ id, name, state }) => {
-    const risk = riskOf(id, state);
+  return instances.flatMap(({ id, name, state }) => {
+    const risk = riskOf(members.find(({ instanceId }) => instanceId === id)!, state);
     return risk === undefined ? [] : `${name === id ? id : `${shortName(name)} (${id})`} ${risk}`;
   });
 }
@@ -102,14 +94,13 @@ function markHealthy(id: string, environment: Environment): string {
 }
 
 /** Commands that only succeed once the group's machines run and pass its health checks. */
-export function awaitHealthByHand(group: string, checks: HealthChecks | undefined, environment: Environment): string[] {
+export function awaitHealthByHand(group: string, targetGroups: readonly string[], environment: Environment): string[] {
   const members = [
     `Name=tag:aws:autoscaling:groupName,Values=${group}`,
     "Name=instance-state-name,Values=pending,running,stopping,stopped",
   ];
   return [
     ["ec2", "wait", "instance-running", "--filters", ...members],
-    ...(checks?.targetGroups ?? []).map((arn) => ["elbv2", "wait", "target-in-service", "--target-group-arn", arn]),
-    ...(checks?.classic ?? []).map((name) => ["elb", "wait", "instance-in-service", "--load-balancer-name", name]),
+    ...targetGroups.map((arn) => ["elbv2", "wait", "target-in-service", "--target-group-arn", arn]),
   ].map((words) => awsCommand(environment, ...words));
 }

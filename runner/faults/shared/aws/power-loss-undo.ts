@@ -46,7 +46,7 @@ export function restorePowerByHand(record: PowerRecord, environment: Environment
 export async function restorePower(record: PowerRecord, context: FaultContext): Promise<string> {
   const { groups, marks, nodePools } = record;
   const instances = record.instances?.filter(({ id }) => !marks || id in marks) ?? [];
-  const protecting = protectedGroups(record);
+  const protecting = protectedGroups(record).map(({ name }) => name);
   const { keeping, others } = Object.groupBy(groups, ({ name }) => (protecting.includes(name) ? "keeping" : "others"));
   const notStarted = new Set(instances.map(({ id }) => id));
   const start = async (own: FaultContext): Promise<string> => {

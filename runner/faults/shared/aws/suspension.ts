@@ -25,15 +25,7 @@ import {
   undoWithinMs,
 } from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../undo-records.ts";
-import {
-  awaitHealthByHand,
-  failedChecks,
-  healthChecksOf,
-  healthChecksSchema,
-  healthPermissions,
-  membersAmong,
-  membersAtRisk,
-} from "./group-health.ts";
+import { awaitHealthByHand, failedChecks, membersAtRisk } from "./group-health.ts";
 
 export const processNames = [
   "Launch",
@@ -56,8 +48,8 @@ export const suspensionRecord = z.strictObject({
   lastsMs: z.number(),
   groups: z.array(left.extend({ name: z.string() })),
   marks: tagsRecord,
-  /** From the injection on, by the name of each group that it protects: for the commands that a human is given. */
-  healthChecks: z.record(z.string(), healthChecksSchema).optional(),
+  /** From the injection on: the target groups that each protected group goes by, for the commands that a human is given. */
+  healthCheckedBy: z.record(z.string(), z.array(z.string())).optional(),
 });
 type SuspensionRecord = z.output<typeof suspensionRecord>;
 
@@ -114,13 +106,17 @@ function isChanged({ name: _name, suspends, ...others }: GroupRecord): boolean {
   return suspends.length > 0 || Object.keys(others).length > 0;
 }
 
+export function changedGroups({ groups }: Pick<SuspensionRecord, "groups">): string[] {
+  return groups.filter(isChanged).map(({ name }) => name);
+}
+
 const isReplacing = (process: string): boolean => replacingProcesses.includes(process);
 const isProtecting = ({ suspends }: GroupRecord): boolean => suspends.some(isReplacing);
 
 /** For `Fault.protects`, of any record that extends a suspension. */
-export function protectedGroups(record: UndoRecord): string[] {
+export function protectedGroups(record: UndoRecord): Pick<Group, "name" | "suspended">[] {
   const groups = z.array(suspensionRecord.shape.groups.element.loose()).safeParse(record["groups"]).data ?? [];
-  return groups.filter(isProtecting).map(({ name }) => name);
+  return groups.filter(isProtecting).map(({ name, suspends }) => ({ name, suspended: suspends }));
 }
 
 /** Terraform allows a machine ten minutes to start, and a target group's default checks take another three. */
@@ -134,23 +130,23 @@ export function resumeWithinMs(record?: UndoRecord): number {
 
 export const protectionPermissions: ConditionalPermissions = {
   neededFor: "groups with ELB health checks, while it keeps them from replacing machines",
-  iam: healthPermissions,
+  iam: ["elasticloadbalancing:DescribeTargetHealth"],
   whenPlanned: ({ undo }) => undo !== null && protectedGroups(undo).length > 0,
 };
 
 /** Refuses unless the processes can be resumed, and it can be told when that is safe. */
 export async function preflightSuspension({ groups }: SuspensionRecord, context: FaultPreflightContext): Promise<void> {
   const { world, signal, hitMachines } = context;
-  context.claim(groups.filter(isChanged).map(({ name }) => name));
   const changed = groups.filter(({ suspends }) => suspends.length > 0);
   if (changed.length === 0) return;
   const autoScaling = await world.autoScaling();
   const live = await autoScaling.groups({ names: changed.map(({ name }) => name), signal });
   for (const planned of changed) {
     const group = live.find(({ name }) => name === planned.name);
-    if (!group || !isProtecting(planned) || membersAmong(group, hitMachines).length === 0) continue;
+    const isHit = group?.members.some(({ instanceId }) => hitMachines.some(({ id }) => id === instanceId));
+    if (!group || !isHit || !isProtecting(planned)) continue;
     await failedChecks(group, context).catch((error: unknown) => {
-      if (!isDenied(error) && !group.isCheckedByLattice && !group.healthCheckedByClassic) throw error;
+      if (!isDenied(error)) throw error;
       throw new Refused([
         `its undo couldn't tell when the machines of group ${shortName(group.name)} are healthy again: ${messageOf(error)}`,
       ]);
@@ -174,7 +170,10 @@ export async function preflightSuspension({ groups }: SuspensionRecord, context:
 export async function suspend(record: SuspensionRecord, context: InjectContext): Promise<void> {
   const { fault, lastsMs, groups } = record;
   const autoScaling = await context.world.autoScaling();
-  const protecting = await autoScaling.groups({ names: protectedGroups(record), signal: context.signal });
+  const protecting = await autoScaling.groups({
+    names: groups.filter(isProtecting).map(({ name }) => name),
+    signal: context.signal,
+  });
   const changed = groups.filter(({ suspends }) => suspends.length > 0);
   // Groups with the same changes are tagged in one call.
   const alike = [...Map.groupBy(groups.filter(isChanged), (group) => JSON.stringify(changesOf(group))).values()].map(
@@ -187,7 +186,7 @@ export async function suspend(record: SuspensionRecord, context: InjectContext):
     ...record,
     marks: Object.fromEntries(alike.flatMap(({ names, tags }) => names.map((name) => [name, tags]))),
     ...(protecting.length > 0 && {
-      healthChecks: Object.fromEntries(protecting.map((group) => [group.name, healthChecksOf(group)])),
+      healthCheckedBy: Object.fromEntries(protecting.map(({ name, healthCheckedBy = [] }) => [name, healthCheckedBy])),
     }),
   });
   for (const { names, tags } of alike) await autoScaling.tag(names, tags, context.signal);
@@ -214,7 +213,7 @@ export async function seenSuspended(
 }
 
 /** Pasted as they stand, the commands hand no machine back to its group before it is healthy. */
-export function resumeByHand({ groups, healthChecks }: SuspensionRecord, environment: Environment): string[] {
+export function resumeByHand({ groups, healthCheckedBy }: SuspensionRecord, environment: Environment): string[] {
   return groups.flatMap(({ name, suspends }) => {
     const command = (processes: readonly string[]): string =>
       awsCommand(
@@ -232,15 +231,15 @@ export function resumeByHand({ groups, healthChecks }: SuspensionRecord, environ
     return [
       ...(others ? [command(others)] : []),
       ...(replacing
-        ? [[...awaitHealthByHand(name, healthChecks?.[name], environment), command(replacing)].join(" && ")]
+        ? [[...awaitHealthByHand(name, healthCheckedBy?.[name] ?? [], environment), command(replacing)].join(" && ")]
         : []),
     ];
   });
 }
 
 /**
- * Resumes what was suspended. A group only gets back the processes that replace members once the machines that were hit
- * are healthy. Until then it keeps its tags too, so that a sweep finds it.
+ * Resumes what was suspended. A group only gets back the processes that replace members once it would
+ * terminate none. Until then it keeps its tags too, so that a sweep finds it.
  *
  * @param notStarted the machines that this undo has yet to start
  */

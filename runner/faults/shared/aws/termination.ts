@@ -213,7 +213,7 @@ export function saysOfDisks(instances: readonly Instance[]): string {
 }
 
 /** Data volumes that would be deleted with their instance. */
-function volumesLostToo(instances: readonly Instance[]): string[] {
+export function volumesLostToo(instances: readonly Instance[]): string[] {
   return instances.flatMap((instance) =>
     dataVolumes(instance)
       .filter((volume) => volume.deleteOnTermination && !isDisposable(volume, instance))

@@ -48,6 +48,7 @@ import { fromEphemeralContainer } from "./signal-from-ephemeral.ts";
 import { fromNode } from "./signal-from-node.ts";
 import { signalMark, signalTarget, wayNames, type SignalTarget, type WayName } from "./signal-way.ts";
 import { preflightMarks } from "./dry-runs.ts";
+import { claimsPods } from "../undo-records.ts";
 
 const ways = { exec: byExec, node: fromNode, "ephemeral-container": fromEphemeralContainer };
 const wayOf = ({ via = "exec" }: SignalTarget) => ways[via];
@@ -129,6 +130,7 @@ export const signalling = {
   },
   observesFromNodes: true,
 
+  claims: claimsPods,
   preflight: preflightMarks,
 
   async inject({ undo, settings: given }, context) {

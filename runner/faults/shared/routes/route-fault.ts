@@ -106,6 +106,11 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
 
   plan: planRoutes,
 
+  claims(undoRecord) {
+    const { namespace, service, routes } = recordSchema.parse(undoRecord);
+    return routes.map(({ name = service }) => `route ${name} in ${namespace}`);
+  },
+
   async preflight({ undo }, context) {
     const record = recordSchema.parse(undo);
     const client = await context.world.kubernetes();

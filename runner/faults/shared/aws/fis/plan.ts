@@ -21,7 +21,7 @@ import { saysOfKeys } from "../../undo-records.ts";
 import { planRestarts } from "../sightings.ts";
 import { isReplaced, lostByStopping } from "../stopped-instances.ts";
 import { podsIn, subnetBystanders } from "../subnet-bystanders.ts";
-import { protectedOnes, termination } from "../termination.ts";
+import { protectedOnes, termination, volumesLostToo } from "../termination.ts";
 import { breaks, lasts, onlyStopsAndReboots, scopes, stepsOf, whyRefused, type ResourceClass } from "./actions.ts";
 import { baselineOf } from "./effects.ts";
 import { beginsWithinMs, type Expected, type PlannedStep } from "./experiment.ts";
@@ -197,6 +197,7 @@ async function planMachines(spec: Spec, steps: readonly ResolvedStep[], { invent
         : []),
       ...(await protectedOnes(stopped, ["disableApiStop"], world)),
       ...(await termination.objections(interrupted, world)),
+      ...volumesLostToo(replaced),
     ],
   };
 }

@@ -1,0 +1,77 @@
+// Which machines of a drill their Auto Scaling Groups may replace, and which it protects from that.
+import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import {
+  dataVolumes,
+  isInForceFor,
+  listed,
+  shortName,
+  slotsOf,
+  type Inventory,
+  type Plan,
+  type PlannedFault,
+  type Target,
+} from "../core/index.ts";
+import type { Kinds } from "../kinds/index.ts";
+import { replacingProcesses } from "../platform/index.ts";
+
+interface Planned {
+  readonly scenario: Scenario;
+  readonly faults: readonly PlannedFault[];
+  readonly kinds: Kinds;
+}
+
+function protectedBy({ kind, undo }: PlannedFault, kinds: Kinds) {
+  return (undo && kinds.faults[kind]?.protects?.(undo)) ?? [];
+}
+
+/** The inventory as a fault will find it, with the protection that the planned faults give its groups by then. */
+export function withProtection(inventory: Inventory, spec: FaultSpec, { scenario, faults, kinds }: Planned): Inventory {
+  const protections = slotsOf(scenario, { faults })
+    .filter((slot) => isInForceFor(slot, spec, scenario))
+    .flatMap(({ fault }) => protectedBy(fault, kinds));
+  if (protections.length === 0) return inventory;
+  const groups = inventory.groups.map((group) => {
+    const added = protections.flatMap(({ name, suspended }) => (name === group.name ? suspended : []));
+    return { ...group, suspended: [...group.suspended, ...added] };
+  });
+  return { ...inventory, groups };
+}
+
+/** Names the machines that are meant to outlive a fault, but which their groups may terminate meanwhile. */
+export function replacementWarnings({ scenario, faults, kinds }: Planned, inventory: Inventory): string[] {
+  return faults.flatMap((fault, index) => {
+    const spec = scenario.faults.find(({ id }) => id === fault.id)!;
+    const { groups } = withProtection(inventory, spec, { scenario, faults: faults.slice(0, index + 1), kinds });
+    const isAtRisk = ({ kind, survives, silenced, isCutOff, group: name }: Target): boolean => {
+      const group = groups.find((one) => one.name === name);
+      if (!group || !(survives ?? fault.maySurvive)) return false;
+      if (group.suspended.some((process) => replacingProcesses.includes(process))) return false;
+      // EC2's own checks only fail when the whole machine is down.
+      const isDown = kind === "instance" && silenced && !isCutOff;
+      return Boolean(isDown || group.healthCheckedBy?.length || group.otherHealthCheck);
+    };
+    const ids = new Set(fault.targets.filter(isAtRisk).map(({ id, machine = id }) => machine));
+    const serving = new Set(
+      groups.flatMap(({ members }) => members.flatMap((one) => (one.lifecycle === "Standby" ? [] : one.instanceId))),
+    );
+    const machines = inventory.instances.filter(({ id }) => ids.has(id) && serving.has(id));
+    if (machines.length === 0) return [];
+    const names = listed([...new Set(machines.map(({ name }) => shortName(name)))], 4);
+    const volumes = machines.flatMap(dataVolumes).flatMap((one) => (one.deleteOnTermination ? one.id : []));
+    const loss = volumes.length === 0 ? "" : `, which deletes the data on ${listed(volumes, 4)}`;
+    return `fault ${fault.id}: Auto Scaling may terminate and replace ${names} on a failed health check${loss}; to prevent that, begin with an asg-suspend of HealthCheck and ReplaceUnhealthy`;
+  });
+}
+
+/** A protection can only end once the machines are known to be healthy. */
+export function unreadableHealthChecks({ faults }: Plan, { groups }: Inventory, kinds: Kinds): string[] {
+  const hit = new Set(faults.flatMap(({ targets }) => targets.map(({ group }) => group)));
+  return faults.flatMap((fault) =>
+    protectedBy(fault, kinds).flatMap(({ name }) => {
+      const check = hit.has(name) && groups.find((one) => one.name === name)?.otherHealthCheck;
+      return check
+        ? `fault ${fault.id}: its undo couldn't tell when the machines of group ${shortName(name)} are healthy again, as firedrill doesn't read the health checks of ${check}; select other groups, or let this one replace its machines`
+        : [];
+    }),
+  );
+}
