@@ -1,11 +1,15 @@
-import { resolve } from "node:path";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ExpectedError, exitCodes } from "../runner/core/index.ts";
-import { parseEntry, type Entry } from "../runner/journal/index.ts";
+import { ExpectedError, exitCodes, realClock } from "../runner/core/index.ts";
+import { isRunId, runId, type Entry } from "../runner/journal/index.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
+import { findDrill } from "../scenarios/find.ts";
+import { ScenarioError } from "../scenarios/problem.ts";
+import { isMapping, readYaml } from "../scenarios/yaml-tree.ts";
+import { logOf, runProcess } from "./campaign/launcher.ts";
 import { drillWords, platformWords } from "./terminal/arguments.ts";
-import { followProgram } from "./terminal/processes.ts";
-import { judgedJustNow } from "./results/judged-run.ts";
 
 export { ExpectedError } from "../runner/core/index.ts";
 export type { Entry } from "../runner/journal/index.ts";
@@ -44,44 +48,35 @@ export interface DrillOptions {
  * @throws ExpectedError when there was no run: bad input, or a refusal; `exitCode` says which, and nothing was touched
  */
 export async function runDrill(drill: string, options: DrillOptions = {}): Promise<JudgedRun> {
-  const {
-    environment,
-    lab,
-    parameters = {},
-    seed,
-    undoEarly,
-    out = "runs",
-    allowProtected,
-    signal = new AbortController().signal,
-    onEntry,
-  } = options;
+  const { environment: env, lab, parameters = {}, seed, undoEarly, out = "runs", allowProtected } = options;
+  const { signal = new AbortController().signal, onEntry } = options;
   const set = Object.entries(parameters).map(([name, value]) => `${name}=${value}`);
-  const words = drillWords({ drill, set, seed, undoEarly }, platformWords({ env: environment, lab }), allowProtected);
-  let run: string | undefined;
-  const onOutput = (line: string): void => {
-    const entry = parseEntry(line);
-    if (!entry) return;
-    if (entry.type === "run.started") run = entry.run;
-    onEntry?.(entry);
-  };
+  const words = drillWords({ drill, set, seed, undoEarly }, platformWords({ env, lab }), allowProtected);
   const program = [process.execPath, fileURLToPath(import.meta.resolve("#own/cli/main.js"))];
-  const {
-    code,
-    signal: killedBy,
-    said,
-  } = await followProgram(
-    [...program, "run", ...words, "--out", out, "--json", "--yes"],
-    { onOutput, onError() {} },
-    signal,
-  );
-  const judged = run === undefined ? undefined : await judgedJustNow(resolve(out, run));
-  if (judged) return judged;
-  throw new ExpectedError(
-    said.join("\n") || `firedrill exited with ${code ?? killedBy}, and printed nothing`,
-    exitCodeOf(code),
-  );
+  const id = await idFor(drill);
+  const logs = await mkdtemp(join(tmpdir(), "firedrill-"));
+  try {
+    const end = await runProcess({ program, out, logs }, words, { id, signal, onEntry });
+    if (end.judged) return end.judged;
+    // A wrong option and a crash leave nothing but their output.
+    const message = end.failure?.message ?? (await readFile(logOf(logs, id), "utf8")).trim();
+    throw new ExpectedError(
+      message || `firedrill exited with ${end.killedBy ?? end.exitCode}, and printed nothing`,
+      Object.values(exitCodes).find((known) => known === end.exitCode) ?? exitCodes.inconclusive,
+    );
+  } finally {
+    await rm(logs, { recursive: true, force: true });
+  }
 }
 
-function exitCodeOf(code: number | null): ExpectedError["exitCode"] {
-  return Object.values(exitCodes).find((known) => known === code) ?? exitCodes.inconclusive;
+/** History finds runs by the drill's name in their ids. What is wrong with a drill is left to its run to report. */
+async function idFor(drill: string): Promise<string> {
+  try {
+    const { value } = readYaml((await findDrill(drill)).text, { quiet: true });
+    const id = isMapping(value) && typeof value["name"] === "string" && runId(value["name"], realClock.wall());
+    if (id && isRunId(id)) return id;
+  } catch (error) {
+    if (!(error instanceof ScenarioError)) throw error;
+  }
+  return runId("drill", realClock.wall());
 }

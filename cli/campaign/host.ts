@@ -2,9 +2,10 @@
 import { howToRecover } from "../../reports/words/endings.ts";
 import { campaignWords } from "../../reports/words/gate.ts";
 import type { CampaignHost, DrillCall, Lack } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, jsonOf, messageOf, realClock } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
+import type { Notice } from "../../runner/notifying/index.ts";
 import { leftRuns } from "../../runner/recovery/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
@@ -13,10 +14,10 @@ import { steppedInto } from "../inside.ts";
 import { lockForCampaign, type CampaignName } from "../platform/campaign.ts";
 import { healthCheck } from "../platform/health.ts";
 import { sendNotice } from "../platform/notify.ts";
-import { drillWords, shellWords } from "../terminal/arguments.ts";
+import { drillWords, platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { mask, warn } from "../terminal/output.ts";
-import { outputOf, thisProgram } from "../terminal/processes.ts";
-import { processLauncher } from "./launcher.ts";
+import { thisProgram } from "../terminal/processes.ts";
+import { processLauncher, query, type ProcessSetup } from "./launcher.ts";
 
 export interface Platform {
   readonly environment: Environment;
@@ -25,6 +26,10 @@ export interface Platform {
 
 /** Keyed by the drills' environment names; null is the one from the command line. */
 export type Platforms = ReadonlyMap<string | null, Platform>;
+
+export function onePlatform(environment: Environment, named: NamedPlatform): Platforms {
+  return new Map([[null, { environment, flags: platformWords(named) }]]);
+}
 
 interface HostInput extends CampaignName {
   readonly platforms: Platforms;
@@ -38,7 +43,8 @@ interface HostInput extends CampaignName {
 }
 
 export function campaignHost(input: HostInput): CampaignHost {
-  const { kind, id, folder, out, platforms, allowProtected, logs = folder, variables = {} } = input;
+  const { kind, id, folder, out, platforms, allowProtected, logs = folder, variables } = input;
+  const setup = { program: thisProgram(), variables, out, logs };
   const platformOf = ({ environment = null }: DrillCall): Platform => platforms.get(environment)!;
   const wordsOf = (call: DrillCall): string[] => drillWords(call, platformOf(call).flags, allowProtected);
   const scenarioOf = async (call: DrillCall): Promise<Scenario> => {
@@ -52,39 +58,51 @@ export function campaignHost(input: HostInput): CampaignHost {
     clock: realClock,
     environments: new Map([...platforms].map(([key, { environment }]) => [key, environment])),
     lock: (environment, wait) => lockForCampaign(input, environment, wait),
-    ...processLauncher({ program: thisProgram(), variables, out, logs, wordsOf, scenarioOf }),
+    ...processLauncher({ ...setup, wordsOf, scenarioOf }),
     async approval(drill) {
       const { environment, flags: platform } = platformOf(drill);
       const planHash = input.approvesPlans ? drill.plan : undefined;
       const scenario = await scenarioOf(drill);
       return approvalState({ scenario, environment, planHash, drill, platform, allowProtected, out });
     },
-    checkHealth: (key, signal) => checkHealth(platforms.get(key)!, out, signal),
+    checkHealth: (key, signal) => checkHealth(platforms.get(key)!, setup, signal),
     leftovers: async (key) => (await leftRuns(out, platforms.get(key)!.environment)).map(howToRecover),
-    async notify(request, stop) {
-      const { environment } = platformOf(request);
+    notify(request, stop) {
       const { name: drill, label: title, seed = 0 } = request;
-      const notice = {
-        id: `${id}/unhealthy`,
-        about: "abort" as const,
-        at: new Date(realClock.wall()).toISOString(),
-        run: { id, drill, title, environment: environment.name, seed },
-        says: campaignWords.humanNeeded(kind, id, stop),
-      };
-      for (const failure of await sendNotice(notice, environment)) warn(failure);
+      const says = campaignWords.humanNeeded(kind, id, stop);
+      return notifyAbort(platformOf(request).environment, `${id}/unhealthy`, { id, drill, title, seed }, says, warn);
     },
   };
 }
 
+/** Tells the environment's receivers that a campaign didn't run as planned. */
+export async function notifyAbort(
+  environment: Environment,
+  id: string,
+  about: Pick<Notice["run"], "id" | "drill" | "title" | "seed">,
+  says: string,
+  onFailure: (text: string) => void,
+): Promise<void> {
+  const at = new Date(realClock.wall()).toISOString();
+  const notice = { id, about: "abort" as const, at, run: { ...about, environment: environment.name }, says };
+  for (const failure of await sendNotice(notice, environment)) onFailure(failure);
+}
+
 async function checkHealth(
   { environment, flags }: Platform,
-  out: string,
+  setup: ProcessSetup,
   stop: AbortSignal,
 ): ReturnType<CampaignHost["checkHealth"]> {
-  if (environment.enter && steppedInto() === undefined) return checkInLab([...flags, "--out", out], stop);
+  // Only a process of its own can enter a lab's network.
+  if (environment.enter && steppedInto() === undefined) {
+    const { exitCode, printed, error } = await query(setup, ["status", "--health", ...flags], stop);
+    if (printed && (exitCode === exitCodes.held || exitCode === exitCodes.inconclusive))
+      return printed as { lacks: Lack[] };
+    throw new ExpectedError(error);
+  }
   // What it finds goes into the campaign's files, and may quote a server.
   try {
-    const { lacks, inventory } = await healthCheck(environment, { out, platform: shellWords(flags), stop });
+    const { lacks, inventory } = await healthCheck(environment, { out: setup.out, platform: shellWords(flags), stop });
     return {
       lacks: lacks.map((lack) => ({ ...lack, what: mask.text(lack.what), why: mask.text(lack.why) })),
       inventory,
@@ -92,13 +110,4 @@ async function checkHealth(
   } catch (error) {
     throw new ExpectedError(mask.text(messageOf(error)));
   }
-}
-
-/** Only a process of its own can enter a lab's network. */
-async function checkInLab(flags: readonly string[], signal: AbortSignal): Promise<{ lacks: Lack[] }> {
-  const command = [...thisProgram(), "status", "--health", "--json", ...flags];
-  const { code, stdout, stderr } = await outputOf(command, signal, "SIGKILL");
-  const printed = jsonOf(stdout) as { lacks: Lack[] } | undefined;
-  if (printed && (code === exitCodes.held || code === exitCodes.inconclusive)) return printed;
-  throw new ExpectedError(stderr.trim().split("\n").at(-1) || `firedrill status --health exited with code ${code}`);
 }

@@ -1,12 +1,13 @@
 /**
  * Each run is a `firedrill run` process of its own: its crash can't hurt other runs, and it carries on and undoes its
- * faults if the campaign is killed.
+ * faults if whoever started it is killed.
  */
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { campaignWords } from "../../reports/words/gate.ts";
-import type { CampaignHost, DrillCall, PlanReport, RunReport } from "../../runner/campaigns/index.ts";
+import type { CampaignHost, DrillCall, Launcher, PlanReport, RunReport } from "../../runner/campaigns/index.ts";
 import {
   exitCodes,
   ExpectedError,
@@ -20,76 +21,106 @@ import { followJournal, journalFileName, runId, type Entry } from "../../runner/
 import type { Scenario } from "../../scenarios/schema.ts";
 import { judgedJustNow } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
-import { takeErrorFile } from "../terminal/error-file.ts";
-import { childEnd, outputOf, runExitCode } from "../terminal/processes.ts";
+import { takeErrorFile, type Failure } from "../terminal/error-file.ts";
+import { childEnd, runExitCode } from "../terminal/processes.ts";
 
-interface LauncherInput {
+export interface ProcessSetup {
   /** Node and its script. */
   readonly program: readonly string[];
-  readonly variables: NodeJS.ProcessEnv;
+  /** Added to those of this process. */
+  readonly variables?: NodeJS.ProcessEnv | undefined;
   readonly out: string;
   /** Gets a log file for each run. */
   readonly logs: string;
+}
+
+export const logOf = (logs: string, run: string): string => join(logs, `${run}.log`);
+
+/** Starts firedrill, and resolves with its exit code, its error, and what it printed if that went to a pipe. */
+async function execute(
+  { program: [node, ...script], variables, out, logs }: ProcessSetup,
+  words: readonly string[],
+  { id, signal, to }: { id: string; signal: AbortSignal; to: "log" | "pipe" },
+) {
+  const errorFile = join(logs, `${id}.error.json`);
+  mkdirSync(logs, privateFolder);
+  const log = to === "log" ? openSync(logOf(logs, id), "wx", privateFile.mode) : undefined;
+  const child = spawn(node!, [...script, ...words, "--out", out, "--error-file", errorFile], {
+    stdio: ["ignore", log ?? "pipe", log ?? "ignore"],
+    env: { ...process.env, ...variables },
+  });
+  if (log !== undefined) closeSync(log);
+  const [end, printed] = await Promise.all([childEnd(child, signal, "SIGINT"), child.stdout ? text(child.stdout) : ""]);
+  return { exitCode: runExitCode(end), killedBy: end.killedBy, printed, failure: await takeErrorFile(errorFile) };
+}
+
+/** Runs a command that only reads the platform. `printed` is its JSON. */
+export async function query(
+  setup: ProcessSetup,
+  words: readonly string[],
+  signal: AbortSignal,
+): Promise<{ exitCode: number; printed: unknown; error: string }> {
+  const id = runId("query", realClock.wall());
+  const { exitCode, printed, failure } = await execute(setup, [...words, "--json"], { id, signal, to: "pipe" });
+  const error = failure?.reasons.join("; ") || campaignWords.commandFailed(words[0]!, exitCode);
+  return { exitCode, printed: jsonOf(printed), error };
+}
+
+/** @param words the drill and its options */
+export async function runProcess(
+  setup: ProcessSetup,
+  words: readonly string[],
+  { id, signal, onEntry }: Parameters<Launcher>[1],
+): Promise<Omit<RunReport, "error"> & { failure: Failure | undefined }> {
+  const folder = join(setup.out, id);
+  const ended = new AbortController();
+  // A file, not a pipe, so that the run survives this process.
+  const running = execute(setup, ["run", ...words, "--id", id, "--yes"], { id, signal, to: "log" })
+    .catch((error: unknown) => {
+      // The process could not be started, or the disk is full.
+      if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+      const message = messageOf(error);
+      return { exitCode: exitCodes.inconclusive, killedBy: null, failure: { message, reasons: [message] } };
+    })
+    .finally(() => ended.abort());
+  // Whatever becomes of following it, the caller waits for its run.
+  const following = onEntry && follow(join(folder, journalFileName), ended.signal, onEntry);
+  await Promise.allSettled([running, following]);
+  await following;
+  const { exitCode, killedBy, failure } = await running;
+  return { exitCode, ...(killedBy && { killedBy }), failure, judged: (await judgedJustNow(folder)) ?? null };
+}
+
+async function follow(journal: string, signal: AbortSignal, onEntry: (entry: Entry) => void): Promise<void> {
+  for await (const { entries } of followJournal(journal, { clock: realClock, signal, toEnd: true }))
+    for (const entry of entries) onEntry(entry);
+}
+
+interface LauncherInput extends ProcessSetup {
   /** The drill and its platform, as arguments. */
   wordsOf(call: DrillCall): string[];
   scenarioOf(call: DrillCall): Promise<Scenario>;
 }
 
-export const logOf = (logs: string, run: string): string => join(logs, `${run}.log`);
-
 export function processLauncher(input: LauncherInput): Pick<CampaignHost, "launch" | "plan"> {
-  const { program, variables, out, logs, wordsOf } = input;
-  const errorFileOf = (id: string): string => join(logs, `${id}.error.json`);
-  const commandOf = (verb: string, call: DrillCall, id: string, ...more: string[]): string[] => {
-    mkdirSync(logs, privateFolder);
-    return [...program, verb, ...wordsOf(call), "--out", out, "--error-file", errorFileOf(id), ...more];
-  };
-
-  async function run(call: DrillCall, id: string, signal: AbortSignal): Promise<RunReport> {
-    const [node, ...words] = commandOf("run", call, id, "--id", id, ...optionWords("--plan", call.plan), "--yes");
-    const log = logOf(logs, id);
-    // A file, not a pipe, so that the run survives the campaign.
-    const file = openSync(log, "wx", privateFile.mode);
-    const child = spawn(node!, words, { stdio: ["ignore", file, file], env: { ...process.env, ...variables } });
-    closeSync(file);
-    const end = await childEnd(child, signal, "SIGINT");
-    const exitCode = runExitCode(end);
-    const judged = (await judgedJustNow(join(out, id))) ?? null;
-    const reasons = (await takeErrorFile(errorFileOf(id))).map((reason) =>
-      reason.includes("\n") ? campaignWords.shortened(reason.split("\n")[0]!, log) : reason,
-    );
-    if (end.killedBy) return { exitCode, judged, killedBy: end.killedBy, error: campaignWords.killedBy(end.killedBy) };
-    const isExplained = judged?.verdict.exitCode === exitCode;
-    return { exitCode, judged, error: reasons.join("; ") || (isExplained ? "" : campaignWords.seeLog(log)) };
-  }
-
   return {
-    async launch(request, { id, signal, onEntry }) {
-      const ended = new AbortController();
-      const report = run(request, id, signal)
-        .catch((error: unknown) => {
-          // The process could not be started, or the disk is full.
-          if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
-          return { exitCode: exitCodes.inconclusive, judged: null, error: messageOf(error) };
-        })
-        .finally(() => ended.abort());
-      // Whatever becomes of following it, the campaign waits for its run.
-      const following = onEntry && follow(join(out, id, journalFileName), ended.signal, onEntry);
-      await Promise.allSettled([report, following]);
-      await following;
-      return report;
+    async launch(request, options) {
+      const words = [...input.wordsOf(request), ...optionWords("--plan", request.plan)];
+      const { failure, ...report } = await runProcess(input, words, options);
+      const { exitCode, killedBy, judged } = report;
+      if (killedBy) return { ...report, error: campaignWords.killedBy(killedBy) };
+      const log = logOf(input.logs, options.id);
+      const error = failure?.reasons.map((reason) => campaignWords.inOneLine(reason, log)).join("; ");
+      return { ...report, error: error || (judged?.verdict.exitCode === exitCode ? "" : campaignWords.seeLog(log)) };
     },
     async plan(call, signal) {
-      const id = runId("plan", realClock.wall());
-      const end = await outputOf(commandOf("plan", call, id, "--json", "--skip-probes"), signal, "SIGINT");
-      const exitCode = runExitCode(end);
-      const reasons = await takeErrorFile(errorFileOf(id));
-      const printed = jsonOf(end.stdout) as Omit<NonNullable<PlanReport["planned"]>, "scenario"> | undefined;
-      if (!printed)
-        return {
-          exitCode: exitCode || exitCodes.inconclusive,
-          error: reasons.join("; ") || campaignWords.planFailed(exitCode),
-        };
+      const { exitCode, error, ...said } = await query(
+        input,
+        ["plan", ...input.wordsOf(call), "--skip-probes"],
+        signal,
+      );
+      const printed = said.printed as Omit<NonNullable<PlanReport["planned"]>, "scenario"> | undefined;
+      if (!printed) return { exitCode: exitCode || exitCodes.inconclusive, error };
       try {
         const planned = { ...printed, scenario: await input.scenarioOf(call) };
         return { exitCode, error: printed.refusals.join("; "), planned };
@@ -99,9 +130,4 @@ export function processLauncher(input: LauncherInput): Pick<CampaignHost, "launc
       }
     },
   };
-}
-
-async function follow(journal: string, signal: AbortSignal, onEntry: (entry: Entry) => void): Promise<void> {
-  for await (const { entries } of followJournal(journal, { clock: realClock, signal, toEnd: true }))
-    for (const entry of entries) onEntry(entry);
 }

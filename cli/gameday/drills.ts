@@ -1,10 +1,9 @@
-import type { Candidate, Drills, PlannedDrill } from "../../runner/campaigns/index.ts";
+import type { Candidate, Drills } from "../../runner/campaigns/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
-import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
+import { namedIn, type Gameday, type GamedayStep } from "../../scenarios/gameday.ts";
 import { missingParameters } from "../../scenarios/parameters.ts";
-import type { Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill, chooseListedDrill, declaredIn, requireParameters } from "../drills/drill.ts";
 import { canRun } from "../drills/fitting-drills.ts";
@@ -34,8 +33,16 @@ export async function drillsOf(
       byName.set(name, { drill: path, title: scenario.title, tags: scenario.tags });
     }
   }
-  const drawsByTag = steps.some(({ draw }) => draw && "tag" in draw.of);
-  return { named: (name) => byName.get(name)!, catalogue: drawsByTag ? await candidates(kinds, environment) : [] };
+  return { named: (name) => byName.get(name)!, catalogue: await catalogueFor(steps, kinds, environment) };
+}
+
+/** Loads the catalogue only if one of the steps or slots draws by tag. */
+export async function catalogueFor(
+  steps: readonly Pick<GamedayStep, "draw">[],
+  kinds: Kinds,
+  environment: Environment,
+) {
+  return steps.some(({ draw }) => draw && "tag" in draw.of) ? candidates(kinds, environment) : [];
 }
 
 /** Only the catalogue drills that this environment can run and allows: any other would be refused on the day. */
@@ -48,9 +55,4 @@ export async function candidates(kinds: Kinds, environment: Environment): Promis
     if (canRun(scenario, environment, kinds)) found.push({ drill: name, title: scenario.title, tags: scenario.tags });
   }
   return found;
-}
-
-/** A listed drill as it is written, whatever the environment. */
-export async function scenarioOf({ drill, set }: Pick<PlannedDrill, "drill" | "set">, kinds: Kinds): Promise<Scenario> {
-  return (await chooseListedDrill(drill, kinds, { set })).scenario;
 }

@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import type { DayBodies } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { namedIn, type Gameday } from "../../scenarios/gameday.ts";
 import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
@@ -6,11 +7,7 @@ import { shellWords } from "../terminal/arguments.ts";
 import { requireMayRun, type Unnamed } from "../trust/may-run.ts";
 
 /** The command line overrides the environment that the file names, which then isn't even read. */
-export function platformOptions(
-  { environment }: Gameday,
-  file: string,
-  options: NamedOptions,
-): { env?: string; lab?: string } {
+export function platformOptions({ environment }: Gameday, file: string, options: NamedOptions): NamedOptions {
   return namedOptions(options) ?? (environment === undefined ? {} : { env: namedIn(file, environment) });
 }
 
@@ -30,13 +27,10 @@ export async function platformOfDay(
   return { platform, chosen };
 }
 
-interface NamedOptions {
-  readonly env?: string;
-  readonly lab?: string;
-}
+type NamedOptions = DayBodies["day.started"]["platform"];
 
 /** @throws ExpectedError for a gate's `name=file` form: a game day has one environment */
-export function namedOptions({ env, lab }: NamedOptions): { env?: string; lab?: string } | undefined {
+export function namedOptions({ env, lab }: NamedOptions): NamedOptions | undefined {
   if (env === undefined && lab === undefined) return undefined;
   const [, name, value] = /^([a-z][a-z0-9-]*)=(.+)$/s.exec(env ?? lab ?? "") ?? [];
   if (name !== undefined && !existsSync(env ?? "")) {

@@ -9,13 +9,11 @@ import {
   dayRunOf,
   judgeDay,
   readDay,
-  type DayBodies,
-  type DayEntry,
+  restoredSince,
   type DayRun,
   type JudgedDay,
 } from "../../runner/campaigns/index.ts";
-import { messageOf, replaceFile } from "../../runner/core/index.ts";
-import { judgedRun, type WrittenReports } from "../results/judged-run.ts";
+import { judgedRun, writeFiles } from "../results/judged-run.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { visibleLines } from "../terminal/output.ts";
 
@@ -40,24 +38,12 @@ export function closingText(day: JudgedDay, folder: string, paths: readonly stri
   return `${visibleLines(lines.join("\n"))}\n`;
 }
 
-/**
- * Writes `report.html` and `report.md`, keeping what people have filled in. One failure doesn't stop the other file.
- */
-export async function writeDay(folder: string, day: JudgedDay): Promise<WrittenReports> {
-  const paths: string[] = [];
-  const failures: string[] = [];
-  const write = async (extension: string, text: () => Promise<string>): Promise<void> => {
-    const path = join(folder, `report.${extension}`);
-    try {
-      replaceFile(path, await text());
-      paths.push(path);
-    } catch (error) {
-      failures.push(`${path} could not be written: ${messageOf(error)}`);
-    }
-  };
-  await write("html", async () => dayHtml(day));
-  await write("md", async () => dayMarkdown(day, await filledIn(join(folder, "report.md"))));
-  return { paths, failures };
+/** Writes `report.html` and `report.md`, keeping what people have filled in. */
+export function writeDay(folder: string, day: JudgedDay): ReturnType<typeof writeFiles> {
+  return writeFiles(folder, [
+    ["report.html", () => dayHtml(day)],
+    ["report.md", async () => dayMarkdown(day, await filledIn(join(folder, "report.md")))],
+  ]);
 }
 
 /** What people have written below the marker line; undefined if there is no report yet. */
@@ -74,18 +60,4 @@ export function judgedIn(out: string): (run: string) => Promise<DayRun | null> {
     const judged = await judgedRun(join(out, run));
     return judged ? dayRunOf(judged) : null;
   };
-}
-
-/** The drills whose leftovers `firedrill recover` or the watchdog has restored since they ended. */
-export async function restoredSince(
-  entries: readonly DayEntry[],
-  judged: ReturnType<typeof judgedIn>,
-): Promise<DayBodies["drill.restored"][]> {
-  const { steps } = entries[0] as DayEntry & { type: "day.started" };
-  const restored: DayBodies["drill.restored"][] = [];
-  for (const { planned, runId, mayBeLeft } of judgeDay(entries).drills) {
-    const run = mayBeLeft && runId !== null ? await judged(runId) : null;
-    if (run?.open.length === 0) restored.push({ step: steps.indexOf(planned), run });
-  }
-  return restored;
 }

@@ -1,8 +1,10 @@
 import { hostname } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
-import { dayReasons, openingText } from "../../reports/words/day-lines.ts";
+import { dayReasons, dayWords, openingText } from "../../reports/words/day-lines.ts";
 import { dayInWords } from "../../reports/words/day.ts";
+import { whereStopWorks } from "../../reports/words/stop.ts";
 import {
+  conduct,
   dayFileName,
   dayVersion,
   isAnythingLeft,
@@ -10,146 +12,136 @@ import {
   openDay,
   planDay,
   readDay,
+  startOf,
   withCampaign,
-  type Campaign,
   type DayBodies,
   type DayEntry,
-  type DayJournal,
-  type PlannedDrill,
 } from "../../runner/campaigns/index.ts";
 import { ExpectedError, notOurs, randomSeed, realClock, Refused } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import { keepReceipt, requireSigning, runId, signEnd } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { outsideHours } from "../../runner/planning/index.ts";
 import { readGameday } from "../../scenarios/gameday.ts";
-import { campaignHost } from "../campaign/host.ts";
+import { campaignHost, onePlatform } from "../campaign/host.ts";
+import type { OptionsOf } from "../options.ts";
 import { planText } from "../plan/plan.ts";
-import { stopSignals } from "../terminal/processes.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
 import { platformWords, shellWords } from "../terminal/arguments.ts";
-import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
-import { mask, terminalColumns } from "../terminal/output.ts";
-import { version } from "../version.js";
+import { mask, terminalColumns, warn } from "../terminal/output.ts";
+import { stopSignals } from "../terminal/processes.ts";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { requireMayRun } from "../trust/may-run.ts";
+import { version } from "../version.js";
 import { userAtHost } from "../who-runs.ts";
-import { closingText, judgedIn, writeDay } from "./report.ts";
-import { conduct } from "./conduct.ts";
+import type { run as declared } from "./command.ts";
 import { monologue, onTerminal } from "./conversation.ts";
 import { drillsOf } from "./drills.ts";
+import { People } from "./people.ts";
 import { namedOptions, platformOfDay } from "./platform.ts";
-import { whereStopWorks } from "../../reports/words/stop.ts";
+import { dayReporter } from "./progress.ts";
+import { closingText, judgedIn, writeDay } from "./report.ts";
 
-interface GamedayRunOptions {
-  readonly env?: string;
-  readonly lab?: string;
-  readonly seed?: number;
+type RunOptions = OptionsOf<typeof declared>;
+
+interface PreparedDay {
+  /** The first entry of its journal. */
+  readonly started: DayBodies["day.started"];
+  readonly folder: string;
   readonly out: string;
-  readonly yes?: boolean;
-  readonly allowProtected?: string;
-  readonly resume?: string;
+  readonly platform: DayBodies["day.started"]["platform"];
+  readonly environment: Environment;
 }
-
-type Platform = DayBodies["day.started"]["platform"];
 
 /**
  * @param file not needed with --resume
  * @returns the worst exit code of the day's drills
  */
-export async function gamedayRunCommand(file: string | undefined, options: GamedayRunOptions): Promise<number> {
-  const attended = process.stdin.isTTY && process.stdout.isTTY;
-  if (!attended && !options.yes)
+export async function gamedayRunCommand(file: string | undefined, options: RunOptions): Promise<number> {
+  const { resume, allowProtected, yes: unattended = false } = options;
+  const { stdin, stdout } = process;
+  const hasTerminal = stdin.isTTY && stdout.isTTY;
+  if (!hasTerminal && !unattended)
     throw new ExpectedError(
       "there is no terminal, so nobody can answer; use one, or pass --yes: then nobody is asked, and the record says so",
     );
-  const day =
-    options.resume === undefined ? await newDay(file, options) : await dayAgain(options.resume, file, options);
+  const again = resume !== undefined;
+  const day = again ? await dayAgain(resume, file, options) : await newDay(file, options);
+  const { started, folder, out, platform, environment } = day;
+  const outside = outsideHours(started.gameday, { wallMs: realClock.wall(), takesMs: 0 });
+  if (outside.length > 0) throw new Refused(outside);
+  await requireSigning(environment);
+
   const interrupt = new AbortController();
-  const { id, folder, out, chosen, platform, toApprove } = day;
-  const platforms = new Map([[null, { environment: chosen.environment, flags: platformWords(platform) }]]);
-  const { allowProtected } = options;
-  const host = campaignHost({ kind: "game day", id, folder, out, platforms, allowProtected, approvesPlans: true });
+  const where = { id: started.day, folder, out, platforms: onePlatform(environment, platform) };
+  const host = campaignHost({ kind: "game day", ...where, allowProtected, approvesPlans: true });
   return withCampaign(host, { interrupt: interrupt.signal }, async (campaign) => {
-    await campaign.requireApprovals(toApprove);
-    return runDay(day, { campaign, attended, interrupt }, options);
+    // Nobody will be there to approve their plans.
+    if (unattended && !again) await campaign.requireApprovals(started.steps.filter((step) => step.kind === "drill"));
+    const journal = await openDay({ folder, clock: realClock, mask, again });
+    if (again) {
+      const command = shellWords(["firedrill", "gameday", "run", "--resume", folder]);
+      await journal.append("day.resumed", { by: userAtHost(environment), command, unattended });
+    } else {
+      await journal.append("day.started", started);
+      noteOwnRecord(folder, environment);
+    }
+
+    const onInterrupt = (how: string): void => {
+      if (!interrupt.signal.aborted)
+        // Not about a run: the answer to Ctrl-C.
+        conversation.say("The day is being ended; a drill that is under way is undone first …");
+      interrupt.abort(new Error(dayReasons.interruptedBy(how)));
+    };
+    const conversation = hasTerminal
+      ? onTerminal(stdin, stdout, realClock, () => onInterrupt("Ctrl-C"))
+      : monologue(stdout);
+    for (const signal of stopSignals) process.on(signal, () => onInterrupt(signal));
+    const report = async (entries: readonly DayEntry[]): Promise<string> => {
+      const judged = dayInWords(judgeDay(entries));
+      const { paths, failures } = await writeDay(folder, judged);
+      for (const failure of failures) conversation.say(failure);
+      return closingText(judged, shown(folder), paths);
+    };
+    try {
+      conversation.say(openingText(startOf(journal.entries), shown(folder)));
+      const shared = { journal, clock: realClock, unattended };
+      const people = new People({
+        ...shared,
+        conversation,
+        interrupt: campaign.signal,
+        stopCommand: shellWords(["firedrill", "stop", ...platformWords(platform)]),
+        stopWhere: whereStopWorks(environment, hostname()),
+      });
+      await conduct(campaign, {
+        ...shared,
+        people,
+        words: wordsFor(day),
+        reporter: dayReporter(people, conversation, realClock),
+        judged: judgedIn(out),
+        onStep: async () => void (await report(journal.entries)),
+      });
+    } finally {
+      conversation.close();
+      await journal.close();
+      await signEnd(join(folder, dayFileName), environment, warn);
+      await keepReceipt(join(folder, dayFileName), process.env, warn);
+      stdout.write(await report(await readDay(folder)));
+    }
+    return judgeDay(await readDay(folder)).exitCode;
   });
 }
 
-interface Session {
-  readonly campaign: Campaign;
-  readonly attended: boolean;
-  readonly interrupt: AbortController;
+function wordsFor({ environment, out }: PreparedDay): ReturnType<typeof dayWords> {
+  return dayWords(
+    (planned, seed) =>
+      planText(planned.scenario, environment, planned, { seed, columns: terminalColumns(process.stdout) }).trimEnd(),
+    (run) =>
+      shellWords(["firedrill", "recover", ...(run === null ? [] : [run]), ...(out === "runs" ? [] : ["--out", out])]),
+  );
 }
 
-async function runDay(
-  { open, platform, chosen, out }: PreparedDay,
-  { campaign, attended, interrupt }: Session,
-  options: GamedayRunOptions,
-): Promise<number> {
-  const journal = await open();
-  const started = journal.entries[0] as DayEntry & { type: "day.started" };
-
-  const isInterrupted = (how: string): void => {
-    if (!interrupt.signal.aborted)
-      // Not about a run: the answer to Ctrl-C.
-      conversation.say("The day is being ended; a drill that is under way is undone first …");
-    interrupt.abort(new Error(dayReasons.interruptedBy(how)));
-  };
-  const conversation = attended
-    ? onTerminal(process.stdin, process.stdout, realClock, () => isInterrupted("Ctrl-C"))
-    : monologue(process.stdout);
-  for (const signal of stopSignals) process.on(signal, () => isInterrupted(signal));
-
-  const report = async (entries: readonly DayEntry[]): Promise<string> => {
-    const judged = dayInWords(judgeDay(entries));
-    const { paths, failures } = await writeDay(journal.folder, judged);
-    for (const failure of failures) conversation.say(failure);
-    return closingText(judged, shown(journal.folder), paths);
-  };
-  try {
-    conversation.say(openingText(started, shown(journal.folder)));
-    await conduct({
-      journal,
-      conversation,
-      campaign,
-      judged: judgedIn(out),
-      planText: (planned, seed) =>
-        planText(planned.scenario, chosen.environment, planned, {
-          seed,
-          columns: terminalColumns(process.stdout),
-        }).trimEnd(),
-      clock: realClock,
-      interrupt: campaign.signal,
-      unattended: options.yes === true,
-      stopCommand: shellWords(["firedrill", "stop", ...platformWords(platform)]),
-      stopWhere: whereStopWorks(chosen.environment, hostname()),
-      recoverCommand: (run) =>
-        shellWords(["firedrill", "recover", ...(run === null ? [] : [run]), ...(out === "runs" ? [] : ["--out", out])]),
-      onStep: async () => void (await report(journal.entries)),
-    });
-  } finally {
-    conversation.close();
-    await journal.close();
-    const say = (line: string): void => void process.stderr.write(`${line}\n`);
-    await signEnd(join(journal.folder, dayFileName), chosen.environment, say);
-    await keepReceipt(join(journal.folder, dayFileName), process.env, say);
-    process.stdout.write(await report(await readDay(journal.folder)));
-  }
-  return judgeDay(await readDay(journal.folder)).exitCode;
-}
-
-interface PreparedDay {
-  readonly id: string;
-  readonly folder: string;
-  /** Opens its journal, and records the start. */
-  open(): Promise<DayJournal>;
-  readonly platform: Platform;
-  readonly chosen: ChosenEnvironment;
-  readonly out: string;
-  /** The drills that need an approval beforehand, as nobody will be there to approve their plans. */
-  readonly toApprove: readonly PlannedDrill[];
-}
-
-async function newDay(file: string | undefined, options: GamedayRunOptions): Promise<PreparedDay> {
+async function newDay(file: string | undefined, options: RunOptions): Promise<PreparedDay> {
   if (file === undefined)
     throw new ExpectedError("give the file of the game day, or --resume with the folder of one that was killed");
   const gameday = await readGameday(file);
@@ -158,42 +150,30 @@ async function newDay(file: string | undefined, options: GamedayRunOptions): Pro
     throw new ExpectedError(
       `${file} names no environment; say where its drills are run, with environment in the file, --env or --lab`,
     );
-  const { platform, chosen } = named;
-  const kinds = await loadKinds(chosen.environment);
-  const seed = options.seed ?? randomSeed();
-  const steps = planDay(gameday, await drillsOf(gameday, file, kinds, chosen.environment), seed);
-  const outside = outsideHours(gameday, { wallMs: realClock.wall(), takesMs: 0 });
-  if (outside.length > 0) throw new Refused(outside);
-  const toApprove = options.yes ? steps.filter((step) => step.kind === "drill") : [];
-
-  await requireSigning(chosen.environment);
-  const id = runId("gameday", realClock.wall());
-  const folder = join(options.out, id);
-  const open = async (): Promise<DayJournal> => {
-    const journal = await openDay({ folder, clock: realClock, mask });
-    await journal.append("day.started", {
-      version: dayVersion,
-      day: id,
-      firedrill: version(),
-      node: process.versions.node,
-      command: shellWords(["firedrill", "gameday", "run", file, "--seed", String(seed), ...platformWords(platform)]),
-      seed,
-      gameday,
-      file,
-      environment: chosen.environment.name,
-      platform,
-      by: userAtHost(chosen.environment),
-      steps,
-      unattended: options.yes === true,
-    });
-    noteOwnRecord(journal.folder, chosen.environment);
-    return journal;
+  const { platform } = named;
+  const { environment } = named.chosen;
+  const { seed = randomSeed(), out } = options;
+  const steps = planDay(gameday, await drillsOf(gameday, file, await loadKinds(environment), environment), seed);
+  const started = {
+    version: dayVersion,
+    day: runId("gameday", realClock.wall()),
+    firedrill: version(),
+    node: process.versions.node,
+    command: shellWords(["firedrill", "gameday", "run", file, "--seed", String(seed), ...platformWords(platform)]),
+    seed,
+    gameday,
+    file,
+    environment: environment.name,
+    platform,
+    by: userAtHost(environment),
+    steps,
+    unattended: options.yes === true,
   };
-  return { id, folder, open, platform, chosen, out: options.out, toApprove };
+  return { started, folder: join(out, started.day), out, platform, environment };
 }
 
 /** Resumes a day: its plan stands, whatever the file says now. */
-async function dayAgain(folder: string, file: string | undefined, options: GamedayRunOptions): Promise<PreparedDay> {
+async function dayAgain(folder: string, file: string | undefined, options: RunOptions): Promise<PreparedDay> {
   if (file !== undefined || options.seed !== undefined)
     throw new ExpectedError(`a resumed day keeps its plan and seed: leave ${file ?? "--seed"} out`);
   const named = namedOptions(options);
@@ -203,7 +183,7 @@ async function dayAgain(folder: string, file: string | undefined, options: Gamed
       `${join(folder, dayFileName)} ${strange.why}, and could lead anywhere; if you trust it, name its platform with --env or --lab`,
     );
   const entries = await readDay(folder);
-  const started = entries[0] as DayEntry & { type: "day.started" };
+  const started = startOf(entries);
   const ended = entries.at(-1);
   if (ended?.type === "day.ended" && (ended.outcome === "finished" || ended.unhealthy) && !isAnythingLeft(entries))
     throw new ExpectedError(`game day ${started.day} is complete: there is nothing left to do`);
@@ -215,19 +195,7 @@ async function dayAgain(folder: string, file: string | undefined, options: Gamed
     );
   }
   if (!named && platform.env !== undefined) await requireMayRun({ ...chosen, record: folder });
-  const outside = outsideHours(started.gameday, { wallMs: realClock.wall(), takesMs: 0 });
-  if (outside.length > 0) throw new Refused(outside);
-  await requireSigning(chosen.environment);
-  const open = async (): Promise<DayJournal> => {
-    const journal = await openDay({ folder, clock: realClock, mask, again: true });
-    await journal.append("day.resumed", {
-      by: userAtHost(chosen.environment),
-      command: shellWords(["firedrill", "gameday", "run", "--resume", folder]),
-      unattended: options.yes === true,
-    });
-    return journal;
-  };
-  return { id: started.day, folder, open, platform, chosen, out: shown(dirname(resolve(folder))), toApprove: [] };
+  return { started, folder, out: shown(dirname(resolve(folder))), platform, environment: chosen.environment };
 }
 
 /** Relative to the working folder if it is inside it. */

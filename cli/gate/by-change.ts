@@ -29,11 +29,6 @@ export async function byChange(
     await loadKinds(),
     roles,
   );
-  return {
-    selected: drills.filter((_, index) => concerns[index]),
-    notes: concernNotes(
-      drills.map(({ id }) => id),
-      concerns,
-    ),
-  };
+  const ids = drills.map(({ id }) => id);
+  return { selected: drills.filter((_, index) => concerns[index]), notes: concernNotes(ids, concerns) };
 }

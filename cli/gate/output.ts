@@ -1,40 +1,29 @@
-import { plainStyle, type Style } from "../../reports/format.ts";
+import type { Style } from "../../reports/format.ts";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
 import { waitingFor, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import type { GateEvent, GateResult } from "../../runner/campaigns/index.ts";
+import type { GateResult, PlannedRun, Reporter } from "../../runner/campaigns/index.ts";
 import { tellCi } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
-import { styleFor } from "../results/judged-run.ts";
 
-/** The files that a gate wrote, by their labels. */
-type GateFiles = Readonly<Partial<Record<"Result" | "Report" | "JUnit", string>>>;
-
-interface GateOutput {
-  onEvent(event: GateEvent): void;
-  end(result: GateResult, files: GateFiles): void;
+interface GateOutput extends Reporter<PlannedRun> {
+  /** @param files those that the gate wrote, by their labels */
+  printResult(result: GateResult, files: Readonly<Record<string, string>>): void;
 }
 
-export async function gateOutput(
-  out: NodeJS.WriteStream,
-  { json, all }: { json: boolean; all: number },
-): Promise<GateOutput> {
-  return json ? jsonOutput(out) : textOutput(out, all, (await styleFor(out)) ?? plainStyle);
-}
-
-function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOutput {
+export function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOutput {
   const print = (line: string): void => void out.write(`${line}\n`);
   return {
-    onEvent(event) {
-      if (event.type === "ended") print(endedLine(event.ended, event.done, all, style));
-      if (event.type === "retry") print(`  ${retryWords.starting(visible(nameOfRun(event.spoiled)), event)}`);
-      if (event.type === "waiting") print(style.faint(`  ${waitingFor(event.lacks)}`));
+    onBegin(run) {
       // Progress only matters when somebody is watching.
-      if (event.type === "begun" && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
+      if (out.isTTY) print(style.faint(`  ${nameOfRun(run)} …`));
     },
-    end(result, files) {
+    onEnd: (run, done) => print(endedLine(run, done, all, style)),
+    onRetry: (spoiled, count) => print(`  ${retryWords.starting(visible(nameOfRun(spoiled)), count)}`),
+    onWait: (lacks) => print(style.faint(`  ${visible(waitingFor(lacks))}`)),
+    printResult(result, files) {
       out.write(`\n${gateText(result, style)}`);
       const lines = Object.entries(files).map(([label, path]) => `${label}: ${path}\n`);
       if (lines.length > 0) out.write(`\n${lines.join("")}`);
@@ -42,50 +31,20 @@ function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOut
   };
 }
 
-function jsonOutput(out: NodeJS.WriteStream): GateOutput {
+export function jsonOutput(out: NodeJS.WriteStream): GateOutput {
   const print = (type: string, body: object): void => void out.write(`${JSON.stringify({ type, ...body })}\n`);
+  const which = ({ drill, round, retry }: PlannedRun) => ({ drill: drill.id, round, retry });
   return {
-    onEvent(event) {
-      switch (event.type) {
-        case "begun":
-          return print("run.begun", {
-            drill: event.planned.drill.id,
-            round: event.planned.round,
-            retry: event.planned.retry,
-          });
-        case "ended": {
-          const { drill, round, retry, stalled, run, exitCode, startedAt, tookMs, judged } = event.ended;
-          const slos =
-            judged?.slos.map(({ name, verdict, measured, times }) => ({ name, verdict, measured, times })) ?? [];
-          return print("run.ended", {
-            drill: drill.id,
-            round,
-            retry,
-            stalled,
-            run,
-            exitCode,
-            startedAt,
-            tookMs,
-            why: whyOf(event.ended),
-            slos,
-          });
-        }
-        case "retry": {
-          const { spoiled, retry, of } = event;
-          return print("run.retry", {
-            drill: spoiled.drill.id,
-            round: spoiled.round,
-            retry,
-            of,
-            replaces: spoiled.run,
-            why: whyOf(spoiled),
-          });
-        }
-        case "waiting":
-          return print("waiting", { environment: event.environment, lacks: event.lacks.map(unhealthyInWords) });
-      }
+    onBegin: (run) => print("run.begun", which(run)),
+    onEnd(ended) {
+      const { stalled, run, exitCode, startedAt, tookMs, judged } = ended;
+      const slos = judged?.slos.map(({ name, verdict, measured, times }) => ({ name, verdict, measured, times })) ?? [];
+      print("run.ended", { ...which(ended), stalled, run, exitCode, startedAt, tookMs, why: whyOf(ended), slos });
     },
-    end({ runs, retried, notRun, ...rest }, files) {
+    onRetry: (spoiled, count) =>
+      print("run.retry", { ...which(spoiled), ...count, replaces: spoiled.run, why: whyOf(spoiled) }),
+    onWait: (lacks, environment) => print("waiting", { environment, lacks: lacks.map(unhealthyInWords) }),
+    printResult({ runs, retried, notRun, ...rest }, files) {
       for (const { drill, round, why } of notRun) print("run.not-run", { drill: drill.id, round, why });
       const paths = Object.values(files);
       print("gate.ended", { ...rest, runs: runs.length, retried: retried.length, notRun: notRun.length, paths });

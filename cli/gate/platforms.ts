@@ -100,11 +100,6 @@ function refuseOneTwice(platforms: Platforms): void {
   }
 }
 
-interface PlatformWords {
-  readonly env?: readonly string[];
-  readonly lab?: readonly string[];
-}
-
 interface NamedPlatforms {
   /** For the drills that name no environment; empty when the command line names no platform for them. */
   readonly own: NamedPlatform;
@@ -122,7 +117,10 @@ const withName = /^([a-z][a-z0-9-]*)=(.*)$/s;
  *
  * @param known the suite's environments
  */
-export function namedPlatforms(words: PlatformWords, known: readonly string[]): NamedPlatforms {
+export function namedPlatforms(
+  words: Partial<Record<"env" | "lab", readonly string[]>>,
+  known: readonly string[],
+): NamedPlatforms {
   let own: NamedPlatform = {};
   const others = new Map<string, NamedPlatform>();
   for (const flag of ["env", "lab"] as const) {

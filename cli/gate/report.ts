@@ -7,34 +7,20 @@ import { gateJunit } from "../../reports/gate/junit.ts";
 import { gatePage } from "../../reports/gate/page.ts";
 import { gateText } from "../../reports/gate/text.ts";
 import type { ComparedTime, EndedRun, GateDrill, GateResult } from "../../runner/campaigns/index.ts";
-import {
-  advice,
-  ExpectedError,
-  jsonOf,
-  list,
-  messageOf,
-  number,
-  passedOn,
-  replaceFile,
-  text,
-} from "../../runner/core/index.ts";
+import { advice, ExpectedError, jsonOf, list, number, passedOn, text } from "../../runner/core/index.ts";
 import { isRunId } from "../../runner/journal/index.ts";
 import { reportCampaign } from "../results/campaign.ts";
-import { judgedJustNow } from "../results/judged-run.ts";
+import { judgedJustNow, writeFiles } from "../results/judged-run.ts";
 import { mask, warn } from "../terminal/output.ts";
 import { gateFile } from "../results/gate-record.ts";
 
 const pageFile = "report.html";
 
 /** Returns its path. A page that can't be written is a warning, and doesn't change the gate's result. */
-export function writePage(folder: string, result: GateResult): string {
-  const path = join(folder, pageFile);
-  try {
-    replaceFile(path, mask.text(gatePage(result)));
-  } catch (error) {
-    warn(`${path} could not be written: ${messageOf(error)}`);
-  }
-  return path;
+export async function writePage(folder: string, result: GateResult): Promise<string> {
+  for (const failure of (await writeFiles(folder, [[pageFile, () => mask.text(gatePage(result))]])).failures)
+    warn(failure);
+  return join(folder, pageFile);
 }
 
 /** `firedrill report` for a gate's folder. Returns the gate's exit code. */
@@ -48,7 +34,7 @@ export async function reportGate(folder: string, format: string | undefined, out
   const { data } = storedSchema.safeParse(jsonOf(json));
   if (!data) throw new ExpectedError(`${path} is damaged, or from a newer version of firedrill`);
   const result = await resultOf(data, join(folder, ".."));
-  if (format === undefined && out === undefined) writePage(folder, result);
+  if (format === undefined && out === undefined) await writePage(folder, result);
   const formats = [
     { name: "json", render: () => json },
     { name: "html", render: gatePage },

@@ -4,7 +4,6 @@ import type { DrillCall, GateDrill, Place } from "../../runner/campaigns/index.t
 import { maskDrillSecrets } from "../../runner/environment/index.ts";
 import { measureOf } from "../../runner/history/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
-import type { DrillFile } from "../../scenarios/find.ts";
 import { isSuite, loadSuite, sloLines, suiteOf, type Suite, type SuiteDrill } from "../../scenarios/suite.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -69,21 +68,40 @@ export async function drillLoader(
 ): Promise<(listed: SuiteDrill) => Promise<LoadedDrill>> {
   const folder = file === undefined ? "." : dirname(file);
   const top = (await repositoryTop(folder)) ?? resolve(".");
+  const fromTop = (path: string): string => relative(top, resolve(path));
+  const choose = file === undefined ? chooseDrill : chooseListedDrill;
   return async (listed) => {
+    const environment = listed.in ?? null;
     const source = sourceOf(listed, folder);
     const set = settingTexts(listed.set);
     const kinds = await kindsFor.get(listed.in)!(source);
-    const variantFor = platforms?.get(listed.in ?? null)?.environment;
-    const { scenario, read } = await (file === undefined ? chooseDrill : chooseListedDrill)(source, kinds, {
-      set,
-      variantFor,
-    });
+    const variantFor = platforms?.get(environment)?.environment;
+    const { scenario, read } = await choose(source, kinds, { set, variantFor });
     if (variantFor) requireParameters(read, set);
-    return {
-      drill: gateDrill({ suite, listed, scenario, read, suiteFile: file, top, repeat }),
-      scenario,
-      call: { drill: source, set, undoEarly: listed.undoEarly, environment: listed.in ?? null },
+    const ownFile = fromTop(read.file);
+    const place: Place =
+      file === undefined || listed.line === null
+        ? { file: ownFile, line: 1 }
+        : { file: fromTop(file), line: listed.line };
+    // A drill from an installed catalogue is not part of any diff that could be annotated.
+    const isOurs = !ownFile.startsWith("..") && !read.file.split("/").includes("node_modules");
+    const drill: GateDrill = {
+      id: listed.id,
+      formerly: listed.formerly,
+      name: scenario.name,
+      title: scenario.title,
+      tags: [...new Set([...scenario.tags, ...listed.tags])],
+      repeat: repeat ?? listed.repeat ?? suite.repeat,
+      slower: listed.slower ?? suite.slower,
+      after: listed.after,
+      beside: listed.beside,
+      environment,
+      measure: measureOf(maskDrillSecrets(scenario)),
+      unmaskedMeasure: measureOf(scenario),
+      place,
+      slos: sloLines(read.text).map((line) => (isOurs ? { file: ownFile, line } : place)),
     };
+    return { drill, scenario, call: { drill: source, set, undoEarly: listed.undoEarly, environment } };
   };
 }
 
@@ -91,44 +109,4 @@ export async function drillLoader(
 function sourceOf({ drill }: SuiteDrill, folder: string): string {
   if (!/[/.]/.test(drill)) return drill;
   return resolve(drill) === drill ? drill : join(folder, drill);
-}
-
-interface DrillInput {
-  readonly suite: Suite;
-  readonly listed: SuiteDrill;
-  readonly scenario: Scenario;
-  readonly read: DrillFile;
-  readonly suiteFile: string | undefined;
-  readonly top: string;
-  readonly repeat: number | undefined;
-}
-
-function gateDrill({ suite, listed, scenario, read, suiteFile, top, repeat }: DrillInput): GateDrill {
-  const { file, text } = read;
-  const place: Place =
-    suiteFile === undefined || listed.line === null
-      ? { file: fromTop(file, top), line: 1 }
-      : { file: fromTop(suiteFile, top), line: listed.line };
-  // A drill from an installed catalogue is not part of any diff that could be annotated.
-  const isOurs = !fromTop(file, top).startsWith("..") && !file.split("/").includes("node_modules");
-  return {
-    id: listed.id,
-    formerly: listed.formerly,
-    name: scenario.name,
-    title: scenario.title,
-    tags: [...new Set([...scenario.tags, ...listed.tags])],
-    repeat: repeat ?? listed.repeat ?? suite.repeat,
-    slower: listed.slower ?? suite.slower,
-    after: listed.after,
-    beside: listed.beside,
-    environment: listed.in ?? null,
-    measure: measureOf(maskDrillSecrets(scenario)),
-    unmaskedMeasure: measureOf(scenario),
-    place,
-    slos: sloLines(text).map((line) => (isOurs ? { file: fromTop(file, top), line } : place)),
-  };
-}
-
-function fromTop(file: string, top: string): string {
-  return relative(top, resolve(file));
 }

@@ -1,6 +1,16 @@
 import { join, resolve } from "node:path";
 import { marginPage } from "../../reports/margin/page.ts";
-import { eventInWords, introOf, marginInWords, marginText, resumedText } from "../../reports/words/margin.ts";
+import { recoveryWords } from "../../reports/words/endings.ts";
+import { waitingFor } from "../../reports/words/gate.ts";
+import {
+  introOf,
+  marginInWords,
+  marginText,
+  marginWords,
+  resumedText,
+  runLine,
+  trialLine,
+} from "../../reports/words/margin.ts";
 import {
   concludeMargin,
   extraMsOf,
@@ -10,25 +20,26 @@ import {
   planRange,
   proposalOf,
   requireUnprotected,
+  resumeMargin,
   runMargin,
-  trialOf,
   withCampaign,
   writeState,
-  type Campaign,
   type MarginState,
   type PlanAt,
   type Question,
-  type Range,
 } from "../../runner/campaigns/index.ts";
 import { ExpectedError, hashOf, randomSeed, realClock, Refused, replaceFile } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { predict } from "../../runner/planning/index.ts";
+import { lockStore } from "../../runner/recovery/index.ts";
 import type { Limits } from "../../scenarios/schema.ts";
 import type { OptionsOf } from "../options.ts";
 import { lookOnly, planText } from "../plan/plan.ts";
+import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment, needsConfirming, ownLab } from "../platform/environment-file.ts";
+import { isUnderWay } from "../platform/locks.ts";
 import { inOwnLab, labFor } from "../platform/own-lab.ts";
 import { judgedRun } from "../results/judged-run.ts";
 import { drillWords, givenDuration, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -36,15 +47,13 @@ import { confirmBreaking } from "../terminal/confirm.ts";
 import { mask, print, printJson, terminalColumns, warn, writing } from "../terminal/output.ts";
 import { comeFirst, interruptSignal } from "../terminal/processes.ts";
 import type { margin as declared } from "./command.ts";
-import { marginLauncher, untilUndone } from "./launcher.ts";
+import { marginLauncher } from "./launcher.ts";
 import { variedDrill, type VariedDrill } from "./varied-drill.ts";
-import { campaignHost } from "../campaign/host.ts";
+import { campaignHost, onePlatform } from "../campaign/host.ts";
 
 type MarginOptions = OptionsOf<typeof declared>;
 
 const usualRuns = 12;
-/** After this long, the platform may no longer be the one that the earlier runs measured. */
-const continuesForMs = 24 * 3_600_000;
 
 /**
  * `firedrill margin`: runs a drill at different values until its edge is known.
@@ -52,7 +61,7 @@ const continuesForMs = 24 * 3_600_000;
  * @throws ExpectedError, ScenarioError for bad input and refusals: nothing was touched then
  */
 export async function marginCommand(source: string, options: MarginOptions): Promise<number> {
-  const { out, vary } = options;
+  const { out, vary, runs: mostRuns = usualRuns } = options;
   if (vary === undefined)
     throw new ExpectedError("say what to vary, such as --vary probes.requests.rate=100/s..5000/s");
   const range = parseRange(vary);
@@ -69,104 +78,82 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
 
   const key = hashOf([drill.read.text, options.set, range, ownLab() ? "lab" : platformKey(environment)]);
   const before = await marginsWith(out, key);
-  const state = (options.fresh ? undefined : await continued(before[0], environment, out)) ?? newState(key, options);
-  const interrupt = interruptSignal("still undoing; firedrill will then exit");
-  const { margin: id } = state;
-  const platforms = new Map([[null, { environment, flags: platformWords(options) }]]);
-  const host = campaignHost({ kind: "margin", id, folder: join(out, id), out, platforms });
-  return withCampaign(host, { interrupt }, (campaign) =>
-    search({ source, drill, range, peak, withinMs, kinds, environment, before, state }, options, campaign),
-  );
-}
-
-interface Search {
-  readonly source: string;
-  readonly drill: VariedDrill;
-  readonly range: Range;
-  readonly peak: Question["peak"];
-  readonly withinMs: number | undefined;
-  readonly kinds: Kinds;
-  readonly environment: Environment;
-  /** Earlier margins of the same drill and range. */
-  readonly before: readonly MarginState[];
-  readonly state: MarginState;
-}
-
-async function search(input: Search, options: MarginOptions, campaign: Campaign): Promise<number> {
-  const { source, drill, range, peak, withinMs, kinds, environment, before } = input;
-  const { out, runs: mostRuns = usualRuns } = options;
-  const { scenario } = drill.at(range.from);
+  const last = options.fresh ? undefined : before[0];
+  let state = (last && (await resumed(last, environment, out))) ?? newState(key, options);
   const say = options.json ? warn : print;
-  let { state } = input;
-  if (state.trials.length > 0) say(resumedText(state));
-
-  const planner = plannerFor(drill, { kinds, environment, seed: state.seed });
-  const { values, refusals, limits, planAt } = await planRange({ ...drill, range, environment, planner });
-  const earlier = before.find(({ found }) => found && found.holdsUpTo !== null && found.breaksFrom !== null);
-  const question: Question = {
-    margin: state.margin,
-    drill: scenario.name,
-    title: scenario.title,
-    environment: environment.name,
-    command: commandAgain(source, options),
-    startedAt: state.startedAt,
-    range,
-    loads: drill.loads,
-    allowed: { upTo: values.at(-1)!, refusals },
-    peak,
-    proposal:
-      (await proposalOf(values, planAt)) ??
-      (earlier ? { ...earlier.found!, basis: { code: "earlier", margin: earlier.margin } } : null),
-  };
-  const highest = await planAt(question.allowed.upTo);
-  if (highest.prepared.refusals.length > 0) throw new Refused(highest.prepared.refusals);
-  const plan = planText(highest.scenario, environment, highest.prepared, { columns: terminalColumns(process.stdout) });
-  const intro = introOf(question, mostRuns, plan);
-  if (needsConfirming(environment, options)) await confirmBreaking(environment, `${intro}\n`, campaign.signal);
-  else say(intro);
-
-  const [startMs, spentMs] = [realClock.now(), state.tookMs];
-  const keep = (change: Partial<MarginState>): void => {
-    state = { ...state, ...change, tookMs: spentMs + realClock.now() - startMs };
-    writeState(out, state);
-  };
-  await writing(out, () => keep({}), "; specify where to keep runs with --out");
+  const interrupt = interruptSignal("still undoing; firedrill will then exit");
   const folder = resolve(out, state.margin);
-  const outcome = await runMargin(campaign, {
-    call: { drill: source, set: options.set, name: scenario.name },
-    values,
-    isLoad: drill.loads.length > 0,
-    proposal: question.proposal,
-    earlier: state.trials,
-    mostRuns,
-    withinMs: withinMs === undefined ? undefined : withinMs - spentMs,
-    healthyWithinMs: scenario.recovery.timeout,
-    launch: marginLauncher({
-      drillAt: (value) => drill.at(value, limits),
-      kinds,
-      environment,
-      out,
-      folder,
-      platform: ownLab() ? undefined : platformWords(options),
-      seed: state.seed,
-    }),
-    onEvent(event) {
-      if (event.type === "begun") keep({ running: { run: event.run, value: event.value } });
-      if (event.type === "ended") keep({ trials: [...state.trials, event.trial], running: null });
-      say(eventInWords(event, question));
-    },
+  const host = campaignHost({
+    kind: "margin",
+    id: state.margin,
+    folder,
+    out,
+    platforms: onePlatform(environment, options),
   });
-  const { holdsUpTo, breaksFrom, stopped } = outcome;
-  const goesOn = stopped.code === "interrupted" || stopped.code === "no-run";
-  keep({ running: null, found: goesOn ? null : { holdsUpTo, breaksFrom } });
+  return withCampaign(host, { interrupt }, async (campaign) => {
+    if (state.trials.length > 0) say(resumedText(state));
+    const planner = plannerFor(drill, { kinds, environment, seed: state.seed });
+    const { values, refusals, limits, planAt } = await planRange({ ...drill, range, environment, planner });
+    const earlier = before.find(({ found }) => found && found.holdsUpTo !== null && found.breaksFrom !== null);
+    const question: Question = {
+      margin: state.margin,
+      drill: scenario.name,
+      title: scenario.title,
+      environment: environment.name,
+      command: commandAgain(source, options),
+      startedAt: state.startedAt,
+      range,
+      loads: drill.loads,
+      allowed: { upTo: values.at(-1)!, refusals },
+      peak,
+      proposal:
+        (await proposalOf(values, planAt)) ??
+        (earlier ? { ...earlier.found!, basis: { code: "earlier", margin: earlier.margin } } : null),
+    };
+    const highest = await planAt(question.allowed.upTo);
+    if (highest.prepared.refusals.length > 0) throw new Refused(highest.prepared.refusals);
+    const plan = planText(highest.scenario, environment, highest.prepared, {
+      columns: terminalColumns(process.stdout),
+    });
+    const intro = introOf(question, mostRuns, plan);
+    if (needsConfirming(environment, options)) await confirmBreaking(environment, `${intro}\n`, campaign.signal);
+    else say(intro);
 
-  const result = marginInWords(concludeMargin(question, outcome, state.tookMs));
-  const [page, record] = [join(folder, "report.html"), join(folder, "margin.json")];
-  if (options.json) printJson(result);
-  else print(`\n${marginText(result, terminalColumns(process.stdout))}\n\n${page}\n${record}`);
-  replaceFile(record, mask.text(`${JSON.stringify(result, null, 2)}\n`));
-  replaceFile(page, mask.text(marginPage(result)));
-  return result.exitCode;
+    const [startMs, spentMs] = [realClock.now(), state.tookMs];
+    const save = (change: Partial<MarginState>): void => {
+      state = { ...state, ...change, tookMs: spentMs + realClock.now() - startMs };
+      writeState(out, state);
+    };
+    await writing(out, () => save({}), "; specify where to keep runs with --out");
+    const outcome = await runMargin(campaign, {
+      call: { drill: source, set: options.set, name: scenario.name },
+      seed: state.seed,
+      values,
+      isLoad: drill.loads.length > 0,
+      proposal: question.proposal,
+      earlier: state.trials,
+      mostRuns,
+      withinMs: withinMs === undefined ? undefined : withinMs - spentMs,
+      healthyWithinMs: scenario.recovery.timeout,
+      launch: marginLauncher((value) => drill.at(value, limits), { kinds, environment, folder }, options),
+      save,
+      reporter: {
+        onBegin: (run) => say(runLine(run, question)),
+        onEnd({ judged }) {
+          if (judged) say(trialLine(state.trials.at(-1)!, question));
+        },
+        onWait: (lacks) => say(waitingFor(lacks)),
+      },
+    });
+
+    const result = marginInWords(concludeMargin(question, outcome, state.tookMs));
+    const [page, record] = [join(folder, "report.html"), join(folder, "margin.json")];
+    if (options.json) printJson(result);
+    else print(`\n${marginText(result, terminalColumns(process.stdout))}\n\n${page}\n${record}`);
+    replaceFile(record, mask.text(`${JSON.stringify(result, null, 2)}\n`));
+    replaceFile(page, mask.text(marginPage(result)));
+    return result.exitCode;
+  });
 }
 
 function newState(key: string, { seed = randomSeed() }: MarginOptions): MarginState {
@@ -175,18 +162,17 @@ function newState(key: string, { seed = randomSeed() }: MarginOptions): MarginSt
   return { margin: runId("margin", wallMs), key, seed, startedAt, tookMs: 0, trials: [], running: null, found: null };
 }
 
-/** The state of a margin that didn't finish, with the run that it was killed in. */
-async function continued(
-  last: MarginState | undefined,
-  environment: Environment,
-  out: string,
-): Promise<MarginState | undefined> {
-  if (!last || last.found || realClock.wall() - Date.parse(last.startedAt) > continuesForMs) return undefined;
-  if (!last.running) return last;
-  await untilUndone(environment);
-  const judged = await judgedRun(join(out, last.running.run));
-  const killed = judged ? [trialOf(judged, last.running.value, false)] : [];
-  return { ...last, trials: [...last.trials, ...killed], running: null };
+function resumed(last: MarginState, environment: Environment, out: string): Promise<MarginState | undefined> {
+  return withWorld(environment, (world) =>
+    resumeMargin(last, {
+      store: lockStore(environment, world, realClock),
+      clock: realClock,
+      words: recoveryWords,
+      isUnderWay,
+      judge: (run) => judgedRun(join(out, run)),
+      onWait: () => warn(marginWords.waiting),
+    }),
+  );
 }
 
 function plannerFor(drill: VariedDrill, where: { kinds: Kinds; environment: Environment; seed: number }) {

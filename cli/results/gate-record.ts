@@ -6,11 +6,11 @@ import {
   roundsOf,
   type EndedRun,
   type GateDrill,
-  type GateEvent,
   type GateResult,
+  type PlannedRun,
+  type Reporter,
 } from "../../runner/campaigns/index.ts";
 import { ExpectedError, hasCode, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
-import { runId } from "../../runner/journal/index.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
 
 export const gateFile = "gate.json";
@@ -27,11 +27,6 @@ const recordSchema = z.object({
 });
 
 export type GateRecord = z.output<typeof recordSchema>;
-
-/** Sorts by time among the names of runs. */
-export function gateId(wallMs: number): string {
-  return runId("gate", wallMs);
-}
 
 /** Also one that has not ended. */
 export function isGateFolder(folder: string): boolean {
@@ -116,7 +111,8 @@ const progressSchema = z.object({ suite: z.string(), all: z.number(), done: z.nu
 
 type GateProgress = z.output<typeof progressSchema>;
 
-export function gateProgress(folder: string, suite: string, drills: readonly GateDrill[]): (event: GateEvent) => void {
+/** Keeps a gate's progress in its folder, for `firedrill watch`. */
+export function progressRecorder(folder: string, suite: string, drills: readonly GateDrill[]): Reporter<PlannedRun> {
   const waiting = roundsOf(drills).map(nameOfRun);
   const all = waiting.length;
   const write = (done: number): void => {
@@ -124,9 +120,12 @@ export function gateProgress(folder: string, suite: string, drills: readonly Gat
     replaceFile(join(folder, progressFile), JSON.stringify(progress));
   };
   write(0);
-  return (event) => {
-    if (event.type === "begun" && !event.planned.retry) waiting.splice(waiting.indexOf(nameOfRun(event.planned)), 1);
-    write(event.done);
+  return {
+    onBegin(run, done) {
+      if (!run.retry) waiting.splice(waiting.indexOf(nameOfRun(run)), 1);
+      write(done);
+    },
+    onEnd: (_, done) => write(done),
   };
 }
 

@@ -47,27 +47,36 @@ export function isNoReport(error: unknown): boolean {
   return error instanceof SyntaxError || error instanceof ZodError;
 }
 
-export interface WrittenReports {
+interface WrittenReports {
   readonly paths: readonly string[];
   readonly failures: readonly string[];
 }
 
-/** Writes every format but time series, creating the folder. A file that can't be written doesn't stop the others. */
-export async function writeReports(folder: string, run: JudgedRun): Promise<WrittenReports> {
+/** A file that can't be rendered or written doesn't stop the others. */
+export async function writeFiles(
+  folder: string,
+  files: Iterable<readonly [name: string, render: () => string | Promise<string>]>,
+): Promise<WrittenReports> {
   const paths: string[] = [];
   const failures: string[] = [];
-  await mkdir(folder, privateFolder);
-  for (const { extension, timeSeries, render } of Object.values(await loadFormats())) {
-    if (extension === null || timeSeries) continue;
-    const path = join(folder, `report.${extension}`);
+  for (const [name, render] of files) {
+    const path = join(folder, name);
     try {
-      replaceFile(path, render(run));
+      replaceFile(path, await render());
       paths.push(path);
     } catch (error) {
       failures.push(`${path} could not be written: ${messageOf(error)}`);
     }
   }
   return { paths, failures };
+}
+
+/** Writes every format but time series, creating the folder. */
+export async function writeReports(folder: string, run: JudgedRun): Promise<WrittenReports> {
+  await mkdir(folder, privateFolder);
+  const formats = Object.values(await loadFormats()).filter((one) => one.extension !== null && !one.timeSeries);
+  const files = formats.map(({ extension, render }) => [`report.${extension}`, () => render(run)] as const);
+  return writeFiles(folder, files);
 }
 
 /**

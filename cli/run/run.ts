@@ -1,31 +1,22 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ExpectedError, randomSeed, realClock } from "../../runner/core/index.ts";
-import { runDrill } from "../../runner/execution/index.ts";
 import { isRunId, runId } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { changesByProbes, onlyLooks, seedOf, type Prepared } from "../../runner/planning/index.ts";
-import { comeFirst, interruptSignal, thisProgram } from "../terminal/processes.ts";
+import { comeFirst, interruptSignal } from "../terminal/processes.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { drillOrigin, tellRun, thisHost } from "./record.ts";
+import { tellRun } from "./record.ts";
+import { runHere } from "./run-here.ts";
 import { counterpartsFor, earlierRunsOf, expectationsFor } from "../plan/expected.ts";
-import {
-  environmentFlag,
-  drillWords,
-  lockTimeoutMs,
-  optionWords,
-  platformWords,
-  shellWords,
-} from "../terminal/arguments.ts";
+import { drillWords, lockTimeoutMs, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { chooseEnvironment, needsConfirming, ownLab } from "../platform/environment-file.ts";
 import { observerPool } from "../platform/observer-pool.ts";
 import { warnOfLocalLock } from "../platform/shared-lock.ts";
 import { journalLines, liveOutput, type LiveOutput } from "../live/output.ts";
 import { approvalRule } from "../../runner/environment/index.ts";
 import { terminalColumns, warn } from "../terminal/output.ts";
-import { noteOwnRecord } from "../trust/agreements.ts";
 import { recordJobRun } from "./job-record.ts";
-import { whoRuns } from "../who-runs.ts";
 import type { OptionsOf } from "../options.ts";
 import type { run } from "./command.ts";
 import { campaignIn } from "../platform/campaign.ts";
@@ -50,12 +41,10 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
       ? undefined
       : await (await import("../approval/given-approval.ts")).givenApproval(options, environment, scenario);
   const id = idFor(scenario.name, options);
-  noteOwnRecord(join(options.out, id), environment);
   recordJobRun(options.out, id);
   let live: LiveOutput | undefined;
   const earlier = earlierRunsOf({ scenario, out: options.out });
-  const drillFile = await drillOrigin(drill.read);
-  const judged = await runDrill({
+  const judged = await runHere(options, {
     ...drill,
     kinds,
     environment,
@@ -63,18 +52,11 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     id,
     out: options.out,
     command: commandAgain(name, options, seed),
-    campaign: campaignIn(environment),
     observerPool: observerPool(campaignIn(environment), chosen, join(options.out, id)),
     lockTimeoutMs: lockTimeoutMs(options),
     approved: options.plan,
     approval,
-    environmentFlag: environmentFlag(options),
-    by: whoRuns(environment, process.env),
-    drillFile,
     allowProtected: options.allowProtected,
-    // A temporary lab ends with the run.
-    watchdog:
-      options.watchdog === false || ownLab() ? undefined : [...thisProgram(), "watchdog", ...platformWords(options)],
     interrupt: interruptSignal("still undoing; firedrill will then exit"),
     compareWith: counterpartsFor({ scenario, environment }, earlier),
     expect: expectationsFor({ scenario, environment, kinds, out: options.out }, earlier),
@@ -98,7 +80,6 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
       if (entry.type === "run.ended") live?.end();
     },
     say: warn,
-    host: thisHost(),
   }).catch(async (error: unknown) => {
     const rights = [name, ...optionWords("--set", ...options.set), "--env", file];
     const { withHints } = await import("../plan/hints.ts");

@@ -17,13 +17,11 @@ import { platformKey } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { namedIn, readGameday, type Gameday, type GamedaySlot } from "../../scenarios/gameday.ts";
-import { campaignHost } from "../campaign/host.ts";
-import { logOf } from "../campaign/launcher.ts";
+import { campaignHost, notifyAbort, onePlatform } from "../campaign/host.ts";
 import { withRunStore } from "../store/open.ts";
 import { uploadQueued } from "../store/upload-queued.ts";
 import { interruptSignal } from "../terminal/processes.ts";
-import { platformWords } from "../terminal/arguments.ts";
-import { candidates } from "../gameday/drills.ts";
+import { catalogueFor } from "../gameday/drills.ts";
 import { chooseListedDrill } from "../drills/drill.ts";
 import { platformOfDay } from "../gameday/platform.ts";
 import { print, visibleLines } from "../terminal/output.ts";
@@ -31,7 +29,7 @@ import { whatItLeft } from "./interrupted.ts";
 import { lockState } from "./state-lock.ts";
 import type { OptionsOf } from "../options.ts";
 import type { schedule as declared } from "./command.ts";
-import { slotNotifier } from "./notify.ts";
+import { slotReporter } from "./progress.ts";
 
 /**
  * Runs each slot once, until it is stopped.
@@ -52,18 +50,17 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
       "specify the platform to run the drills on with --env or --lab, or with environment in the file",
     );
   const { platform, chosen } = onPlatform;
-  requireDrillApprovals(chosen.environment);
-  const kinds = await loadKinds(chosen.environment);
+  const { environment } = chosen;
+  requireDrillApprovals(environment);
+  const kinds = await loadKinds(environment);
   const out = resolve(options.out);
   const note = (text: string): void => print(`${new Date(realClock.wall()).toISOString()} ${visibleLines(text)}`);
-  const notify = slotNotifier(gameday.title, chosen.environment, note);
-  const tagged = schedule.some(({ draw }) => draw && "tag" in draw.of)
-    ? await candidates(kinds, chosen.environment)
-    : [];
+  const notify = ({ key, of }: Pick<Slot, "key" | "of">, says: string): Promise<void> =>
+    notifyAbort(environment, `${key}/skipped`, { id: key, drill: of, title: gameday.title, seed: 0 }, says, note);
+  const tagged = await catalogueFor(schedule, kinds, environment);
   const named = (drill: string): string => namedIn(file, drill);
-  const { environment } = chosen;
   const logs = join(folder, "logs");
-  const platforms = new Map([[null, { environment, flags: platformWords(platform) }]]);
+  const platforms = onePlatform(environment, platform);
   const hostOf = (id: string) =>
     campaignHost({ kind: "scheduled slot", id, folder, out, logs, platforms, allowProtected: options.allowProtected });
   // A drill that can't be loaded, or that nobody has approved, is reported now, not in the middle of the night.
@@ -77,15 +74,11 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
   }
 
   const calendar = { timeZone: gameday.timeZone, windows: gameday.windows, blackouts: gameday.blackouts };
+  const specs = new Map(schedule.map((spec) => [spec.name, spec]));
   const run = (slot: Slot, state: StateFile, interrupt: AbortSignal): Promise<SlotEnd> =>
     withCampaign(hostOf(runId("slot", realClock.wall())), { interrupt, reportsWithoutLock: true }, async (campaign) =>
       runSlot(campaign, slot, {
-        drills: drillsOf(
-          slot,
-          schedule.find(({ name }) => name === slot.of)!,
-          tagged,
-          named,
-        ),
+        drills: drillsOf(slot, specs.get(slot.of)!, tagged, named),
         state,
         clock: realClock,
         out,
@@ -96,7 +89,8 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
           ? (isWanted) => withRunStore(environment, (store) => store.list(isWanted), campaign.signal)
           : undefined,
         failFast: gameday.onBroken !== "go-on",
-        words: slotRunWords((id) => logOf(logs, id)),
+        words: slotRunWords,
+        reporter: slotReporter(slot.key, { out, logs }, note),
         note,
         notify,
       }),
@@ -117,16 +111,10 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
         note,
         notify,
         words: scheduleWords,
-        ...(options.once ? { once: true } : {}),
+        once: options.once,
         look: (open) => whatItLeft(open, out, chosen),
-        async run(slot, signal) {
-          try {
-            return await run(slot, state, signal);
-          } finally {
-            // A scheduler may run for months.
-            await uploadQueued();
-          }
-        },
+        // A scheduler may run for months.
+        run: (slot, signal) => run(slot, state, signal).finally(uploadQueued),
       });
       if (options.once) return mostSevere(exits, exitCodes.notUndone);
       const last = exits.at(-1);

@@ -1,4 +1,4 @@
-import { command, env, json, lab, out } from "../options.ts";
+import { command, env, errorFile, json, lab, out } from "../options.ts";
 
 export const status = command({
   help: "show what is running, the last verdicts, and whether anything is broken right now; or the platform's health, or its locks",
@@ -20,6 +20,7 @@ export const status = command({
     env,
     lab,
     json,
+    errorFile,
   },
   platform: (options) => (options.health ? {} : undefined),
   async action(options): Promise<number> {

@@ -3,7 +3,7 @@ import { waitingFor, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import type { GateEvent, SurveyCell, SurveyPlan } from "../../runner/campaigns/index.ts";
+import type { PlannedRun, Reporter, SurveyCell, SurveyPlan } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { beforeWrites } from "../live/output.ts";
 import { styleFor } from "../results/judged-run.ts";
@@ -18,10 +18,10 @@ interface ProgressInput {
 }
 
 /** A line for each cell that has ended and, on a terminal, a progress bar below them. */
-export async function surveyProgress(
+export async function surveyReporter(
   out: NodeJS.WriteStream,
   { plan, intro, cellOf }: ProgressInput,
-): Promise<{ onEvent(event: GateEvent): void; end(): void }> {
+): Promise<Reporter<PlannedRun>> {
   const cells = plan.cells.filter(({ entry }) => entry);
   const width = Math.max(...cells.map(({ id }) => id.length));
   const style = (await styleFor(out)) ?? plainStyle;
@@ -39,27 +39,26 @@ export async function surveyProgress(
   const print = (text: string): void => {
     update?.clear();
     out.write(`${text}\n`);
+    draw();
   };
   const timer = update && setInterval(draw, 1_000);
   const restore = update && out !== process.stderr ? beforeWrites(process.stderr, () => update.clear()) : undefined;
   return {
-    onEvent(event) {
-      ({ done } = event);
-      if (event.type === "waiting") print(style.faint(`  ${visible(waitingFor(event.lacks))}`));
-      if (event.type === "retry")
-        print(`  ${visible(`${retryWords.starting(event.spoiled.drill.id, event)}: ${whyOf(event.spoiled)}`)}`);
-      if (event.type === "begun") {
-        if (done === 0 && !event.planned.retry) print(`${visibleLines(intro)}\n`);
-        current = { id: event.planned.drill.id, startMs: realClock.now() };
-      }
-      if (event.type === "ended") {
-        current = undefined;
-        const cell = cellOf(event.ended.drill.id);
-        print(progressWords.ended(cell, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
-      }
+    onBegin({ drill, retry }, doneNow) {
+      done = doneNow;
+      current = { id: drill.id, startMs: realClock.now() };
+      if (done === 0 && !retry) print(`${visibleLines(intro)}\n`);
       draw();
     },
-    end() {
+    onEnd({ drill }, doneNow) {
+      done = doneNow;
+      current = undefined;
+      print(progressWords.ended(cellOf(drill.id), { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
+    },
+    onRetry: (spoiled, count) =>
+      print(`  ${visible(`${retryWords.starting(spoiled.drill.id, count)}: ${whyOf(spoiled)}`)}`),
+    onWait: (lacks) => print(style.faint(`  ${visible(waitingFor(lacks))}`)),
+    onClose() {
       clearInterval(timer);
       restore?.();
       update?.clear();

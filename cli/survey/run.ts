@@ -15,10 +15,12 @@ import {
   type Campaign,
   type CellSources,
   type GateOutcome,
+  type PlannedRun,
+  type Reporter,
   type SurveyPlan,
   type SurveyResult,
 } from "../../runner/campaigns/index.ts";
-import { exitCodes, messageOf, realClock, replaceFile, writeNamedFile } from "../../runner/core/index.ts";
+import { exitCodes, realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { defaultHealthyWithinMs } from "../../scenarios/suite.ts";
@@ -26,14 +28,14 @@ import type { Platforms } from "../campaign/host.ts";
 import { makeGateFolder } from "../results/gate-record.ts";
 import { confirmSuite } from "../gate/run-suite.ts";
 import { ownLab } from "../platform/environment-file.ts";
-import { judgedRun, styleFor } from "../results/judged-run.ts";
+import { judgedRun, styleFor, writeFiles } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
 import { mask, print, printJson, warn, writing } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import { version } from "../version.js";
 import { checkpointFile, type Checkpoint } from "./checkpoint.ts";
 import { surveyFormats } from "./formats.ts";
-import { surveyProgress } from "./progress.ts";
+import { surveyReporter } from "./progress.ts";
 import { commandAgain, scopeSchema, type CommandOptions } from "./scope.ts";
 import { loadCells } from "./suite.ts";
 
@@ -66,14 +68,21 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
   const folder = makeGateFolder(options.out, id);
   const start = { wallMs: realClock.wall(), nowMs: realClock.now() };
   const resume = ownLab() ? undefined : commandAgain(options, ...optionWords("--within", options.within), "--resume");
-  const saveCheckpoint = (lastCell?: string): void => {
+  const saveCheckpoint = (lastCell?: string): Promise<void> => {
     const own = { survey: id, platform: platformKey(world.environment), scope: scopeSchema.parse(options) };
-    save(folder, checkpointFile, () =>
-      JSON.stringify({ ...own, lastCell, ...cells.checkpoint() } satisfies Checkpoint),
-    );
+    const kept: Checkpoint = { ...own, lastCell, ...cells.checkpoint() };
+    return save(folder, kept, [{ file: checkpointFile, render: JSON.stringify }]);
   };
-  saveReports(folder, resultOf(survey, cells, start));
-  const progress = await surveyProgress(options.json ? process.stderr : process.stdout, {
+  const recorder: Reporter<PlannedRun> = {
+    // A survey that never starts a cell has no checkpoint, which would hide that of the one before.
+    onBegin: ({ drill }) => saveCheckpoint(drill.id),
+    async onEnd({ drill }) {
+      await saveCheckpoint(drill.id);
+      await save(folder, resultOf(survey, cells, start), surveyFormats);
+    },
+  };
+  await save(folder, resultOf(survey, cells, start), surveyFormats);
+  const progress = await surveyReporter(options.json ? process.stderr : process.stdout, {
     plan: rest,
     intro: progressWords.started(rest, withinMs, join(folder, "survey.html"), resume),
     cellOf: (cell) => cells.get(cell),
@@ -83,21 +92,12 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
     withinMs,
     healthyWithinMs: defaultHealthyWithinMs,
     tolerates: toleratedLacks(plan),
-    async onEvent(event) {
-      await cells.onEvent(event);
-      // A survey that never starts a cell has no checkpoint, which would hide that of the one before.
-      if (event.type === "begun") saveCheckpoint(event.planned.drill.id);
-      if (event.type === "ended") {
-        saveCheckpoint(event.ended.drill.id);
-        saveReports(folder, resultOf(survey, cells, start));
-      }
-      progress.onEvent(event);
-    },
-  }).finally(() => progress.end());
+    reporters: [cells, recorder, progress],
+  });
   const { isComplete } = cells.checkpoint();
-  if (isComplete && cells.runs.size > 0) saveCheckpoint();
+  if (isComplete && cells.runs.size > 0) await saveCheckpoint();
   const result = resultOf(survey, cells, start, outcome);
-  saveReports(folder, result);
+  await save(folder, result, surveyFormats);
   await report(result, options, [
     join(folder, "survey.html"),
     ...(resume && !isComplete && cells.runs.size > 0 ? [progressWords.toResume(result, resume)] : []),
@@ -163,17 +163,10 @@ function resultOf(
   };
 }
 
-function saveReports(folder: string, result: SurveyResult): void {
-  for (const { file, render } of surveyFormats) save(folder, file, () => render(result));
-}
-
 /** A full disk must not skip the checks that follow a run. */
-function save(folder: string, name: string, render: () => string): void {
-  try {
-    replaceFile(join(folder, name), mask.text(render()));
-  } catch (error) {
-    warn(progressWords.notWritten(join(folder, name), messageOf(error)));
-  }
+async function save<T>(folder: string, value: T, formats: { file: string; render(value: T): string }[]): Promise<void> {
+  const files = formats.map(({ file, render }) => [file, () => mask.text(render(value))] as const);
+  for (const failure of (await writeFiles(folder, files)).failures) warn(`warning: ${failure}`);
 }
 
 async function report(result: SurveyResult, { json, junit }: CommandOptions, notes: readonly string[]): Promise<void> {

@@ -1,11 +1,12 @@
 import { surveyPlanText } from "../../reports/survey/text.ts";
 import { pinnedWords } from "../../reports/words/survey-dependencies.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
-import { planSurvey, type SurveyPlan } from "../../runner/campaigns/index.ts";
+import { planSurvey, settledPlan, type SurveyPlan } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { protectionRefusals, requireVerifiedTls } from "../../runner/planning/index.ts";
 import type { World } from "../../runner/platform/index.ts";
+import { onePlatform } from "../campaign/host.ts";
 import { parameters } from "../drills/drill.ts";
 import { clearJunit, withSuite } from "../gate/run-suite.ts";
 import { usualEnvironmentFile } from "../options.ts";
@@ -14,7 +15,7 @@ import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment, ownLab } from "../platform/environment-file.ts";
 import { inOwnLab } from "../platform/own-lab.ts";
 import { styleFor } from "../results/judged-run.ts";
-import { optionWords, platformWords, shellWords, timeBudgetMs } from "../terminal/arguments.ts";
+import { optionWords, shellWords, timeBudgetMs } from "../terminal/arguments.ts";
 import { print, printJson, warn } from "../terminal/output.ts";
 import { findCheckpoint } from "./checkpoint.ts";
 import { withPins } from "./pins.ts";
@@ -38,10 +39,11 @@ export async function surveyCommand(given: CommandOptions): Promise<number> {
     // The guard would refuse each cell in turn.
     const refusals = protectionRefusals(environment, options.allowProtected);
     if (refusals.length > 0) throw new Refused(refusals);
-    const platforms = new Map([[null, { environment, flags: platformWords(options) }]]);
+    const platforms = onePlatform(environment, options);
     return withSuite({ kind: "survey", id, platforms, options }, async (campaign) => {
       const { signal } = campaign;
-      const plan = await settledPlan(() => planFor(world, options, signal), checkpoint?.lastCell, signal);
+      const wait = { clock: realClock, signal, onWait: (service: string) => warn(progressWords.settling(service)) };
+      const plan = await settledPlan(() => planFor(world, options, signal), checkpoint?.lastCell, wait);
       return runSurvey(campaign, { id, world, platforms, plan, options, withinMs, checkpoint });
     });
   };
@@ -75,25 +77,6 @@ async function planFor(world: World, options: CommandOptions, signal?: AbortSign
     includeOutages,
     dependencies,
   }).catch((error: unknown) => withHowToGrant(error, world.environment));
-}
-
-const settleWithinMs = 60_000;
-const replanEveryMs = 3_000;
-
-/** An interrupted cell doesn't wait for its service to recover, which would then be left out as unhealthy. */
-async function settledPlan(
-  replan: () => Promise<SurveyPlan>,
-  lastCell: string | undefined,
-  signal: AbortSignal,
-): Promise<SurveyPlan> {
-  const untilMs = realClock.now() + settleWithinMs;
-  for (let isFirst = true; ; isFirst = false) {
-    const plan = await replan();
-    const last = plan.cells.find(({ id }) => id === lastCell);
-    if (last?.skipped?.code !== "unhealthy" || signal.aborted || realClock.now() >= untilMs) return plan;
-    if (isFirst) warn(progressWords.settling(last.service));
-    await realClock.sleep(replanEveryMs);
-  }
 }
 
 async function showPlan(plan: SurveyPlan, options: CommandOptions): Promise<number> {

@@ -1,9 +1,7 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { constants, getPriority, setPriority } from "node:os";
-import { createInterface } from "node:readline";
-import { text } from "node:stream/consumers";
-import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { warn } from "./output.ts";
 
 /** What asks a command to end in good order: Ctrl-C, a supervisor or CI system, and a terminal that was closed. */
@@ -14,7 +12,7 @@ export function thisProgram(): string[] {
   return [process.execPath, ...process.execArgv, process.argv[1]!];
 }
 
-export interface ChildEnd {
+interface ChildEnd {
   readonly code: number | null;
   readonly killedBy: NodeJS.Signals | null;
 }
@@ -34,20 +32,6 @@ export async function childEnd(child: ChildProcess, stop: AbortSignal, signal: N
   } finally {
     stop.removeEventListener("abort", tell);
   }
-}
-
-export async function outputOf(
-  [file = "", ...args]: readonly string[],
-  stop: AbortSignal,
-  signal: NodeJS.Signals,
-): Promise<ChildEnd & { readonly stdout: string; readonly stderr: string }> {
-  const child = spawn(file, args, { stdio: ["ignore", "pipe", "pipe"] });
-  const [end, stdout, stderr] = await Promise.all([
-    childEnd(child, stop, signal),
-    text(child.stdout),
-    text(child.stderr),
-  ]);
-  return { ...end, stdout, stderr };
 }
 
 export async function onSignals<T>(
@@ -70,43 +54,13 @@ export async function exitOf(child: ChildProcess): Promise<number> {
 }
 
 /** As in shells: above 128 for a killed process. */
-export function exitNumber({ code, killedBy }: ChildEnd): number {
+function exitNumber({ code, killedBy }: ChildEnd): number {
   return code ?? 128 + constants.signals[killedBy!];
 }
 
 /** A run that has begun handles {@link stopSignals} and undoes its faults: one that dies of them had not begun. */
 export function runExitCode(end: ChildEnd): number {
   return end.killedBy !== null && stopSignals.includes(end.killedBy) ? exitCodes.interrupted : exitNumber(end);
-}
-
-const mostSaid = 8;
-
-interface EndedProgram {
-  readonly code: number | null;
-  readonly signal: string | null;
-  readonly said: readonly string[];
-}
-
-/** Reports a program's output line by line. When `stop` aborts, signals it once and keeps waiting. */
-export async function followProgram(
-  [file = "", ...args]: readonly string[],
-  { onOutput, onError }: { onOutput(line: string): void; onError(line: string): void },
-  stop: AbortSignal,
-): Promise<EndedProgram> {
-  const child = spawn(file, args, { stdio: ["ignore", "pipe", "pipe"] });
-  const said: string[] = [];
-  createInterface({ input: child.stdout }).on("line", onOutput);
-  createInterface({ input: child.stderr }).on("line", (line) => {
-    said.push(line);
-    if (said.length > mostSaid) said.shift();
-    onError(line);
-  });
-  try {
-    const { code, killedBy } = await childEnd(child, stop, "SIGINT");
-    return { code, signal: killedBy, said: said.filter((line) => line.trim() !== "") };
-  } catch (error) {
-    return { code: exitCodes.inconclusive, signal: null, said: [messageOf(error)] };
-  }
 }
 
 /** Aborts at the first of {@link stopSignals}. Later ones only print `meanwhile`: the undo must finish. */

@@ -3,14 +3,15 @@ import type {
   DayBodies,
   DayDrill,
   DayFacts,
+  DayWords,
   JudgedDay,
-  PlannedDrill,
   PlannedStep,
 } from "../../runner/campaigns/index.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
 import { listedInProse } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { dayEnd, dayExit, dayHeadline, drillSays, drillState, leftBroken } from "./day.ts";
+import { dayEnd, dayExit, dayHeadline, drillSays, drillState, killedMeanwhile, leftBroken } from "./day.ts";
+import { stopInWords } from "./gate.ts";
 import { aside, because, was } from "./sentences.ts";
 import { signs } from "./verdicts.ts";
 
@@ -22,12 +23,8 @@ export function countdownLine(title: string, leftMs: number): string {
   return `“${title}” begins in ${time(leftMs)}`;
 }
 
-export function drillEndLine(title: string, { code, run }: Pick<DayBodies["drill.ended"], "code" | "run">): string {
+function drillEndLine(title: string, { code, run }: Pick<DayBodies["drill.ended"], "code" | "run">): string {
   return `“${title}” ${code === null ? "was killed." : `ended with exit code ${code}.${run ? ` ${run.verdict.headline}` : ""}`}`;
-}
-
-export function restoredLine(run: string): string {
-  return `Everything that run ${run} had left broken is restored`;
 }
 
 export const pauseLines = {
@@ -43,7 +40,7 @@ export const pauseLines = {
 /**
  * The reason for ending a day that got through all its steps. A drill that was cut off proves nothing.
  */
-export function whyFinished({ drills }: DayFacts): string {
+function whyFinished({ drills }: DayFacts): string {
   const died = drills.filter(({ state }) => state === "died").map(({ planned }) => `“${planned.title}”`);
   return died.length === 0
     ? "all planned steps are done"
@@ -52,6 +49,7 @@ export function whyFinished({ drills }: DayFacts): string {
 
 export const dayReasons = {
   noGo: "no-go for the day",
+  killedMeanwhile,
   noGoAfterCutOff: "no-go after a drill that was cut off",
   noGoTo: (question: string) => `no-go: ${question}`,
   noGoFor: (title: string) => `no-go for “${title}”, which ends the day`,
@@ -62,7 +60,7 @@ export const dayReasons = {
   unanswered: (question: string) => `nobody was there to answer: ${question}`,
 };
 
-export const dayQuestions = {
+const dayQuestions = {
   day: "Has everybody been told? Go or no-go for the day?",
   drill: (title: string) => `Go or no-go for “${title}”?`,
   goOn: (outcome: string) => `${outcome} Continue the day?`,
@@ -70,18 +68,30 @@ export const dayQuestions = {
 };
 
 export const drillLines = {
-  checking: (number: number, of: number, { title, drill, seed }: PlannedDrill) =>
-    `Drill ${number} of ${of}: ${title} (${drill}, seed ${seed})\nChecking what would be hit, and whether that is safe …`,
-  unapproved: (lacks: readonly string[], command: string, file: string) =>
-    `Not approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day resumes once the approval file is here: ${file}`,
   waiting: (title: string) => `waiting for a second person to approve “${title}”`,
-  approved: (by: string) => `Approved by ${by}`,
   begins: (next: string) => `Starting; ${next}`,
   skipped: (why: string) => `Not run: ${why}`,
   postponed: (drills: readonly DayDrill[]) =>
     `Not run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join("\n")}`,
-  mayBeLeft: (command: string) => `Something may still be broken. Undo it, and check by hand: ${command}`,
 };
+
+/** @param recoverCommand undoes what a run has left, or any run */
+export const dayWords = (plan: DayWords["plan"], recoverCommand: (run: string | null) => string): DayWords => ({
+  reasons: dayReasons,
+  questions: dayQuestions,
+  checking: (number, of, { title, drill, seed }) =>
+    `Drill ${number} of ${of}: ${title} (${drill}, seed ${seed})\nChecking what would be hit, and whether that is safe …`,
+  plan,
+  unapproved: ({ lacks, command, file }) =>
+    `Not approved yet: ${lacks.join("\n")}\nA second person types:\n\n  ${command}\n\nThe day resumes once the approval file is here: ${file}`,
+  approved: (by) => `Approved by ${by}`,
+  skipped: drillLines.skipped,
+  ended: drillEndLine,
+  mayBeLeft: (run) => `Something may still be broken. Undo it, and check by hand: ${recoverCommand(run)}`,
+  restored: (run) => `Everything that run ${run} had left broken is restored`,
+  stopped: (stop) => stopInWords(stop, "game day"),
+  finished: whyFinished,
+});
 
 /** @param when such as `at 10:45`, in UTC; empty if unknown */
 export function nextLine(coming: string, when: string): string {

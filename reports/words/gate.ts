@@ -256,9 +256,9 @@ export const baselineWords = {
 export const campaignWords = {
   killedBy: (signal: string) => `killed by ${signal}`,
   seeLog: (log: string) => `its output is in ${log}`,
-  /** For a reason of several lines, such as one with a command to paste. */
-  shortened: (firstLine: string, log: string) => `${firstLine} … (in full in ${log})`,
-  planFailed: (exitCode: number) => `firedrill plan ended with exit code ${exitCode}`,
+  /** A reason may have several lines, such as one with a command to paste. */
+  inOneLine: (reason: string, log: string) => reason.replace(/\n.*/s, () => ` … (in full in ${log})`),
+  commandFailed: (command: string, exitCode: number) => `firedrill ${command} ended with exit code ${exitCode}`,
   humanNeeded: (kind: string, id: string, stop: StopReason) =>
     `${kind} ${id} has stopped, and a human is needed: ${stopInWords(stop, kind)}`,
 };

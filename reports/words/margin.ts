@@ -1,9 +1,9 @@
-import type { MarginEvent, MarginFacts, MarginState, Question, Trial, Unit } from "../../runner/campaigns/index.ts";
+import type { MarginRun, MarginFacts, MarginState, Question, Trial, Unit } from "../../runner/campaigns/index.ts";
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, rounded, time } from "../../runner/core/durations.ts";
 import { sentenceLines } from "./columns.ts";
 import { wordingOf } from "./probes.ts";
-import { unhealthyInWords, waitingFor } from "./gate.ts";
+import { unhealthyInWords } from "./gate.ts";
 import { aside, clauses, sentence } from "./sentences.ts";
 
 /** What a margin found, with its words: the content of `margin.json`. Null where there is nothing to say. */
@@ -299,10 +299,11 @@ export function resumedText({ margin, trials }: MarginState): string {
   return `Continuing ${margin} after ${count(trials.length, "run")}; --fresh starts over.`;
 }
 
-export function eventInWords(event: MarginEvent, question: Question): string {
-  if (event.type === "waiting") return waitingFor(event.lacks);
-  if (event.type === "begun") return `run ${event.number} at ${textsFor(question)(event.value)}`;
-  const { trial } = event;
+export function runLine({ number, value }: MarginRun, question: Question): string {
+  return `run ${number} at ${textsFor(question)(value)}`;
+}
+
+export function trialLine(trial: Trial, question: Question): string {
   return `  ${outcomeOf(trial, question)}${trial.result === "inconclusive" ? `: ${trial.says}` : ""}`;
 }
 

@@ -1,11 +1,11 @@
 // What status, watch and a schedule say about runs that are under way, or that left something broken.
 import { recoverIn } from "./endings.ts";
-import type { Broken, OpenSlot, ScheduleWords, SlotWords, Status } from "../../runner/campaigns/index.ts";
+import type { Broken, OpenSlot, RunReport, ScheduleWords, SlotWords, Status } from "../../runner/campaigns/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { LeftRun, LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { signs } from "./verdicts.ts";
-import { stopInWords, waitingFor } from "./gate.ts";
+import { stopInWords } from "./gate.ts";
 import { storeWords } from "./store.ts";
 import { holderName } from "./stop.ts";
 
@@ -115,20 +115,20 @@ export const scheduleWords: ScheduleWords = {
   skipped: ({ key }, why) => `skipped: ${key}: ${why}`,
 };
 
-/** @param logOf where a run's output is */
-export const slotRunWords = (logOf: (run: string) => string): SlotWords => ({
+export const slotRunWords: SlotWords = {
   notBegun: "the scheduler was stopped before any of the slot's drills began",
   stopped: (stop) => ("why" in stop && stop.why ? stop.why : stopInWords(stop, "slot")),
   refused: (drill, why, exit) => `drill ${drill}: ${exit === 3 ? "refused: " : ""}${why}`,
   killsUnknown: storeWords.killsUnknown,
   endedEarly: (slot, why) => `slot ${slot} goes no further: ${why}`,
-  waiting: waitingFor,
-  begins: (drill, slot, run) => `drill ${drill} of slot ${slot} begins; its output is in ${logOf(run)}`,
-  ended: (drill, slot, exit, left) =>
-    `drill ${drill} of slot ${slot} has ended with exit code ${exit}${"run" in left ? `; ${left.run}` : `: ${left.said}`}`,
-});
+};
 
 export const slotWords = {
+  begins: (drill: string, slot: string, log: string) =>
+    `drill ${drill} of slot ${slot} begins; its output is in ${log}`,
+  /** @param folder the run's, if it left one */
+  ended: (drill: string, slot: string, { exitCode, judged, error }: RunReport, folder: string) =>
+    `drill ${drill} of slot ${slot} has ended with exit code ${exitCode}${judged ? `; ${folder}` : `: ${error}`}`,
   notNotified: (receiver: string, why: string) => `${receiver} could not be notified: ${why}`,
   willBeLeftOut: (why: string) => `will be left out: ${why}`,
   noRun: (begun: OpenSlot["begun"], environmentFile: string) =>

@@ -54,7 +54,6 @@ export const progressWords = {
   noCauses: (cell: string, why: string) => `warning: the cause of ${cell} could not be looked up: ${why}`,
   noFingerprint: (service: string, why: string) =>
     `warning: ${service} could not be read, so --resume won't keep its result: ${why}`,
-  notWritten: (path: string, why: string) => `warning: ${path} could not be written: ${why}`,
 };
 
 const writtenBy = "Written by: ";

@@ -10,6 +10,8 @@ export interface Lack {
   /** A predicate that follows `what`, such as `is not ready`, or an error message. */
   readonly why: string;
   readonly isError?: true;
+  /** It is about an Auto Scaling Group. */
+  readonly isGroup?: true;
   /** It may be intentional, like a cordoned node, and only counts if it is new. */
   readonly mayBeMeant: boolean;
 }
@@ -83,14 +85,14 @@ function lacksOfEtcd(inventory: Inventory): Lack[] {
 
 function lacksOfGroups(inventory: Inventory): Lack[] {
   return inventory.groups.flatMap((group) => {
-    const what = groupSubject(group.name);
+    const about = { what: groupSubject(group.name), isGroup: true as const };
     const standing = unitsOf(membersThere(group, inventory));
     return [
       ...(standing < group.desired
-        ? [{ what, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
+        ? [{ ...about, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
         : []),
       ...(group.suspended.length > 0
-        ? [{ what, why: `has ${group.suspended.toSorted().join(", ")} suspended`, mayBeMeant: true }]
+        ? [{ ...about, why: `has ${group.suspended.toSorted().join(", ")} suspended`, mayBeMeant: true }]
         : []),
     ];
   });

@@ -11,6 +11,7 @@ export {
   type TestedRun,
   type WeaknessFound,
 } from "./evidence.ts";
+export { conduct, DayStopped, type Attendees, type DayWords, type DrillStep } from "./gameday/conduct.ts";
 export {
   dayFileName,
   dayRunOf,
@@ -20,17 +21,18 @@ export {
   readDay,
   readName,
   readSaying,
+  startOf,
   type Answer,
   type Asked,
   type DayBodies,
   type DayEntry,
   type DayJournal,
   type DayRun,
-  type SkippedFor,
 } from "./gameday/day.ts";
 export { planDay, type Candidate, type Drills, type PlannedDrill, type PlannedStep } from "./gameday/draw.ts";
 export {
   judgeDay,
+  restoredSince,
   type DayDrill,
   type DayFacts,
   type DayMoment,
@@ -42,8 +44,7 @@ export { afterDrill, isAnythingLeft, pauseLeftMs, progressOf } from "./gameday/p
 export { compareWith, entryOf, objectionsTo, requireEnoughRuns, type Objections } from "./gate/compare.ts";
 export { requireDrillApprovals, withCampaign, type Campaign } from "./engine/campaign.ts";
 export type * from "./engine/contract.ts";
-export { leftUnhealthy } from "./engine/run-source.ts";
-export { conclude, roundsOf, runGate, type Conclusion, type GateEvent, type GateOutcome } from "./gate/gate.ts";
+export { conclude, roundsOf, runGate, type Conclusion, type GateOutcome } from "./gate/gate.ts";
 export type {
   ComparedTime,
   Comparison,
@@ -60,8 +61,8 @@ export { failingMembers, lacksOf, type Lack, type Unhealthy } from "./health.ts"
 export { coverageOf, type Coverage, type CoverageCell, type Proof } from "./coverage/coverage.ts";
 export { readLiveServices, type LiveServices } from "./coverage/live.ts";
 export { fingerprintOf, type Fingerprint } from "./survey/fingerprint.ts";
-export { SurveyCells, type CellSources, type CellsCheckpoint } from "./survey/cells.ts";
-export { cellOfRun, skippedCell, surveyExitCode, toleratedLacks, type CellRun } from "./survey/outcome.ts";
+export { settledPlan, SurveyCells, type CellSources } from "./survey/cells.ts";
+export { cellOfRun, skippedCell, surveyExitCode, toleratedLacks } from "./survey/outcome.ts";
 export { hitsOfRun, recentHits } from "./schedule/hits.ts";
 export { runSlot, type SlotWords } from "./schedule/slot.ts";
 export { runSchedule, type ScheduleWords, type SlotEnd } from "./schedule/scheduler.ts";
@@ -70,23 +71,16 @@ export { openStateFile, readRecords, type StateFile } from "./schedule/state-fil
 export { stateOf, type OpenSlot } from "./schedule/state.ts";
 export { lastRun, nextSlots, type Breaking, type Broken, type LastRun, type Status } from "./schedule/status.ts";
 export { extraMsOf, watchBeyond } from "./margin/beyond.ts";
-export {
-  concludeMargin,
-  runMargin,
-  type MarginEvent,
-  type MarginFacts,
-  type MarginRun,
-  type Question,
-} from "./margin/margin.ts";
+export { concludeMargin, runMargin, type MarginFacts, type MarginRun, type Question } from "./margin/margin.ts";
 export { planRange, requireUnprotected } from "./margin/limits.ts";
 export { proposalOf, type PlanAt } from "./margin/propose.ts";
 export { parseRange, parseValue, valuesIn, written, type Range, type Unit } from "./margin/range.ts";
-export { marginsWith, writeState, type MarginState } from "./margin/state.ts";
-export { trialOf, type Trial } from "./margin/trial.ts";
-export type { Cause, FailedCell } from "./survey/causes/cause.ts";
+export { marginsWith, resumeMargin, writeState, type MarginState } from "./margin/state.ts";
+export type { Trial } from "./margin/trial.ts";
+export type { Cause } from "./survey/causes/cause.ts";
 export { findCauses } from "./survey/causes/find-causes.ts";
 export type * from "./survey/result.ts";
-export { planSurvey, stateOfSkipped, suiteOfSurvey } from "./survey/planning/plan.ts";
-export type { Dependency, DependencySource, UnreadSource } from "./survey/dependencies/dependency.ts";
+export { planSurvey, suiteOfSurvey } from "./survey/planning/plan.ts";
+export type { DependencySource, UnreadSource } from "./survey/dependencies/dependency.ts";
 export { judgeDependencies } from "./survey/dependencies/judge.ts";
 export { pinSoftDependencies } from "./survey/dependencies/pin.ts";

@@ -90,7 +90,7 @@ const tables = inFolder(
 const slowSimulations = inFolder("simulation", "catalogue matrix released-catalogue");
 const slowEndToEnd = inFolder(
   "e2e",
-  "advice hostile-pull-request lock-released lock-servers schedule-processes store trust unhealthy",
+  "advice hostile-pull-request library lock-released lock-servers schedule-processes store trust unhealthy",
 );
 
 /** `faults` and `safety` run these whole. */

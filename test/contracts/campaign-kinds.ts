@@ -1,7 +1,7 @@
 /** The five kinds of campaign, each with enough to do for at least three runs, behind one function. */
-import { conduct } from "../../cli/gameday/conduct.ts";
 import { monologue } from "../../cli/gameday/conversation.ts";
-import { closingLines } from "../../reports/words/day-lines.ts";
+import { People } from "../../cli/gameday/people.ts";
+import { closingLines, dayWords } from "../../reports/words/day-lines.ts";
 import { gateInWords, stopInWords, whyOf } from "../../reports/words/gate.ts";
 import { marginInWords } from "../../reports/words/margin.ts";
 import { slotRunWords } from "../../reports/words/status.ts";
@@ -9,6 +9,7 @@ import { progressWords } from "../../reports/words/survey-progress.ts";
 import {
   conclude,
   concludeMargin,
+  conduct,
   dayVersion,
   parseRange,
   planDay,
@@ -22,6 +23,7 @@ import {
   type CampaignHost,
   type DayEntry,
   type DayJournal,
+  type Reporter,
   type Slot,
   type StateFile,
 } from "../../runner/campaigns/index.ts";
@@ -34,6 +36,7 @@ import { planOf } from "../runner/campaigns/survey/three-cells.ts";
 
 export interface Setting {
   readonly host: CampaignHost;
+  readonly reporter: Reporter;
   /** Whole minutes of the wall clock: a game day and a slot have hours in place of a budget. */
   readonly untilMs?: number | undefined;
   /** What earlier campaigns of this kind have recorded. */
@@ -72,7 +75,7 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
   "a gate": {
     retries: 2,
     async run(campaign, setting) {
-      const outcome = await runGate(campaign, { ...gateInput(setting), onEvent() {} });
+      const outcome = await runGate(campaign, { ...gateInput(setting), reporters: [setting.reporter] });
       const { exitCode, headline, runs } = gateInWords(outcome, conclude(outcome, null), null);
       return { exitCode, says: [headline, ...runs.map(whyOf), outcome.stopped && stopInWords(outcome.stopped)].join() };
     },
@@ -91,7 +94,7 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
         judge: async () => undefined,
         warn() {},
       });
-      const outcome = await runGate(campaign, { ...gateInput(setting), onEvent: (event) => cells.onEvent(event) });
+      const outcome = await runGate(campaign, { ...gateInput(setting), reporters: [cells, setting.reporter] });
       const all = cells.all(outcome.stopped);
       return { exitCode: surveyExitCode({ ...plan, cells: all }, outcome.exitCode), says: JSON.stringify(all) };
     },
@@ -117,18 +120,18 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
       const versions = { version: dayVersion, firedrill: "1", node: "24" };
       if (entries.length > 0) await journal.append("day.resumed", who);
       else await journal.append("day.started", { ...who, ...where, ...versions, seed: 1, gameday, steps });
-      await conduct({
-        campaign,
-        journal,
-        clock,
-        conversation: monologue({ write: () => true } as Partial<NodeJS.WriteStream> as NodeJS.WriteStream),
-        interrupt: campaign.signal,
-        unattended: true,
+      const conversation = monologue({ write: () => true } as Partial<NodeJS.WriteStream> as NodeJS.WriteStream);
+      const shared = { journal, clock, unattended: true };
+      const toStop = { interrupt: campaign.signal, stopCommand: "firedrill stop", stopWhere: "here" };
+      await conduct(campaign, {
+        ...shared,
+        people: new People({ ...shared, ...toStop, conversation }),
+        words: dayWords(
+          () => "",
+          () => "firedrill recover",
+        ),
+        reporter: setting.reporter,
         judged: async () => null,
-        planText: () => "",
-        stopCommand: "firedrill stop",
-        stopWhere: "here",
-        recoverCommand: () => "firedrill recover",
         async onStep() {},
       });
       const day = judgeDay(entries);
@@ -157,13 +160,17 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
         betweenKillsMs: undefined,
         platform: "staging",
         failFast: false,
-        words: slotRunWords((run) => `${run}.log`),
+        words: slotRunWords,
+        reporter: setting.reporter,
         note: (text) => void notes.push(text),
         async notify() {},
       });
       if ("skipped" in end) notes.push(end.skipped);
       else await state.append({ type: "ended", slot: "weekly@now", ...end });
-      return { exitCode: end.exit ?? 0, says: notes.join() };
+      return {
+        exitCode: end.exit ?? 0,
+        says: [...notes, ...records.map((one) => ("says" in one ? one.says : ""))].join(),
+      };
     },
   },
 
@@ -173,6 +180,7 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
       const range = parseRange("pick=1..9");
       const outcome = await runMargin(campaign, {
         call: { drill: "a", name: "a", set: [] },
+        seed: 1,
         values: valuesIn(range),
         isLoad: false,
         proposal: null,
@@ -181,7 +189,8 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
         withinMs: budgetOf(setting),
         healthyWithinMs,
         launch: setting.host.launch,
-        onEvent() {},
+        reporter: setting.reporter,
+        save() {},
       });
       const names = { margin: "m", drill: "a", title: "A", environment: "staging", command: "", startedAt: "" };
       const allowed = { upTo: range.to, refusals: [] };

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { recoveryWords as words } from "../../reports/words/endings.ts";
 import { stopInWords } from "../../reports/words/gate.ts";
-import type { CampaignHost, Lack, RunReport, RunRequest } from "../../runner/campaigns/index.ts";
+import type { CampaignHost, Lack, Reporter, RunReport, RunRequest } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import {
   stopHolder,
@@ -30,6 +30,14 @@ class Platform {
   readonly launched: { request: RunRequest; atMs: number; endMs?: number }[] = [];
   readonly checkedAtMs: number[] = [];
   readonly notified: string[] = [];
+  readonly reported: string[] = [];
+  reporter: Reporter = {
+    onBegin: (_, done) => void this.reported.push(`begin ${done}`),
+    onEnd: ({ exitCode }, done) => void this.reported.push(`end ${done} with ${exitCode}`),
+    onRetry: (_, { retry, of }) => void this.reported.push(`retry ${retry} of ${of}`),
+    onWait: (lacks) => void this.reported.push(`wait for ${lacks.length}`),
+    onClose: () => void this.reported.push("close"),
+  };
   readonly records: Setting["records"] = { day: [], schedule: [] };
   environment = sampleEnvironment();
   lock: LockRecord | undefined;
@@ -74,7 +82,7 @@ class Platform {
   };
 
   async run({ run }: CampaignKind): Promise<{ exitCode: number; says: string }> {
-    const { clock, untilMs, records } = this;
+    const { clock, untilMs, records, reporter } = this;
     const host = fakeHost(clock, {
       environments: new Map([[null, this.environment]]),
       lock: (_, wait) => takeCampaignLock({ ...this.holder("campaign"), ...wait, kind: "gate" }),
@@ -92,7 +100,11 @@ class Platform {
       leftovers: async () => this.left,
       notify: async (_, stop) => void this.notified.push(stopInWords(stop)),
     });
-    const ending = inCampaign(host, (campaign) => run(campaign, { host, untilMs, records }), this.interrupt.signal);
+    const ending = inCampaign(
+      host,
+      (campaign) => run(campaign, { host, untilMs, records, reporter }),
+      this.interrupt.signal,
+    );
     return clock.until(ending).catch((error: unknown) => {
       if (!(error instanceof ExpectedError)) throw error;
       return { exitCode: error.exitCode, says: error.message };
@@ -180,6 +192,30 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
       assert.deepEqual(platform.notified, []);
     });
 
+    it("reports each run and each wait once, in order, and closes its reporter", async () => {
+      platform.first = () => {
+        platform.lacks = [deadMember];
+        platform.later(runMs + 10_000, () => (platform.lacks = []));
+      };
+      platform.others = { exitCode: 6 };
+      await expect(6, 2);
+      assert.deepEqual(platform.reported, [
+        "begin 0",
+        "end 1 with 0",
+        "wait for 1",
+        "begin 1",
+        "end 2 with 6",
+        "close",
+      ]);
+    });
+
+    it("still checks health, notifies and asks for a human when a run's end can't be recorded", async () => {
+      platform.reporter = { onEnd: () => Promise.reject(new Error("no space left on device")) };
+      platform.first = () => void (platform.lacks = [deadMember]);
+      await expect(6, 1, /a human is needed, .*; also: no space left/);
+      assert.equal(platform.notified.length, 1);
+    });
+
     it("stops for a human when health can no longer be checked", async () => {
       platform.first = () => void (platform.onCheck = () => Promise.reject(new Error("the API is gone")));
       await expect(6, 1, /could not be checked: the API is gone/);
@@ -239,6 +275,7 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
       assert.equal((await platform.run(kind)).exitCode, 4);
       const attempts = platform.launched.filter(({ request }) => request === platform.launched[0]!.request);
       assert.equal(attempts.length, 1 + kind.retries);
+      assert.equal(platform.reported.includes("retry 2 of 2"), kind.retries === 2);
     });
 
     const endings: Record<string, () => void> = {

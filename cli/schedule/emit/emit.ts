@@ -8,7 +8,7 @@ import { readText } from "../../../scenarios/read-file.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { sizeLimitBytes } from "../../../scenarios/yaml-tree.ts";
 import { chooseEnvironment } from "../../platform/environment-file.ts";
-import { candidates, scenarioOf } from "../../gameday/drills.ts";
+import { catalogueFor } from "../../gameday/drills.ts";
 import { namedOptions, platformOptions } from "../../gameday/platform.ts";
 import { requireMayRun } from "../../trust/may-run.ts";
 import { recurringOf, scheduleOf } from "../scheduler.ts";
@@ -157,10 +157,10 @@ async function drillsOfAll(
   schedule: readonly GamedaySlot[],
   file: string,
   kinds: Kinds,
-  environment: Parameters<typeof candidates>[1],
+  environment: Environment,
 ): Promise<Scenario[]> {
   const named = (drill: string): string => namedIn(file, drill);
-  const catalogue = schedule.some(({ draw }) => draw && "tag" in draw.of) ? await candidates(kinds, environment) : [];
+  const catalogue = await catalogueFor(schedule, kinds, environment);
   const all = schedule.flatMap((slot) => {
     const { draw } = slot;
     if (!draw) return drillsOf({ key: "" }, slot, [], named);
@@ -172,7 +172,7 @@ async function drillsOfAll(
   });
   return Promise.all(
     all.map(async ({ drill, set }) => {
-      const written = await scenarioOf({ drill, set }, kinds);
+      const { scenario: written } = await chooseListedDrill(drill, kinds, { set });
       if (set.length === 0 && !approvalRule(environment)) return written;
       try {
         return (await chooseListedDrill(drill, kinds, { set }, environment)).scenario;

@@ -2,7 +2,7 @@
 import { exitCodes, ExpectedError, Refused } from "../../core/index.ts";
 import { approvalRule, platformKey, type Environment } from "../../environment/index.ts";
 import type { CampaignLock } from "../../recovery/index.ts";
-import type { ApprovalState, CampaignHost, DrillCall, Outcome, Source } from "./contract.ts";
+import type { ApprovalState, CampaignHost, DrillCall, Outcome, Reporter, Source } from "./contract.ts";
 import { approvalOf, runSource } from "./run-source.ts";
 
 export interface Campaign {
@@ -11,10 +11,14 @@ export interface Campaign {
   readonly hasLock: boolean;
   /** Undefined where none is required. */
   approval(call: DrillCall): Promise<ApprovalState | undefined>;
+  /** Polls until a second person has approved, and calls `onLack` whenever what is missing changes. */
+  untilApproved(call: DrillCall, stop: AbortSignal, onLack: (state: ApprovalState) => void): Promise<ApprovalState>;
   /** For drills that nobody will attend. @throws Refused if one lacks an approval */
   requireApprovals(calls: readonly DrillCall[]): Promise<void>;
-  run<Item>(source: Source<Item>): Promise<Outcome<Item>>;
+  run<Item>(source: Source<Item>, reporters: readonly Reporter<Item>[]): Promise<Outcome<Item>>;
 }
+
+const approvalEveryMs = 1_000;
 
 interface CampaignOptions {
   readonly interrupt: AbortSignal;
@@ -58,18 +62,27 @@ export async function withCampaign<End>(
     signal,
     hasLock: !refusal,
     approval: (call) => approvalOf(call, host),
+    async untilApproved(call, stop, onLack) {
+      for (let told = ""; ; await clock.sleep(approvalEveryMs, stop)) {
+        const state = await host.approval(call);
+        if (state.lacks.length === 0) return state;
+        if (state.lacks.join() !== told) onLack(state);
+        told = state.lacks.join();
+      }
+    },
     async requireApprovals(calls) {
       for (const { environment = null } of calls) requireDrillApprovals(environments.get(environment)!);
       const states = await Promise.all(calls.map((call) => approvalOf(call, host)));
       const refusals = states.flatMap((state) => state?.refusals ?? []);
       if (refusals.length > 0) throw new Refused(refusals);
     },
-    async run(source) {
+    async run(source, reporters) {
       if (refusal) {
         const { message: why, exitCode } = refusal;
+        for (const one of reporters) one.onClose?.();
         return { runs: [], retried: [], unhealthy: [], exitCode, stopped: { code: "no-lock", why, exitCode } };
       }
-      const outcome = await runSource(source, host, signal);
+      const outcome = await runSource(source, reporters, host, signal);
       isUndone &&= outcome.exitCode !== exitCodes.notUndone;
       return outcome;
     },

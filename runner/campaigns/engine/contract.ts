@@ -21,7 +21,7 @@ export interface DrillCall {
 }
 
 export interface RunRequest<Item = unknown> extends DrillCall {
-  /** The campaign's own description of the run, which events and results repeat. */
+  /** The campaign's own description of the run, which reporters and results get. */
   readonly item: Item;
   /** The drill's name, for the run's id. */
   readonly name: string;
@@ -124,17 +124,24 @@ export type StopReason =
 /** Why the engine ended a campaign early, and what that counts as. */
 export type Stop = StopReason & { readonly exitCode: number };
 
-export type CampaignEvent<Item> = {
-  /** How many runs have ended, without those that a retry replaced. */
-  readonly done: number;
-} & (
-  | { readonly type: "begun"; readonly planned: Item & Pick<RunResult, "run" | "retry"> }
-  | { readonly type: "ended"; readonly ended: Item & RunResult }
-  | { readonly type: "retry"; readonly spoiled: Item & RunResult; readonly retry: number; readonly of: number }
-  | { readonly type: "waiting"; readonly environment: string | null; readonly lacks: readonly Unhealthy[] }
-);
+/**
+ * Follows a campaign's runs, to record or to show them. The engine calls its reporters in order and waits for each, so
+ * what one records is on disk before anything else happens. `done` counts the runs that have ended, without those that
+ * a retry replaced.
+ */
+export interface Reporter<Item = unknown> {
+  onBegin?(run: Item & Pick<RunResult, "run" | "retry">, done: number): void | Promise<void>;
+  /** Gets the journal of a run as it is written. */
+  onEntry?(entry: Entry): void;
+  onEnd?(run: Item & RunResult, done: number): void | Promise<void>;
+  onRetry?(spoiled: Item & RunResult, count: { readonly retry: number; readonly of: number }): void;
+  /** The environment isn't healthy yet. */
+  onWait?(lacks: readonly Unhealthy[], environment: string | null): void;
+  /** Called last, however the campaign ends. */
+  onClose?(): void;
+}
 
-export interface Preflight extends PlanReport {
+interface Preflight extends PlanReport {
   /** Set if the plan may run: the request for exactly that plan, and the longest that it can take. */
   readonly ready?: { readonly request: Omit<RunRequest, "item">; readonly takesMs: number };
 }
@@ -162,10 +169,6 @@ export interface Source<Item> extends Policy {
   runs(plan: Planner): Iterator<RunRequest<Item>> | AsyncIterator<RunRequest<Item>>;
   /** With this, `runs` is resumed at once, and its next run begins as soon as this allows. */
   mayBegin?(next: Item, running: readonly Item[]): boolean;
-  /** The engine waits for it: what it records is on disk before anything else happens. */
-  onEvent(event: CampaignEvent<Item>): void | Promise<void>;
-  /** Gets the journal of the current run as it is written. */
-  onEntry?(entry: Entry): void;
   /** In place of the host's. */
   readonly launch?: Launcher<Item>;
   /** Another way to interrupt the campaign. */

@@ -41,14 +41,14 @@ export function healthMonitor(environment: string | null, host: CampaignHost, po
     wasHealthy: (): boolean => healthyAtMs > -Infinity,
     isFresh: (): boolean => clock.now() - healthyAtMs <= freshForMs,
     /** Polls until it is healthy or the time is up. An interrupt ends the wait, and blames nothing. */
-    async settle(withinMs: number, onWait: (found: Unhealthy[]) => Promise<void>): Promise<Unhealthy[]> {
+    async settle(withinMs: number, onWait: (found: Unhealthy[]) => void): Promise<Unhealthy[]> {
       const untilMs = clock.now() + withinMs;
       for (let isFirst = true; ; isFirst = false) {
         const found = await check();
         if (interrupt.aborted) return [];
         if (found.length === 0) healthyAtMs = clock.now();
         if (found.length === 0 || clock.now() >= untilMs) return found;
-        if (isFirst) await onWait(found);
+        if (isFirst) onWait(found);
         await clock.sleep(checkEveryMs);
       }
     },

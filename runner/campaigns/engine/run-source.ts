@@ -1,7 +1,7 @@
-/** The loop of every campaign: approval and health before a run, health after it, retries, the time limit, stopping. */
-import { exitCodes, ExpectedError, mostSevere } from "../../core/index.ts";
+/** The loop of every campaign: approval, health before and after a run, retries, time limit, stopping, progress. */
+import { exitCodes, ExpectedError, messageOf, mostSevere } from "../../core/index.ts";
 import { approvalRule } from "../../environment/index.ts";
-import { runId } from "../../journal/index.ts";
+import { runId, type Entry } from "../../journal/index.ts";
 import { isSpoiledByStall } from "../../judging/index.ts";
 import { longestDrillMs, withLag } from "../../planning/index.ts";
 import { Stopped } from "../../recovery/index.ts";
@@ -12,6 +12,7 @@ import type {
   DrillCall,
   Outcome,
   Planner,
+  Reporter,
   RunReport,
   RunRequest,
   RunResult,
@@ -40,11 +41,16 @@ export async function approvalOf(call: DrillCall, host: CampaignHost): Promise<A
 /** Runs what `source` asks for until it has nothing more or the campaign must stop. No run outlasts it. */
 export async function runSource<Item>(
   source: Source<Item>,
+  reporters: readonly Reporter<Item>[],
   host: CampaignHost,
   signal: AbortSignal,
 ): Promise<Outcome<Item>> {
   const { clock } = host;
-  const { withinMs, retries = 0, launch = host.launch, mayBegin, onEvent, onEntry } = source;
+  const { withinMs, retries = 0, launch = host.launch, mayBegin } = source;
+  // Following a journal has a cost.
+  const onEntry = reporters.some((one) => one.onEntry)
+    ? (entry: Entry) => reporters.forEach((one) => one.onEntry?.(entry))
+    : undefined;
   const runs: (Item & RunResult)[] = [];
   const retried: (Item & RunResult)[] = [];
   const unhealthy: Unhealthy[] = [];
@@ -76,7 +82,7 @@ export async function runSource<Item>(
   }
 
   async function settle(environment: string | null, forMs: number): Promise<Unhealthy[]> {
-    const onWait = async (lacks: Unhealthy[]) => onEvent({ type: "waiting", environment, lacks, done: runs.length });
+    const onWait = (lacks: Unhealthy[]): void => reporters.forEach((one) => one.onWait?.(lacks, environment));
     const found = await monitors.get(environment)!.settle(forMs, onWait);
     unhealthy.push(...found);
     return found;
@@ -145,18 +151,22 @@ export async function runSource<Item>(
     const retry = spoiled && (spoiled.retry ?? 0) + 1;
     if (spoiled) {
       retried.push(...runs.splice(runs.indexOf(spoiled), 1));
-      await onEvent({ type: "retry", spoiled, retry: retry!, of: retries, done: runs.length });
+      for (const one of reporters) one.onRetry?.(spoiled, { retry: retry!, of: retries });
     }
     const planned = { ...request.item, run: runId(request.name, clock.wall()), ...(spoiled && { retry }) };
-    await onEvent({ type: "begun", planned, done: runs.length });
+    for (const one of reporters) await one.onBegin?.(planned, runs.length);
     const [startedAt, startMs] = [new Date(clock.wall()).toISOString(), clock.now()];
     const report = asCounted(await launch(request, { id: planned.run, signal: ending, onEntry }));
     const ended = { ...planned, ...report, startedAt, tookMs: clock.now() - startMs };
     const { exitCode } = ended;
     if (exitCode === exitCodes.interrupted) runInterrupted.abort();
-    runs.push(ended);
-    await onEvent({ type: "ended", ended, done: runs.length });
-    await checkAfter(request, ended);
+    const done = runs.push(ended);
+    try {
+      for (const one of reporters) await one.onEnd?.(ended, done);
+    } finally {
+      // A record that can't be written, as on a full disk, must not hide what the run has left.
+      await checkAfter(request, ended);
+    }
     if (ended.stalled && (retry ?? 0) < retries) return attempt(request, ended);
     if (!hasStopped() && source.failFast && exitCode !== exitCodes.held)
       stop({ code: "fail-fast", drill: request.label, exitCode });
@@ -176,11 +186,18 @@ export async function runSource<Item>(
     }
     await Promise.all(running.values());
   } catch (error) {
+    if (running.size > 0 && stops.some(({ exitCode }) => exitCode === exitCodes.notUndone))
+      throw new ExpectedError(
+        `a human is needed, as a drill has left something broken or unhealthy; also: ${messageOf(error)}`,
+        exitCodes.notUndone,
+        { cause: error },
+      );
     // A source that is waiting for a plan or a person is ended by an error.
     if (running.size > 0 || !hasStopped()) throw error;
   } finally {
     await Promise.allSettled(running.values());
     cancelBudget();
+    for (const one of reporters) one.onClose?.();
   }
   hasStopped();
   const exitCode = mostSevere([...runs, ...stops].map((one) => one.exitCode));

@@ -99,6 +99,11 @@ export type DayEntry = {
   } & DayBodies[T];
 }[DayEntryType];
 
+/** A day's journal always begins with its start. */
+export function startOf(entries: readonly DayEntry[]): DayBodies["day.started"] {
+  return entries[0] as DayEntry & { type: "day.started" };
+}
+
 /** What a day keeps of a run that was judged. */
 export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
   return {
@@ -244,10 +249,6 @@ export async function readDay(folder: string): Promise<DayEntry[]> {
       cause: error,
     });
   }
-  return parseDay(text, path);
-}
-
-function parseDay(text: string, path: string): DayEntry[] {
   const once = new Map(parseJournal(text, path).map((entry) => [JSON.stringify(entry), entry]));
   const entries = [...once.values()] as unknown as DayEntry[];
   if (entries[0]?.type !== "day.started")

@@ -1,6 +1,15 @@
 import { exitCodes, ExpectedError, mostSevere, type ExitCode } from "../../core/index.ts";
 import { timeOf } from "../../journal/index.ts";
-import { lastAnswers, type Answer, type DayEntry, type DayOutcome, type DayRun, type SkippedFor } from "./day.ts";
+import {
+  lastAnswers,
+  startOf,
+  type Answer,
+  type DayBodies,
+  type DayEntry,
+  type DayOutcome,
+  type DayRun,
+  type SkippedFor,
+} from "./day.ts";
 import type { PlannedDrill, PlannedStep } from "./draw.ts";
 import { isAnythingLeft } from "./progress.ts";
 
@@ -156,6 +165,19 @@ export function judgeDay(given: readonly DayEntry[]): DayFacts {
     drills,
     timeline: entries.map((entry) => momentOf(entry, started.steps, entries)),
   };
+}
+
+/** The drills whose leftovers `firedrill recover` or the watchdog has restored since they ended. */
+export async function restoredSince(
+  entries: readonly DayEntry[],
+  judged: (run: string) => Promise<DayRun | null>,
+): Promise<DayBodies["drill.restored"][]> {
+  const restored: DayBodies["drill.restored"][] = [];
+  for (const { planned, runId, mayBeLeft } of judgeDay(entries).drills) {
+    const run = mayBeLeft && runId !== null ? await judged(runId) : null;
+    if (run?.open.length === 0) restored.push({ step: startOf(entries).steps.indexOf(planned), run });
+  }
+  return restored;
 }
 
 /** Each name once, as it was first written. */

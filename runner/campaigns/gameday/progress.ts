@@ -1,6 +1,6 @@
 import type { OnBroken } from "../../../scenarios/gameday.ts";
 import { exitCodes } from "../../core/index.ts";
-import type { DayEntry } from "./day.ts";
+import { startOf, type DayEntry } from "./day.ts";
 import type { PlannedStep } from "./draw.ts";
 
 interface DayProgress {
@@ -16,7 +16,7 @@ type StepState = "under way" | "postponed" | "done";
 
 /** How far a day has come, from its journal. */
 export function progressOf(entries: readonly DayEntry[]): DayProgress {
-  const { steps } = entries[0] as DayEntry & { type: "day.started" };
+  const { steps } = startOf(entries);
   const states = new Map<number, StepState>();
   for (const entry of entries) {
     const state = stateAfter(entry, steps);
@@ -62,7 +62,7 @@ function stateAfter(
 
 /** Whether there is anything left to resume. */
 export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
-  const { steps } = entries[0] as DayEntry & { type: "day.started" };
+  const { steps } = startOf(entries);
   const { next, cutOff, postponed } = progressOf(entries);
   return next < steps.length || cutOff !== null || postponed.length > 0;
 }

@@ -1,17 +1,15 @@
 import { exitCodes, mostSevere, seeded } from "../../core/index.ts";
 import type { Campaign } from "../engine/campaign.ts";
-import type { CampaignEvent, DrillCall, Outcome, Policy } from "../engine/contract.ts";
+import type { DrillCall, Outcome, Policy, Reporter } from "../engine/contract.ts";
 import type { Comparison, GateDrill, PlannedRun } from "./result.ts";
 
-export type GateEvent = CampaignEvent<PlannedRun>;
-
-export interface GateInput extends Policy {
+interface GateInput extends Policy {
   readonly calls: ReadonlyMap<GateDrill, DrillCall>;
   /** The targets of all runs are drawn from it. */
   readonly seed: number;
   /** How long an environment may take to be healthy again after a drill. */
   readonly healthyWithinMs: number;
-  onEvent(event: GateEvent): void | Promise<void>;
+  readonly reporters: readonly Reporter<PlannedRun>[];
 }
 
 export interface GateOutcome extends Outcome<PlannedRun> {
@@ -20,14 +18,14 @@ export interface GateOutcome extends Outcome<PlannedRun> {
 
 /** Runs the drills of a gate or a survey in rounds. */
 export async function runGate(campaign: Campaign, input: GateInput): Promise<GateOutcome> {
-  const { calls, healthyWithinMs } = input;
+  const { calls, healthyWithinMs, reporters } = input;
   const rng = seeded(input.seed);
   // A retry keeps its seed: it must not draw an easier target, nor shift those of later runs.
   const requests = roundsOf([...calls.keys()]).map((item) => {
     const { id: label, name } = item.drill;
     return { ...calls.get(item.drill)!, seed: Math.floor(rng.next() * 2 ** 32), item, label, name, healthyWithinMs };
   });
-  const outcome = await campaign.run({ ...input, mayBegin, runs: () => requests.values() });
+  const outcome = await campaign.run({ ...input, mayBegin, runs: () => requests.values() }, reporters);
   const notRun = requests.flatMap(({ item }) =>
     outcome.runs.some(({ drill, round }) => drill === item.drill && round === item.round) ? [] : item,
   );

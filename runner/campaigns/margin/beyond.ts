@@ -22,47 +22,35 @@ export function extraMsOf(scenario: Scenario): number {
  * @param hasLoad whether the drill sends HTTP requests
  */
 export function watchBeyond(scenario: Scenario, hasLoad: boolean, clock: Clock): Beyond {
+  const stepMs = stepMsOf(scenario);
   // Full load is kept on a failing service no longer than the drill's stop conditions allow.
   const patienceMs = Math.max(
-    stepMsOf(scenario),
+    stepMs,
     Math.min(scenario.recovery.timeout, ...(hasLoad ? scenario.abort : []).map(({ badFor }) => badFor)),
   );
-  return {
-    patienceMs,
-    longestMs: extraMsOf(scenario),
-    afterwards: (ending, platform) =>
-      bringBack(ending, platform, { stepMs: stepMsOf(scenario), patienceMs, hasLoad, clock }),
-  };
-}
 
-/**
- * Waits for a platform that hasn't recovered, and lowers its load step by step. That happens within the run: in the
- * pause between two runs, its queues would drain.
- */
-async function bringBack(
-  ending: Ending,
-  platform: Afterwards,
-  {
-    stepMs,
-    patienceMs,
-    hasLoad,
-    clock,
-  }: { readonly stepMs: number; readonly patienceMs: number; readonly hasLoad: boolean; readonly clock: Clock },
-): Promise<void> {
-  if (ending.code === "recovered") return;
-  // What was just recovering when the timeout ran out gets the time to show that it lasts.
-  const hasWaited =
-    ending.code === "no-baseline" ||
-    (ending.code === "recovery-timeout" && ending.troubles.some(({ value }) => value === "bad"));
-  for (const share of [...(hasWaited ? [] : [1]), ...(hasLoad ? steps : [0])]) {
-    const fromMs = clock.now();
-    if (share === 0 && hasLoad) {
-      platform.setLoad(0);
-      await platform.sleep(stepMs);
+  /**
+   * Waits for a platform that hasn't recovered, and lowers its load step by step. That happens within the run: in the
+   * pause between two runs, its queues would drain.
+   */
+  async function afterwards(ending: Ending, platform: Afterwards): Promise<void> {
+    if (ending.code === "recovered") return;
+    // What was just recovering when the timeout ran out gets the time to show that it lasts.
+    const hasWaited =
+      ending.code === "no-baseline" ||
+      (ending.code === "recovery-timeout" && ending.troubles.some(({ value }) => value === "bad"));
+    for (const share of [...(hasWaited ? [] : [1]), ...(hasLoad ? steps : [0])]) {
+      const fromMs = clock.now();
+      if (share === 0 && hasLoad) {
+        platform.setLoad(0);
+        await platform.sleep(stepMs);
+      }
+      platform.setLoad(share || "min");
+      const isBack = await platform.recovers(share === 1 && ending.code !== "recovery-timeout" ? patienceMs : stepMs);
+      platform.note({ code: "load-step", share, forMs: Math.round(clock.now() - fromMs), isBack });
+      if (isBack) return;
     }
-    platform.setLoad(share || "min");
-    const isBack = await platform.recovers(share === 1 && ending.code !== "recovery-timeout" ? patienceMs : stepMs);
-    platform.note({ code: "load-step", share, forMs: Math.round(clock.now() - fromMs), isBack });
-    if (isBack) return;
   }
+
+  return { patienceMs, longestMs: extraMsOf(scenario), afterwards };
 }

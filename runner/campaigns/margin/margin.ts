@@ -1,11 +1,12 @@
-import { exitCodes, mostSevere, type ExitCode } from "../../core/index.ts";
+import { exitCodes, mostSevere, seedFor, type ExitCode } from "../../core/index.ts";
 import type { Campaign } from "../engine/campaign.ts";
-import type { DrillCall, Launcher, RunRequest, RunResult, Stop } from "../engine/contract.ts";
+import type { DrillCall, Launcher, Reporter, RunRequest, RunResult, Stop } from "../engine/contract.ts";
 import { isUntouched } from "../engine/run-source.ts";
 import type { Unhealthy } from "../health.ts";
 import type { Proposal } from "./propose.ts";
 import type { Range } from "./range.ts";
 import { confidence, mostNoise, startSearch, type Interval } from "./search.ts";
+import type { MarginState } from "./state.ts";
 import { trialOf, type Trial } from "./trial.ts";
 
 export interface MarginRun {
@@ -15,20 +16,17 @@ export interface MarginRun {
 }
 
 /** Why a margin ended. */
-export type MarginStop =
+type MarginStop =
   | { readonly code: "settled" | "out-of-runs" | "out-of-time" | "interrupted" | "inconclusive" }
   | { readonly code: "stuck" | "not-undone"; readonly run: string }
   /** `isOurs`: a run of this margin came before. */
   | { readonly code: "unhealthy"; readonly isOurs: boolean; readonly found: readonly Unhealthy[] }
   | { readonly code: "no-run"; readonly value: number; readonly why: string; readonly exitCode: ExitCode };
 
-export type MarginEvent =
-  | ({ readonly type: "begun"; readonly run: string } & MarginRun)
-  | { readonly type: "ended"; readonly number: number; readonly trial: Trial }
-  | { readonly type: "waiting"; readonly lacks: readonly Unhealthy[] };
-
 export interface MarginInput {
   readonly call: DrillCall & Pick<RunRequest, "name">;
+  /** The targets of all runs are drawn from it. */
+  readonly seed: number;
   /** Those that may be run, in ascending order. */
   readonly values: readonly number[];
   readonly isLoad: boolean;
@@ -41,10 +39,12 @@ export interface MarginInput {
   /** How long the platform may take to be healthy after a run. */
   readonly healthyWithinMs: number;
   readonly launch: Launcher<MarginRun>;
-  onEvent(event: MarginEvent): void;
+  readonly reporter: Reporter<MarginRun>;
+  /** Stores what a later start needs to continue. */
+  save(change: Partial<Pick<MarginState, "trials" | "running" | "found">>): void;
 }
 
-export interface MarginOutcome extends Interval {
+interface MarginOutcome extends Interval {
   readonly trials: readonly Trial[];
   readonly stopped: MarginStop;
 }
@@ -54,7 +54,7 @@ const mostInconclusive = 4;
 
 /** Runs the drill until its edge is known or a budget is spent. */
 export async function runMargin(campaign: Campaign, input: MarginInput): Promise<MarginOutcome> {
-  const { call, values, proposal, earlier, withinMs, healthyWithinMs, launch, onEvent } = input;
+  const { call, values, proposal, earlier, withinMs, healthyWithinMs, launch, save } = input;
   const proposed = values.filter((value) => value === proposal?.holdsUpTo || value === proposal?.breaksFrom);
   const search = startSearch(values, proposed);
   const trials = [...earlier];
@@ -68,7 +68,10 @@ export async function runMargin(campaign: Campaign, input: MarginInput): Promise
       if (value === undefined) end = { code: "settled" };
       else if (trials.length >= input.mostRuns) end = { code: "out-of-runs" };
       else if (inconclusive >= mostInconclusive) end = { code: "inconclusive" };
-      else yield { ...call, label: call.name, healthyWithinMs, item: { number: trials.length + 1, value } };
+      else {
+        const item = { number: trials.length + 1, value };
+        yield { ...call, seed: seedFor(input.seed, `run ${item.number}`), label: call.name, healthyWithinMs, item };
+      }
     }
   }
 
@@ -81,21 +84,14 @@ export async function runMargin(campaign: Campaign, input: MarginInput): Promise
     const trial = trialOf(judged, value, input.isLoad && (trials.at(-1)?.backAt ?? null) !== null);
     trials.push(trial);
     search.record(value, trial.result);
-    onEvent({ type: "ended", number, trial });
+    save({ trials: [...trials], running: null });
     if (trial.isStuck) end = { code: number === 1 && trial.after === null ? "inconclusive" : "stuck", run };
   }
 
-  const { stopped } = await campaign.run({
-    withinMs,
-    isResumed: earlier.length > 0,
-    launch,
-    runs,
-    onEvent(event) {
-      if (event.type === "begun") onEvent({ type: "begun", ...event.planned });
-      if (event.type === "ended") record(event.ended);
-      if (event.type === "waiting") onEvent(event);
-    },
-  });
+  const { stopped } = await campaign.run({ withinMs, isResumed: earlier.length > 0, launch, runs }, [
+    { onBegin: ({ run, value }) => save({ running: { run, value } }), onEnd: record },
+    input.reporter,
+  ]);
 
   /** The search's own reason to end may say more than the engine's. */
   function stopOf(stop: Stop | null): MarginStop {
@@ -108,7 +104,11 @@ export async function runMargin(campaign: Campaign, input: MarginInput): Promise
     return { code: stop.code === "out-of-time" ? "out-of-time" : "interrupted" };
   }
 
-  return { ...search.interval(), trials, stopped: stopOf(stopped) };
+  const outcome = { ...search.interval(), trials, stopped: stopOf(stopped) };
+  const { holdsUpTo, breaksFrom } = outcome;
+  const mayResume = outcome.stopped.code === "interrupted" || outcome.stopped.code === "no-run";
+  save({ running: null, found: mayResume ? null : { holdsUpTo, breaksFrom } });
+  return outcome;
 }
 
 /** What a margin was asked. */

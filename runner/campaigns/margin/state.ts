@@ -1,11 +1,25 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { jsonOf, list, number, privateFolder, readOwn, replaceFile, text } from "../../core/index.ts";
-import { runNames } from "../../recovery/index.ts";
-import { trialSchema } from "./trial.ts";
+import {
+  jsonOf,
+  list,
+  number,
+  privateFolder,
+  readOwn,
+  Refused,
+  replaceFile,
+  text,
+  type Clock,
+} from "../../core/index.ts";
+import type { JudgedRun } from "../../judging/index.ts";
+import { lockStanding, runNames, type LockRecord, type LockStore, type RecoveryWords } from "../../recovery/index.ts";
+import { trialOf, trialSchema } from "./trial.ts";
 
 const stateFileName = "state.json";
+/** After this long, the platform may no longer be the one that the earlier runs measured. */
+const resumesForMs = 24 * 3_600_000;
+const watchdogWithinMs = 120_000;
 
 const stateSchema = z.object({
   /** Its name, which is its folder among the runs. */
@@ -32,6 +46,38 @@ export async function marginsWith(out: string, key: string): Promise<MarginState
     if (data?.key === key && data.margin === name) found.push(data);
   }
   return found;
+}
+
+interface ResumeInput {
+  readonly store: LockStore;
+  readonly clock: Clock;
+  readonly words: RecoveryWords;
+  isUnderWay(holder: LockRecord): boolean;
+  judge(run: string): Promise<JudgedRun | undefined>;
+  onWait(): void;
+}
+
+/**
+ * The state of a margin that didn't finish, with the run that it was killed in, once the watchdog has undone that.
+ *
+ * @throws Refused when that run is alive after all, or has left something broken
+ */
+export async function resumeMargin(last: MarginState, input: ResumeInput): Promise<MarginState | undefined> {
+  const { store, clock, words } = input;
+  if (last.found || clock.wall() - Date.parse(last.startedAt) > resumesForMs) return undefined;
+  if (!last.running) return last;
+  const untilMs = clock.now() + watchdogWithinMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const [holder, { busy, left }] = [await store.read(), await lockStanding(store, clock)];
+    const reasons = busy === undefined ? left : [busy];
+    if (reasons.length === 0) break;
+    if ((holder && input.isUnderWay(holder)) || clock.now() > untilMs) throw new Refused(reasons.map(words.obstacle));
+    if (isFirst) input.onWait();
+    await clock.sleep(250);
+  }
+  const judged = await input.judge(last.running.run);
+  const killed = judged ? [trialOf(judged, last.running.value, false)] : [];
+  return { ...last, trials: [...last.trials, ...killed], running: null };
 }
 
 /** @throws the system's error */

@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { exitCodes, type Clock } from "../../core/index.ts";
+import { exitCodes, messageOf, type Clock } from "../../core/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
 import { slotsAfter, type Recurring, type Slot } from "./slots.ts";
 import type { StateFile } from "./state-file.ts";
@@ -7,8 +7,8 @@ import { decide, lookBackMs, stateOf, type OpenSlot } from "./state.ts";
 
 /** The wall clock is checked at least this often: timers don't notice that it was set, or that the machine slept. */
 const lookEveryMs = 30_000;
-/** A smaller step back is a routine clock correction. */
-const behindMs = 2_000;
+/** Smaller steps are routine clock corrections. */
+const toleranceMs = 2_000;
 
 /** The outcome of a slot's run; for a skipped slot, `exit` is the refusal's code, if that should count as a failure. */
 export type SlotEnd =
@@ -49,7 +49,7 @@ interface SchedulerInput {
   notify?(slot: Pick<Slot, "key" | "of">, text: string): Promise<void>;
   readonly words: ScheduleWords;
   /** Exits once everything due has run, instead of waiting for the next slot; each entry runs at most once. */
-  readonly once?: boolean;
+  readonly once?: boolean | undefined;
 }
 
 /**
@@ -60,7 +60,7 @@ interface SchedulerInput {
  * @throws ExpectedError when the state can't be written
  */
 export async function runSchedule(input: SchedulerInput): Promise<number[]> {
-  const { recurring, calendar = {}, state, clock, stop, note, words, once = false } = input;
+  const { recurring, state, clock, stop, note, words, once = false } = input;
   const exits: number[] = [];
   const step = watchClock(clock);
   const ran = new Set<string>();
@@ -95,7 +95,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
         await skip(slot, words.behindStopped(stopped.slot), input);
         continue;
       }
-      const end = await claimAndRun(slot, input, calendar);
+      const end = await claimAndRun(slot, input);
       if (end !== undefined) exits.push(end);
       if (end === exitCodes.interrupted) stopped = { slot, atMs: clock.wall() };
       missedBecause = words.busyWith(slot);
@@ -109,37 +109,22 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
     }
     await pause(clock, Math.min(lookEveryMs, startMs - nowMs), stop);
   }
-  await state.append({ type: "stopped", why: stop.aborted ? reasonOf(stop) : "no more slots due" });
+  await state.append({ type: "stopped", why: stop.aborted ? messageOf(stop.reason) : "no more slots due" });
   return exits;
 }
 
-async function start({
-  recurring,
-  state,
-  clock,
-  look,
-  note,
-  notify,
-  words,
-  once = false,
-}: SchedulerInput): Promise<void> {
+async function start({ recurring, state, clock, look, note, notify, words, once }: SchedulerInput): Promise<void> {
   const before = stateOf(state.records);
   for (const open of before.open) {
     const { run, todo } = await look(open);
     const why = words.whyInterrupted(open);
-    await state.append({
-      type: "interrupted",
-      slot: open.claimed.slot,
-      why,
-      todo,
-      ...(run === undefined ? {} : { run }),
-    });
+    await state.append({ type: "interrupted", slot: open.claimed.slot, why, todo, run });
     const says = words.interrupted(open, why, todo);
     note(says);
     await notify?.({ key: open.claimed.slot, of: open.claimed.of }, says);
   }
   const nowMs = clock.wall();
-  if (before.lastMs !== undefined && before.lastMs - nowMs > behindMs) {
+  if (before.lastMs !== undefined && before.lastMs - nowMs > toleranceMs) {
     const says = words.behind(timeOf(before.lastMs));
     note(says);
     await state.append({ type: "clock", byMs: nowMs - before.lastMs, says });
@@ -156,14 +141,14 @@ async function start({
   await state.append({ type: "started", pid: process.pid, host: hostname(), entries });
 }
 
-async function claimAndRun(slot: Slot, input: SchedulerInput, calendar: Calendar): Promise<number | undefined> {
-  const { state, clock, stop, note, notify, words, run } = input;
+async function claimAndRun(slot: Slot, input: SchedulerInput): Promise<number | undefined> {
+  const { calendar = {}, state, clock, stop, note, notify, words, run } = input;
   const outside = outsideHours(calendar, { wallMs: clock.wall(), takesMs: 0 });
   if (outside.length > 0) {
     await skip(slot, outside.join("; "), input);
     return undefined;
   }
-  await state.append({ type: "claimed", ...dueOf(slot), ...(slot.asked === undefined ? {} : { asked: slot.asked }) });
+  await state.append({ type: "claimed", ...dueOf(slot), asked: slot.asked });
   note(words.claimed(slot));
   const end = await run(slot, stop);
   if ("skipped" in end) {
@@ -209,13 +194,6 @@ async function pause(clock: Clock, durationMs: number, stop: AbortSignal): Promi
     if (!stop.aborted) throw error;
   }
 }
-
-function reasonOf({ reason }: AbortSignal): string {
-  return reason instanceof Error ? reason.message : String(reason);
-}
-
-/** Smaller steps are routine clock corrections. */
-const toleranceMs = 2_000;
 
 interface ClockStep {
   /** By how much the clock was set, or for how long the machine slept. */

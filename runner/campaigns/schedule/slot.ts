@@ -3,9 +3,8 @@ import { exitCodes, ExpectedError, mostSevere, type Clock, type Plan } from "../
 import type { RunStore } from "../../history/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
 import type { Campaign } from "../engine/campaign.ts";
-import type { CampaignEvent, Stop } from "../engine/contract.ts";
+import type { Reporter, Source, Stop } from "../engine/contract.ts";
 import { isUntouched, leftUnhealthy } from "../engine/run-source.ts";
-import type { Unhealthy } from "../health.ts";
 import { groupOf, hitsOfRun, recentHits, tooSoon } from "./hits.ts";
 import type { SlotEnd } from "./scheduler.ts";
 import type { Slot, SlotDrill } from "./slots.ts";
@@ -17,13 +16,9 @@ export interface SlotWords {
   refused(drill: string, why: string, exit?: number): string;
   killsUnknown(why: string): string;
   endedEarly(slot: string, why: string): string;
-  waiting(lacks: readonly Unhealthy[]): string;
-  begins(drill: string, slot: string, run: string): string;
-  /** @param left the run's folder, or the error of a drill that has none */
-  ended(drill: string, slot: string, exit: number, left: { readonly run: string } | { readonly said: string }): string;
 }
 
-export interface SlotInput {
+interface SlotInput {
   readonly drills: readonly SlotDrill[];
   readonly state: StateFile;
   readonly clock: Clock;
@@ -37,6 +32,7 @@ export interface SlotInput {
   /** A drill that doesn't hold ends the slot: nobody is there to be asked. */
   readonly failFast: boolean;
   readonly words: SlotWords;
+  readonly reporter: Reporter<SlotDrill>;
   note(text: string): void;
   notify(slot: Slot, text: string): Promise<void>;
 }
@@ -55,7 +51,7 @@ interface SlotRun extends SlotDrill {
 export async function runSlot(campaign: Campaign, slot: Slot, input: SlotInput): Promise<SlotEnd> {
   const { state, words, note } = input;
   let obstacle: Obstacle | undefined;
-  const { runs, stopped } = await campaign.run<SlotRun>({
+  const source: Source<SlotRun> = {
     failFast: input.failFast,
     unresolved: state.records.findLast((record) => record.type === "ended")?.unhealthy,
     async *runs(plan) {
@@ -67,13 +63,14 @@ export async function runSlot(campaign: Campaign, slot: Slot, input: SlotInput):
         if (obstacle) return;
       }
     },
-    async onEvent(event) {
-      await record(event, slot, input);
-      if (event.type !== "ended" || event.done > 1 || !isUntouched(event.ended.exitCode)) return;
-      const { drill, error, judged, exitCode } = event.ended;
-      obstacle = { why: words.refused(drill, judged?.verdict.summary ?? error, exitCode), exit: exitCode };
+  };
+  const firstRefusal: Reporter<SlotRun> = {
+    onEnd({ drill, error, judged, exitCode }, done) {
+      if (done === 1 && isUntouched(exitCode))
+        obstacle = { why: words.refused(drill, judged?.verdict.summary ?? error, exitCode), exit: exitCode };
     },
-  });
+  };
+  const { runs, stopped } = await campaign.run<SlotRun>(source, [recorder(slot, input), firstRefusal, input.reporter]);
 
   // A scheduler that is told to exit between two drills has done nothing wrong.
   const stop = stopped?.code === "fail-fast" || (stopped?.code === "interrupted" && !stopped.why) ? null : stopped;
@@ -90,24 +87,20 @@ export async function runSlot(campaign: Campaign, slot: Slot, input: SlotInput):
   return { exit: mostSevere(exits, exitCodes.notUndone), ...leftUnhealthy(stop) };
 }
 
-async function record(event: CampaignEvent<SlotRun>, { key: slot }: Slot, input: SlotInput): Promise<void> {
-  const { state, clock, out, words, note } = input;
-  const keepsHits = input.betweenKillsMs !== undefined;
-  if (event.type === "waiting") note(words.waiting(event.lacks));
-  if (event.type === "begun") {
-    const { drill, seed, run, plan } = event.planned;
-    const groups = new Set(plan.faults.flatMap(({ targets }) => targets.map(groupOf)));
-    const hits = [...groups].map((group) => ({ group, at: new Date(clock.wall()).toISOString() }));
-    await state.append({ type: "begun", slot, drill, seed, run, ...(keepsHits && { hits }) });
-    note(words.begins(drill, slot, run));
-  }
-  if (event.type === "ended") {
-    const { drill, exitCode: exit, judged, error } = event.ended;
-    const run = join(out, event.ended.run);
-    const left = judged ? { run, ...(keepsHits && { hits: hitsOfRun(run) }) } : { says: error };
-    await state.append({ type: "finished", slot, drill, exit, ...left });
-    note(words.ended(drill, slot, exit, judged ? { run } : { said: error }));
-  }
+function recorder({ key: slot }: Slot, { state, clock, out, betweenKillsMs }: SlotInput): Reporter<SlotRun> {
+  const keepsHits = betweenKillsMs !== undefined;
+  return {
+    async onBegin({ drill, seed, run, plan }) {
+      const groups = new Set(plan.faults.flatMap(({ targets }) => targets.map(groupOf)));
+      const hits = [...groups].map((group) => ({ group, at: new Date(clock.wall()).toISOString() }));
+      await state.append({ type: "begun", slot, drill, seed, run, ...(keepsHits && { hits }) });
+    },
+    async onEnd({ drill, run: id, exitCode: exit, judged, error }) {
+      const run = join(out, id);
+      const left = judged ? { run, ...(keepsHits && { hits: hitsOfRun(run) }) } : { says: error };
+      await state.append({ type: "finished", slot, drill, exit, ...left });
+    },
+  };
 }
 
 /** Only the schedule's own restrictions: the guard checks the rest. */

@@ -60,16 +60,7 @@ function slotAt({ name, timeZone, jitterMs, lateMs }: Recurring, atMs: number, a
   const wall = wallTimeAt(timeZone, atMs);
   const key = `${name}@${wall}[${timeZone}]`;
   const startMs = atMs + Math.floor(seeded(seedFor(0, `jitter ${key}`)).next() * jitterMs);
-  return {
-    key,
-    of: name,
-    wall,
-    timeZone,
-    atMs,
-    startMs,
-    lateFromMs: startMs + lateMs,
-    ...(asked === undefined ? {} : { asked }),
-  };
+  return { key, of: name, wall, timeZone, atMs, startMs, lateFromMs: startMs + lateMs, ...(asked && { asked }) };
 }
 
 export interface SlotDrill {

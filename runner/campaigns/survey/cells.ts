@@ -1,14 +1,14 @@
 /** The cells of a survey while it runs. */
 import { exitCodes, fewAtOnce, hashOf, messageOf, type Clock } from "../../core/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
-import type { Stop } from "../engine/contract.ts";
-import type { GateEvent } from "../gate/gate.ts";
+import type { Reporter, Stop } from "../engine/contract.ts";
+import type { EndedRun, PlannedRun } from "../gate/result.ts";
 import type { Cause } from "./causes/cause.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import { cellOfRun, skippedCell, type CellRun } from "./outcome.ts";
 import type { PlannedCell, SkipReason, SurveyCell, SurveyPlan, SurveyService } from "./result.ts";
 
-export interface CellsCheckpoint {
+interface CellsCheckpoint {
   readonly isComplete: boolean;
   readonly cells: { id: string; run: string; tookMs: number; hash?: string | undefined }[];
   readonly lastRunMs: Record<string, number>;
@@ -32,7 +32,7 @@ export interface CellSources {
 
 const maxConcurrentReads = 8;
 
-export class SurveyCells {
+export class SurveyCells implements Reporter<PlannedRun> {
   /** By the cell's id, including those that were kept. */
   readonly runs = new Map<string, CellRun>();
   readonly #plan: SurveyPlan;
@@ -75,18 +75,19 @@ export class SurveyCells {
     await forEach(skipped, (cell) => this.#explain(cell, undefined));
   }
 
-  /** Reads a cell's service right before its run, and looks for causes right after. */
-  async onEvent(event: GateEvent): Promise<void> {
-    if (event.type !== "begun" && event.type !== "ended") return;
-    const { drill } = event.type === "begun" ? event.planned : event.ended;
+  /** Reads the cell's service right before its run. */
+  async onBegin({ drill }: PlannedRun): Promise<void> {
     const cell = this.#plan.cells.find(({ id }) => id === drill.id)!;
-    if (event.type === "ended") {
-      this.#lastRunMs.set(cell.service, this.#sources.clock.wall());
-      return this.#add(cell, event.ended, this.#before);
-    }
     this.#before = await this.#fingerprint(cell);
     if (Date.parse(this.#before?.restartedAt ?? "") > (this.#lastRunMs.get(cell.service) ?? Infinity))
       for (const one of this.#finished) if (this.get(one.id).service === cell.service) delete one.hash;
+  }
+
+  /** Looks for causes right after the run. */
+  onEnd(ended: EndedRun): Promise<void> {
+    const cell = this.#plan.cells.find(({ id }) => id === ended.drill.id)!;
+    this.#lastRunMs.set(cell.service, this.#sources.clock.wall());
+    return this.#add(cell, ended, this.#before);
   }
 
   /** For a cell whose run has ended. */
@@ -147,6 +148,25 @@ export class SurveyCells {
     if (!stopped) return { code: "pending" };
     if (stopped.code === "out-of-time" || stopped.code === "interrupted") return { code: stopped.code };
     return { code: "stopped", detail: this.#sources.words.stopped(stopped) };
+  }
+}
+
+const settleWithinMs = 60_000;
+const replanEveryMs = 3_000;
+
+/** An interrupted cell doesn't wait for its service to recover, which would then be left out as unhealthy. */
+export async function settledPlan(
+  replan: () => Promise<SurveyPlan>,
+  lastCell: string | undefined,
+  { clock, signal, onWait }: { clock: Clock; signal: AbortSignal; onWait(service: string): void },
+): Promise<SurveyPlan> {
+  const untilMs = clock.now() + settleWithinMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const plan = await replan();
+    const last = plan.cells.find(({ id }) => id === lastCell);
+    if (last?.skipped?.code !== "unhealthy" || signal.aborted || clock.now() >= untilMs) return plan;
+    if (isFirst) onWait(last.service);
+    await clock.sleep(replanEveryMs);
   }
 }
 

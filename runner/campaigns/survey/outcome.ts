@@ -137,9 +137,8 @@ export function toleratedLacks({ services, cells }: SurveyPlan): (lack: Lack, at
   };
   const hit = subjects(({ entry }) => entry !== undefined);
   const unhealthy = subjects(({ skipped }) => skipped?.code === "unhealthy");
-  return ({ what, mayBeMeant }, atStart) => {
+  return ({ what, mayBeMeant, isGroup = false }, atStart) => {
     if (hit.has(what)) return false;
-    const mayStay = mayBeMeant || what.startsWith(groupSubject(""));
-    return unhealthy.has(what) || (mayStay && atStart.some((before) => before.what === what));
+    return unhealthy.has(what) || ((mayBeMeant || isGroup) && atStart.some((before) => before.what === what));
   };
 }

@@ -18,7 +18,6 @@ describe("a campaign's run, in its own process", () => {
   const launcher = () =>
     processLauncher({
       program: [process.execPath, join(import.meta.dirname, "stand-in.ts")],
-      variables: {},
       out,
       logs,
       wordsOf: ({ drill }) => [drill],
@@ -53,7 +52,7 @@ describe("a campaign's run, in its own process", () => {
   it("runs the plan under the id that it was given, and reports its verdict and its whole journal", async () => {
     const { exitCode, judged, error } = await launch("fine");
     assert.deepEqual([exitCode, judged?.verdict.value, error], [0, "held", ""]);
-    assert.match(textAt(logs, `${id}.log`), new RegExp(`run fine --out ${out} .* --id ${id} --plan 1-abc --yes$`, "m"));
+    assert.match(textAt(logs, `${id}.log`), new RegExp(`run fine --plan 1-abc --id ${id} --yes --out ${out} `, "m"));
     assert.deepEqual([types[0], types.at(-1)], ["run.started", "run.ended"]);
   });
 

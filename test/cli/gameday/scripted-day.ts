@@ -1,6 +1,9 @@
-import { conduct } from "../../../cli/gameday/conduct.ts";
 import type { Conversation } from "../../../cli/gameday/conversation.ts";
+import { People } from "../../../cli/gameday/people.ts";
+import { dayReporter } from "../../../cli/gameday/progress.ts";
+import { dayWords } from "../../../reports/words/day-lines.ts";
 import {
+  conduct,
   dayVersion,
   openDay,
   planDay,
@@ -96,21 +99,22 @@ export class ScriptedDay {
   async resume(...replies: Reply[]): Promise<JudgedDay> {
     this.#replies = replies;
     const journal = await openDay({ folder: this.folder, clock: this.clock, mask: createMask(), again: true });
+    const conversation = this.#conversation();
+    const shared = { journal, clock: this.clock, unattended: this.unattended };
+    const toStop = { interrupt: this.interrupt.signal, stopCommand: "firedrill stop", stopWhere: "on ops-1" };
+    const people = new People({ ...shared, ...toStop, conversation });
     try {
       await this.clock.until(
         inCampaign(this.#host(), (campaign) =>
-          conduct({
-            journal,
-            conversation: this.#conversation(),
-            campaign,
+          conduct(campaign, {
+            ...shared,
+            people,
+            words: dayWords(
+              ({ scenario }) => `it would hit ${scenario.name}`,
+              (run) => `firedrill recover ${run ?? ""}`.trim(),
+            ),
+            reporter: dayReporter(people, conversation, this.clock),
             judged: async (run) => this.since.get(run) ?? ranAs(run, { ended: false, open: ["cut"] }),
-            planText: ({ scenario }) => `it would hit ${scenario.name}`,
-            clock: this.clock,
-            interrupt: this.interrupt.signal,
-            unattended: this.unattended,
-            stopCommand: "firedrill stop",
-            stopWhere: "on ops-1",
-            recoverCommand: (run) => `firedrill recover ${run ?? ""}`.trim(),
             onStep: async () => {},
           }),
         ),

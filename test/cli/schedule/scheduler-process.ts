@@ -12,6 +12,7 @@ import { runSlot } from "../../../runner/campaigns/schedule/slot.ts";
 import { processLauncher } from "../../../cli/campaign/launcher.ts";
 import { drillWords } from "../../../cli/terminal/arguments.ts";
 import { fakeHost, inCampaign } from "../../runner/campaigns/fake-host.ts";
+import { slotReporter } from "../../../cli/schedule/progress.ts";
 import { lockState } from "../../../cli/schedule/state-lock.ts";
 import { sampleEnvironment } from "../../runner/sample-platform.ts";
 import { sampleScenario } from "../../runner/sample-scenario.ts";
@@ -33,7 +34,6 @@ const host = fakeHost(
   realClock,
   processLauncher({
     program: [process.execPath, join(import.meta.dirname, "stand-in.ts")],
-    variables: {},
     out,
     logs: join(folder, "logs"),
     wordsOf: (call) => drillWords(call, [], undefined),
@@ -67,7 +67,8 @@ try {
             betweenKillsMs: undefined,
             platform: platformKey(environment),
             failFast: true,
-            words: slotRunWords((run) => `${run}.log`),
+            words: slotRunWords,
+            reporter: slotReporter(slot.key, { out, logs: join(folder, "logs") }, note),
             note,
             async notify() {},
           }),

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { gateInWords, stopInWords, unhealthyInWords } from "../../../../reports/words/gate.ts";
-import { conclude, runGate, type GateDrill, type GateEvent, type Lack } from "../../../../runner/campaigns/index.ts";
+import {
+  conclude,
+  runGate,
+  type GateDrill,
+  type Lack,
+  type PlannedRun,
+  type Reporter,
+} from "../../../../runner/campaigns/index.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { fakeHost, inCampaign } from "../fake-host.ts";
 import { stalledRun } from "../../judging/stalled-run.ts";
@@ -71,13 +78,21 @@ async function play(
     checkHealth: async (environment) => ({ lacks: [...look((looks += 1), environment)] }),
     leftovers: async () => left(),
   });
-  const told = (event: GateEvent): void => {
-    if (event.type === "begun") events.push(`+${event.planned.drill.id}${event.planned.round}`);
-    if (event.type === "ended") events.push(`-${event.ended.drill.id}${event.ended.round}:${event.ended.exitCode}`);
-    if (event.type === "waiting") events.push(`waiting: ${event.lacks.map(unhealthyInWords).join("; ")}`);
+  const reporter: Reporter<PlannedRun> = {
+    onBegin: ({ drill, round }) => void events.push(`+${drill.id}${round}`),
+    onEnd: ({ drill, round, exitCode }) => void events.push(`-${drill.id}${round}:${exitCode}`),
+    onWait: (lacks) => void events.push(`waiting: ${lacks.map(unhealthyInWords).join("; ")}`),
   };
   const calls = new Map(drills.map((drill) => [drill, { drill: drill.id, set: [], environment: drill.environment }]));
-  const input = { calls, seed: 1, failFast, retries: 2, withinMs, healthyWithinMs: 5 * minuteMs, onEvent: told };
+  const input = {
+    calls,
+    seed: 1,
+    failFast,
+    retries: 2,
+    withinMs,
+    healthyWithinMs: 5 * minuteMs,
+    reporters: [reporter],
+  };
   if (interruptAfterMs !== undefined)
     clock.schedule(clock.now() + interruptAfterMs, () => interrupt.abort(new Error("Ctrl-C")));
   const driven = await clock.until(inCampaign(host, (campaign) => runGate(campaign, input), interrupt.signal));

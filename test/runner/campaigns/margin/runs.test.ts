@@ -151,7 +151,9 @@ describe("a margin", function () {
       mostRuns: 12,
       withinMs: undefined,
       healthyWithinMs: 60_000,
-      onEvent() {},
+      seed: 1,
+      reporter: {},
+      save() {},
       async launch({ item }) {
         await clock.advance(60_000);
         const judged = await run(item.value);

@@ -81,7 +81,7 @@ async function play({
         withinMs: rest.withinMs,
         healthyWithinMs: 60_000,
         tolerates: toleratedLacks(plan),
-        onEvent: (event) => cells.onEvent(event),
+        reporters: [cells],
       }),
     ),
   );
@@ -135,6 +135,11 @@ describe("a survey", () => {
         lacks: (n) => (n > 0 ? [short("a", 0), short("x", 0)] : [short("x", 1)]),
       },
       "unhealthy held held: 4",
+    ],
+    [
+      "isn't blocked by a group that was short before, and that no cell hits",
+      { lacks: () => [{ what: "group batch", why: "has 1 of 2 in service", mayBeMeant: false, isGroup: true }] },
+      "held held held: 0",
     ],
     ["passes without an exempt cell", { plan: planOf({ a: { code: "exempt" } }) }, "exempt held held: 0"],
     [
