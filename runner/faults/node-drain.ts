@@ -168,6 +168,8 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
     const said: string[] = [];
     for (const { ref, object } of own) {
       const cordoned = object.spec?.unschedulable === true;
+      const others = `${ref.name} was uncordoned by someone else`;
+      if (!cordoned) context.hadEnded?.(others);
       const { uid, resourceVersion } = object.metadata!;
       // null removes the key, as uncordon does.
       const patch = {
@@ -176,8 +178,6 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
       };
       const { spec } = await client.merge<V1Node>(ref, patch, { signal: context.signal });
       if (spec?.unschedulable === true) throw new Error(`node ${ref.name} is still cordoned`);
-      const others = `${ref.name} was uncordoned by someone else`;
-      if (!cordoned) context.hadEnded?.(others);
       said.push(cordoned ? `uncordoned ${ref.name}` : others);
     }
     return said.join("; ");

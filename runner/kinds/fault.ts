@@ -109,7 +109,7 @@ export interface FaultContext {
   notAsBefore?(what: string): void;
   /**
    * During undo: someone else had already ended the fault, so the drill proved less than it claims. Such a run is never
-   * held.
+   * held. Call it before changing anything: after an attempt that may have, it is ignored.
    *
    * @param what a clause: `node-1 was uncordoned by someone else`
    */

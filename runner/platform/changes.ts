@@ -59,6 +59,32 @@ export function presentAct(): Act | undefined {
   return acts.getStore();
 }
 
+interface ChangeCounter {
+  changes: number;
+}
+
+const counters = new AsyncLocalStorage<readonly ChangeCounter[]>();
+
+/** Runs `work`, and counts the calls inside it that have changed something, or may have. */
+export function countChanges<T>(counter: ChangeCounter, work: () => Promise<T>): Promise<T> {
+  return counters.run([...(counters.getStore() ?? []), counter], work);
+}
+
+/** Makes a call that may change something. It counts from the moment that it is sent, unless the API rejects it. */
+export async function asChange<T>(
+  call: () => Promise<T>,
+  isRejected: (error: unknown) => boolean = () => false,
+): Promise<T> {
+  const all = counters.getStore() ?? [];
+  for (const one of all) one.changes += 1;
+  try {
+    return await call();
+  } catch (error) {
+    if (isRejected(error)) for (const one of all) one.changes -= 1;
+    throw error;
+  }
+}
+
 /** Passes each change on, in order; changes made before there is a listener are buffered. */
 interface ChangeFeed {
   tell(change: Change): void;

@@ -28,7 +28,7 @@ export {
   type Focus,
 } from "./aws-discovery.ts";
 export { brokerPods, runsOn, withAddresses, type ClusterMember } from "./brokers.ts";
-export { actFor, done, type Change, type ChangedService } from "./changes.ts";
+export { actFor, countChanges, done, type Change, type ChangedService } from "./changes.ts";
 export { connect, connectInCluster, type OwnPlace } from "./clients.ts";
 export { printsNetworkId, type OwnHost } from "./own-host.ts";
 export {

@@ -61,6 +61,7 @@ export {
   restoreAll,
   taggedByAnother,
   tagsRecord,
+  undoAttempts,
   undoFault,
   undoWithinMs,
   waitsForOthers,

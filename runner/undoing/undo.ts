@@ -9,7 +9,7 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import { undoMs, type Fault, type FaultContext, type HitMachine } from "../kinds/index.ts";
-import { actFor, codeOf, isConflict, type World } from "../platform/index.ts";
+import { actFor, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
 import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from "./ownership-tags.ts";
 
 const retryAfterMs = 500;
@@ -80,6 +80,15 @@ export class NeedsHuman extends Error {
 }
 
 /**
+ * Makes the attempts of one undo. What an attempt finds already ended was ended by others, unless an earlier attempt may
+ * have changed something.
+ */
+export function undoAttempts(work: (context: FaultContext) => Promise<string>): typeof work {
+  const own = { changes: 0 };
+  return (context) => countChanges(own, () => work(own.changes === 0 ? context : { ...context, hadEnded: () => {} }));
+}
+
+/**
  * Restores what a fault broke, retrying until its own deadline. If the injection was cut short, first waits for its
  * requests to take effect. Doesn't wait for probes or other undos. Never throws: a failed undo is a result.
  */
@@ -100,18 +109,17 @@ export async function undoFault({
   if (!fault.undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
   // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
   if (cutShortMs !== undefined) await clock.sleep(cutShortMs + arrivesWithinMs - clock.now());
-  const startMs = clock.now();
-  const untilMs = startMs + timeoutMs;
+  const untilMs = clock.now() + timeoutMs;
+  const attempt = undoAttempts((context) => fault.undo!(record, context));
+  let attemptMs = 0;
   let failure = "";
   let awaited: string | undefined;
   let conflicts = 0;
   const ended = new Set<string>();
-  // What a later attempt finds already ended may be the work of the previous attempt.
-  let isFirst = true;
   const hadEnded: FaultContext["hadEnded"] = (what, { endsItselfAfterMs = Infinity, reportedLate } = {}) => {
     // Nobody can have ended a fault that never took effect.
-    if (!isFirst || !injection || injection.isSeen === false) return;
-    const lastedMs = startMs - injection.beganMs;
+    if (!injection || injection.isSeen === false) return;
+    const lastedMs = attemptMs - injection.beganMs;
     if (lastedMs < endsItselfAfterMs && (!reportedLate || (injection.isSeen && lastedMs >= toldWithinMs)))
       ended.add(what);
   };
@@ -124,12 +132,13 @@ export async function undoFault({
   });
   while (clock.now() < untilMs) {
     awaited = undefined;
+    attemptMs = clock.now();
     const changed = new Set<string>();
     const notAsBefore = (what: string): void => void changed.add(what);
     try {
       const said = await withDeadline(clock, untilMs - clock.now(), `undo of ${id}`, (signal) =>
         actFor({ fault: id, during: "undo" }, () =>
-          fault.undo!(record, {
+          attempt({
             world,
             clock,
             run,
@@ -156,7 +165,6 @@ export async function undoFault({
       };
     } catch (error) {
       if (error instanceof NeedsHuman) return { verified: false, said: error.message, ...found() };
-      isFirst = false;
       conflicts = isConflict(error) ? conflicts + 1 : 0;
       // It changed after it was read: reading it again is enough.
       if (conflicts > 0 && conflicts <= mostConflicts) continue;

@@ -2,6 +2,7 @@ import type { Rng } from "../../runner/core/rng.ts";
 import type { Clock } from "../../runner/core/clock.ts";
 import { codeOf } from "../../runner/platform/aws/api.ts";
 import { explain } from "../../runner/platform/aws/sdk.ts";
+import { asChange } from "../../runner/platform/changes.ts";
 import { failure } from "../runner/faults/fake-kubernetes.ts";
 import type { Moment, Weather } from "./life.ts";
 import type { SimulatedProcess } from "./process.ts";
@@ -173,7 +174,7 @@ export function throughWeather<T extends object>(client: T, input: CallsInput): 
       for (let tries = 1; ; tries += 1) {
         signal?.throwIfAborted();
         try {
-          return await attempt();
+          return await (isChange ? asChange(attempt) : attempt());
         } catch (error) {
           if (tries === manner.maxAttempts || !manner.isPassing(error)) throw manner.explain(error, action);
         }

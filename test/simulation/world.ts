@@ -1,5 +1,6 @@
 import { createMask } from "../../runner/core/mask.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
+import { asChange } from "../../runner/platform/changes.ts";
 import { openCredentials } from "../../runner/platform/credentials/client.ts";
 import type { AutoScalingClient } from "../../runner/platform/aws/auto-scaling.ts";
 import type { Ec2Client } from "../../runner/platform/aws/ec2.ts";
@@ -156,7 +157,7 @@ export function worldFor({
     const at = beginChange(action);
     at("before");
     if (process.isDead()) return process.hears(new Promise<never>(() => {}));
-    const done = await process.hears(make().finally(() => platform.changed()));
+    const done = await process.hears(asChange(make).finally(() => platform.changed()));
     at("after");
     return done;
   };
@@ -263,7 +264,7 @@ export function worldFor({
         run: (command, options) =>
           options?.mark
             ? atOnce("command", () => client.run(command, options))
-            : client.run(command, options).finally(() => platform.changed()),
+            : asChange(() => client.run(command, options)).finally(() => platform.changed()),
       } satisfies CommandsClient;
     },
     pods: async () =>

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { quoted } from "../../../scenarios/shell.ts";
 import { BadSetting, exitCodes, ExpectedError, jsonOf, messageOf, type Clock, type Mask } from "../../core/index.ts";
-import { done, presentAct, type Change } from "../changes.ts";
+import { asChange, done, presentAct, type Change } from "../changes.ts";
 import { ProxyFailure, type Variables } from "../proxy.ts";
 import { codeOf, denied, isLook, isThrottled, NotServed, serviceIds, type AwsService } from "./api.ts";
 import type { PacedCall } from "./call-pace.ts";
@@ -135,6 +135,12 @@ export function wasAnswered(error: unknown): boolean {
   return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
 }
 
+/** Whether the call certainly had no effect. */
+function isRejected(error: unknown): boolean {
+  const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode ?? 0;
+  return isThrottled(error) || (status >= 400 && status < 500);
+}
+
 interface CallContext {
   readonly commandName?: string;
 }
@@ -162,8 +168,9 @@ function hookInto(client: SdkClient, hooks: AwsHooks, service: AwsService): void
       const isDryRun = "DryRun" in input && input.DryRun === true;
       await hooks.turn({ service, action, isDryRun, signal: signalOfInput.get(input) });
       const sentMs = hooks.clock.now();
+      const isChange = !isLook(action) && !isDryRun;
       const tell = (outcome: string, answered: unknown): void => {
-        if (isLook(action) || isDryRun) return;
+        if (!isChange) return;
         const { requestId } = (answered as { $metadata?: { requestId?: string } } | undefined)?.$metadata ?? {};
         hooks.changed({
           service,
@@ -177,7 +184,7 @@ function hookInto(client: SdkClient, hooks: AwsHooks, service: AwsService): void
         });
       };
       try {
-        const answer = await next(args);
+        const answer = await (isChange ? asChange(() => next(args), isRejected) : next(args));
         tell(done, (answer as { output?: unknown }).output);
         return answer;
       } catch (error) {

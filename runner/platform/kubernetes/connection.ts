@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Response } from "undici";
 import { exitCodes, ExpectedError, jsonOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
-import { done, presentAct, type Change } from "../changes.ts";
+import { asChange, done, presentAct, type Change } from "../changes.ts";
 import type { Variables } from "../proxy.ts";
 import type { SeenCertificate } from "../tls.ts";
 import { loadKubeconfig, whyUnverified, type KubernetesEnvironment, type LoadedKubeconfig } from "./config.ts";
@@ -256,7 +256,7 @@ export async function openKubernetes(
       // Loading doesn't count towards the deadline.
       const { execClient } = await import("./library.ts");
       const call = { verb: "create", resource: "pods/exec", namespace: target.namespace, name: target.pod };
-      return toldOf(call, { clock, changed: target.isLook ? () => {} : changed }, (audit) =>
+      return toldOf(call, { clock, changed: target.isLook ? undefined : changed }, (audit) =>
         calling(call, options, async (signal) => {
           const { headers: login, tls } = await config.authenticate();
           signal.throwIfAborted();
@@ -331,14 +331,16 @@ function isChange({ method = "GET", resource, query, isProbing }: MaybeChange): 
 /**
  * Makes a mutating call with its own audit id, and reports the outcome.
  *
+ * @param changed undefined for a command that only reads
  * @param make makes the call; replaces the id if the response names a different one
  */
 async function toldOf<T>(
   { verb, resource, namespace, name }: KubernetesCall,
-  { clock, changed }: { readonly clock: Clock; changed(change: Change): void },
+  { clock, changed }: { readonly clock: Clock; readonly changed: ((change: Change) => void) | undefined },
   make: (audit: AuditId) => Promise<T>,
 ): Promise<T> {
   const audit: AuditId = { id: randomUUID() };
+  if (!changed) return make(audit);
   const sentMs = clock.now();
   const tell = (outcome: string): void => {
     const target = [namespace, name].filter((part) => part !== undefined).join("/");
@@ -354,7 +356,10 @@ async function toldOf<T>(
     });
   };
   try {
-    const answer = await make(audit);
+    const answer = await asChange(
+      () => make(audit),
+      (error) => error instanceof KubernetesFailure && error.status >= 400 && error.status < 500,
+    );
     tell(done);
     return answer;
   } catch (error) {

@@ -1,5 +1,6 @@
 import type { Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
+import { asChange } from "../changes.ts";
 import {
   beginningScript,
   listingScript,
@@ -91,7 +92,7 @@ export function clientOf(way: MachineWay) {
      * @throws if it didn't exit with 0
      */
     act: (machine: MachineRef, script: string, options: Options = {}): Promise<string> =>
-      succeed(machine, script, options),
+      asChange(() => succeed(machine, script, options)),
     /**
      * Makes a change that the machine restores by itself when its time is up; the timer is set before the change is
      * made.
@@ -111,7 +112,7 @@ export function clientOf(way: MachineWay) {
       change: Pick<MachineChange, "key" | "seen">,
       options: Options = {},
     ): Promise<Restored> {
-      const said = await succeed(machine, restoringScript(change.key), options);
+      const said = await asChange(() => succeed(machine, restoringScript(change.key), options));
       const { took, says } = await see(machine, change, options);
       if (took) throw new Error(`${machine.name}: ${says}`);
       return restoredIn(said);

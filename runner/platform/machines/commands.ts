@@ -23,6 +23,7 @@ import {
   type Clock,
   type Mask,
 } from "../../core/index.ts";
+import { asChange } from "../changes.ts";
 import { lacking } from "../../environment/index.ts";
 import { OutputTail, printable } from "./output-tail.ts";
 import { lastLines } from "./shell.ts";
@@ -228,14 +229,11 @@ export function connectCommands({
         if (lines.length > 5) lines.shift();
         heard?.(seen);
       };
-      const exit = await execute(command, {
-        signal,
-        mark,
-        listen(out, errors) {
-          if (stdout) out.setEncoding("utf8").on("data", stdout);
-          for (const input of stdout ? [errors] : [out, errors]) createInterface({ input }).on("line", onLine);
-        },
-      });
+      const listen: ExecuteOptions["listen"] = (out, errors) => {
+        if (stdout) out.setEncoding("utf8").on("data", stdout);
+        for (const input of stdout ? [errors] : [out, errors]) createInterface({ input }).on("line", onLine);
+      };
+      const exit = await asChange(() => execute(command, { signal, mark, listen }));
       signal?.throwIfAborted();
       const said = lastLines(lines.join("\n"));
       if (exit === "timeout")

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import type { EarlyEndCaveat } from "../../../runner/kinds/fault.ts";
+import { asChange } from "../../../runner/platform/changes.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { undoFault, type UndoInput } from "../../../runner/undoing/undo.ts";
 import { failure } from "../faults/fake-kubernetes.ts";
-import { simulatedClock } from "../simulated-clock.ts";
+import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 const given = {
   id: "f",
@@ -17,11 +18,11 @@ const given = {
 /** How long the fault lasts, and what its undo reports. */
 interface Lasting extends Pick<UndoInput, "injection"> {
   readonly doubt?: EarlyEndCaveat;
-  /** The first attempt fails before it reports anything. */
-  readonly failsFirst?: boolean;
+  /** How the first attempt fails, before it reports anything. */
+  readonly first?: (clock: SimulatedClock) => Promise<unknown>;
 }
 
-async function undoneOf({ injection, doubt, failsFirst = false }: Lasting): Promise<readonly string[] | undefined> {
+async function undoneOf({ injection, doubt, first }: Lasting): Promise<readonly string[] | undefined> {
   const clock = simulatedClock();
   await clock.advance(60_000);
   let attempts = 0;
@@ -34,7 +35,7 @@ async function undoneOf({ injection, doubt, failsFirst = false }: Lasting): Prom
       fault: {
         async undo(_record, { hadEnded }) {
           attempts += 1;
-          if (failsFirst && attempts === 1) throw new Error("no answer");
+          if (attempts === 1) await first?.(clock);
           hadEnded?.("it goes on", doubt);
           return "goes on";
         },
@@ -50,11 +51,25 @@ describe("an undo that finds its fault ended by others", () => {
   const injection = { beganMs: clock.now(), isSeen: true };
 
   const late = { reportedLate: true } as const;
+  const read = () => Promise.reject(new Error("no answer"));
   const rows: [isReported: boolean, when: string, lasting: Lasting][] = [
     [true, "it was seen in force", { injection }],
     [true, "nobody could see it", { injection: { ...injection, isSeen: undefined } }],
     [false, "it was never in force", { injection: { ...injection, isSeen: false } }],
-    [false, "its own first attempt may have ended it", { injection, failsFirst: true }],
+    [true, "its first attempt failed to read", { injection, first: read }],
+    [true, "its first attempt's change was rejected", { injection, first: () => asChange(read, () => true) }],
+    [false, "its first attempt's change got no answer", { injection, first: () => asChange(read) }],
+    [false, "its first attempt made a change", { injection, first: () => asChange(async () => {}).then(read) }],
+    [
+      false,
+      "its first attempt's change is still on its way",
+      { injection, first: (own) => Promise.all([asChange(() => own.sleep(5_000)), read()]) },
+    ],
+    [
+      false,
+      "it became due to end by itself during the first attempt",
+      { injection, doubt: { endsItselfAfterMs: 70_000 }, first: (own) => own.sleep(20_000).then(read) },
+    ],
     [false, "the run has ended, as whoever recovers may come second", { injection: undefined }],
     [false, "it was due to end by itself", { injection, doubt: { endsItselfAfterMs: 50_000 } }],
     [true, "it was not yet due to end by itself", { injection, doubt: { endsItselfAfterMs: 70_000 } }],

@@ -4,7 +4,7 @@ import { messageOf } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import type { FaultContext, TaggedResource } from "../../../kinds/index.ts";
 import { resources } from "../../../platform/index.ts";
-import { NeedsHuman, notBegun, undoWithinMs } from "../../../undoing/index.ts";
+import { NeedsHuman, notBegun, undoAttempts, undoWithinMs } from "../../../undoing/index.ts";
 import { nodePoolsFromTags, nodePoolsRecord, restoreNodePools, restoreNodePoolsByHand } from "./node-pools.ts";
 import { startAgain, startByHand, stoppedFromTags, stoppedRecord } from "./stopped-instances.ts";
 import { protectedGroups, resumeWithinMs } from "./suspension.ts";
@@ -98,9 +98,10 @@ async function attemptAll(
       unfinished[index] = [...new Set([what, failure])].filter(Boolean).join("; ");
       context.awaits?.(unfinished.filter(Boolean).join("; ") || undefined);
     };
+    const run = undoAttempts((own) => step.run(own));
     const attempt = async (own: FaultContext): Promise<string> => {
       try {
-        const said = await step.run(own);
+        const said = await run(own);
         failure = undefined;
         awaits(undefined);
         return said;
@@ -111,8 +112,7 @@ async function attemptAll(
         next.resolve();
         if (error instanceof NeedsHuman || clock.now() >= retryUntilMs) throw error;
         await clock.sleep(retryMs, signal);
-        // What it now finds ended may be its own work.
-        return attempt({ ...own, hadEnded: () => {} });
+        return attempt(own);
       }
     };
     const running = attempt({ ...context, awaits }).catch((error: unknown) => (failures.push(error), ""));

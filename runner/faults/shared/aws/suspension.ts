@@ -318,9 +318,9 @@ async function resumeNow({ fault, groups, marks }: SuspensionRecord, context: Fa
       });
     },
     async restore({ name, suspends }, looks) {
-      await autoScaling.resume(name, suspends, signal);
       const what = `${suspends.join(", ")} of ${shortName(name)}`;
       if (looks === "as before") context.hadEnded?.(`${what} was resumed by someone else`, { reportedLate: true });
+      await autoScaling.resume(name, suspends, signal);
       return looks === "ours" ? `resumed ${what}` : `${what} was already resumed`;
     },
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:net";
-import { actFor, type Change, type World } from "../../../../runner/platform/index.ts";
+import { actFor, countChanges, type Change, type World } from "../../../../runner/platform/index.ts";
 import { ExpectedError } from "../../../../runner/core/errors.ts";
 import { startQueryServer, type QueryServer, type Said } from "./query-server.ts";
 import { worldAt, worldOf } from "../worlds.ts";
@@ -292,6 +292,23 @@ describe("the AWS clients", () => {
         ["StopInstances", "i-1", "req-1", "RequestLimitExceeded"],
         ["StopInstances", "i-1", "req-2", "UnauthorizedOperation"],
       ]);
+    });
+
+    it("and count it for an undo, unless it was throttled or rejected", async () => {
+      const counted = async (call: () => Promise<unknown>): Promise<number> => {
+        const counter = { changes: 0 };
+        await Promise.allSettled([countChanges(counter, call)]);
+        return counter.changes;
+      };
+      const stop = () => ec2.stop(["i-1"]);
+      assert.deepEqual([await counted(() => ec2.instances()), await counted(stop)], [0, 1]);
+      const answers = [
+        { error: "RequestLimitExceeded", status: 503 },
+        { error: "InternalError", status: 500 },
+        { error: "UnauthorizedOperation", status: 403 },
+      ];
+      say = () => answers.shift()!;
+      assert.deepEqual([await counted(stop), answers], [1, []]);
     });
 
     it("without a request id when no answer came", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Change } from "../../../../runner/platform/changes.ts";
+import { countChanges, type Change } from "../../../../runner/platform/changes.ts";
 import { mayWe } from "../../../../runner/platform/kubernetes/api.ts";
 import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
 import {
@@ -95,6 +95,19 @@ describe("the Kubernetes client", () => {
       await assert.rejects(client.deletePod(pod, { deadlineMs: 100 }));
       assert.deepEqual(inShort(), ["kubernetes | delete pods | shop/web-1 | no answer"]);
       assert.equal(told[0]!.requestId, server.asked[0]!.auditId);
+    });
+
+    it("and counts it for an undo, unless it was rejected", async () => {
+      const counter = { changes: 0 };
+      const counted = async (call: () => Promise<unknown>, said?: Said): Promise<number> => {
+        if (said) answer = () => said;
+        await Promise.allSettled([countChanges(counter, call)]);
+        return counter.changes;
+      };
+      const remove = () => client.deletePod(pod);
+      assert.deepEqual([await counted(() => client.podUid(pod)), await counted(remove)], [0, 1]);
+      assert.equal(await counted(remove, failure(429, "TooManyRequests", "later")), 1);
+      assert.equal(await counted(remove, failure(504, "Timeout", "it may still be applied")), 2);
     });
 
     it("including execs, whose answer comes from the kubelet without an id", async () => {
