@@ -63,24 +63,63 @@ export class StoreUnavailable extends ExpectedError {
   }
 }
 
-/** Makes one call to a store. @throws StoreUnavailable if it fails, takes too long or is stopped */
-export async function callStore<T>(
-  store: Store,
-  verb: "read" | "written" | "listed",
-  {
-    clock,
-    deadlineMs,
-    stop,
-  }: { readonly clock: Clock; readonly deadlineMs: number; readonly stop?: AbortSignal | undefined },
-  work: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  try {
-    if (store.load) await store.load();
-    return await withDeadline(clock, deadlineMs, store.where, work, stop);
-  } catch (error) {
-    throw new StoreUnavailable(
-      `the store ${store.where} can't be ${verb}: ${error instanceof DeadlineExceeded ? `no answer within ${time(deadlineMs)}` : messageOf(error)}`,
-      { cause: error },
-    );
+interface StoreCalls {
+  readonly clock: Clock;
+  /** Put before every key. */
+  readonly prefix?: string;
+  readonly deadlineMs?: number;
+  readonly stop?: AbortSignal | undefined;
+}
+
+/** A transfer gets more time, as on a link of this speed. */
+const minBytesPerMs = 100;
+
+/** A store's objects. Its methods throw StoreUnavailable if a call fails, takes too long or is stopped. */
+export class Objects<S extends Store = SharedStore> {
+  readonly where: string;
+  readonly #store: S;
+  readonly #prefix: string;
+  readonly #calls: StoreCalls;
+
+  constructor(store: S, calls: StoreCalls) {
+    this.#store = store;
+    this.#prefix = calls.prefix ?? "";
+    this.#calls = calls;
+    this.where = `${store.where}/${this.#prefix}`.slice(0, -1);
+  }
+
+  /** @param sizeBytes how large it is expected to be */
+  get(key: string, sizeBytes = 0): Promise<StoredObject | undefined> {
+    return this.#call("read", sizeBytes, (signal) => this.#store.get(this.#prefix + key, signal));
+  }
+
+  /** See {@link Store.put}. */
+  put(key: string, content: Buffer | string, ifVersion: string | undefined): Promise<boolean> {
+    const body = typeof content === "string" ? Buffer.from(content) : content;
+    return this.#call("written", body.length, (signal) => this.#store.put(this.#prefix + key, body, ifVersion, signal));
+  }
+
+  /** @param folder empty, or ends with a slash */
+  async names(this: Objects, folder: string): Promise<string[]> {
+    const pages: string[][] = [];
+    let page: string | undefined;
+    do {
+      const found = await this.#call("listed", 0, (signal) => this.#store.list(this.#prefix + folder, page, signal));
+      pages.push(found.names);
+      page = found.next;
+    } while (page !== undefined);
+    return pages.flat();
+  }
+
+  async #call<T>(verb: string, sizeBytes: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const [store, { clock, stop }] = [this.#store, this.#calls];
+    const deadlineMs = (this.#calls.deadlineMs ?? 10_000) + 1_000 * Math.floor(sizeBytes / minBytesPerMs / 1_000);
+    try {
+      if (store.load) await store.load();
+      return await withDeadline(clock, deadlineMs, store.where, work, stop);
+    } catch (error) {
+      const why = error instanceof DeadlineExceeded ? `no answer within ${time(deadlineMs)}` : messageOf(error);
+      throw new StoreUnavailable(`the store ${store.where} can't be ${verb}: ${why}`, { cause: error });
+    }
   }
 }

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ExpectedError, messageOf, Refused, withDeadline, type Clock } from "../core/index.ts";
 import { isRunId, journalFileName, type Journal } from "../journal/index.ts";
-import { callStore, runsPrefix, type SharedStore, type World } from "../platform/index.ts";
+import { Objects, runsPrefix, type SharedStore, type World } from "../platform/index.ts";
 import { currentFolder } from "./run-copy.ts";
 
 const deadlineMs = 10_000;
@@ -24,58 +24,35 @@ const maxReadBytes = 256 * 1024 * 1024;
 
 /** Its methods throw StoreUnavailable if the store fails. */
 export class StartedRuns {
-  readonly #store: SharedStore;
-  readonly #prefix: string;
-  readonly #timing: Parameters<typeof callStore>[2];
+  readonly #objects: Objects;
 
   constructor(store: SharedStore, environment: string, clock: Clock, stop?: AbortSignal) {
-    this.#store = store;
-    this.#prefix = `${runsPrefix(environment)}started/`;
-    this.#timing = { clock, deadlineMs, stop };
+    this.#objects = new Objects(store, { clock, stop, prefix: `${runsPrefix(environment)}started/` });
   }
 
   /** Each run, and whether it has ended. */
   async list(): Promise<Map<string, boolean>> {
-    const names = new Set(await this.#names(""));
+    const names = new Set(await this.#objects.names(""));
     const runs = [...names].flatMap((name) => /^(.+)\.started$/.exec(name)?.[1] ?? []).filter(isRunId);
     return new Map(runs.map((run) => [run, names.has(`${run}.ended`)]));
   }
 
-  mark(run: string, as: "started" | "ended"): Promise<void> {
-    return this.#put(`${run}.${as}`, Buffer.from("\n"));
+  async mark(run: string, as: "started" | "ended"): Promise<void> {
+    await this.#objects.put(`${run}.${as}`, "\n", undefined);
   }
 
-  checkpoint(run: string, journal: Buffer): Promise<void> {
-    return this.#put(`${run}/${journal.length}.ndjson.gz`, gzipSync(journal, { level: 1 }));
+  /** If the object exists, an earlier attempt has written the same. */
+  async checkpoint(run: string, journal: Buffer): Promise<void> {
+    await this.#objects.put(`${run}/${journal.length}.ndjson.gz`, gzipSync(journal, { level: 1 }), undefined);
   }
 
   /** The longest part of its journal that has arrived. */
   async lastCheckpoint(run: string): Promise<Buffer> {
-    const sizes = (await this.#names(`${run}/`)).map((name) => Number.parseInt(name, 10)).filter(Number.isInteger);
-    const key = `${this.#prefix}${run}/${Math.max(0, ...sizes)}.ndjson.gz`;
-    const found = await callStore(this.#store, "read", this.#timing, (signal) => this.#store.get(key, signal));
-    if (!found) throw new ExpectedError(`${this.#store.where}/${key} is missing`);
+    const sizes = (await this.#objects.names(`${run}/`)).map((name) => Number.parseInt(name, 10));
+    const key = `${run}/${Math.max(0, ...sizes.filter(Number.isInteger))}.ndjson.gz`;
+    const found = await this.#objects.get(key);
+    if (!found) throw new ExpectedError(`${this.#objects.where}/${key} is missing`);
     return gunzipSync(found.body, { maxOutputLength: maxReadBytes });
-  }
-
-  /** If the object exists, an earlier attempt has written the same. */
-  async #put(key: string, body: Buffer): Promise<void> {
-    await callStore(this.#store, "written", this.#timing, (signal) =>
-      this.#store.put(this.#prefix + key, body, undefined, signal),
-    );
-  }
-
-  async #names(folder: string): Promise<string[]> {
-    const pages: string[][] = [];
-    let page: string | undefined;
-    do {
-      const { names, next } = await callStore(this.#store, "listed", this.#timing, (signal) =>
-        this.#store.list(this.#prefix + folder, page, signal),
-      );
-      pages.push(names);
-      page = next;
-    } while (page !== undefined);
-    return pages.flat();
   }
 }
 

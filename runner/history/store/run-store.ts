@@ -9,7 +9,7 @@ import { hash } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { z } from "zod";
 import { ExpectedError, fewAtOnce, hasCode, jsonOf, list, text, type Clock } from "../../core/index.ts";
-import { callStore, runsPrefix, type SharedStore, type StoredObject } from "../../platform/index.ts";
+import { Objects, runsPrefix, type SharedStore, type StoredObject } from "../../platform/index.ts";
 import { manifestName, parseManifest, parseManifestName, type Manifest, type StoredFile } from "./manifest.ts";
 
 export interface StoredRuns {
@@ -18,9 +18,6 @@ export interface StoredRuns {
   readonly unreadable: readonly { readonly folder: string; readonly why: string }[];
 }
 
-const deadlineMs = 10_000;
-/** A transfer gets more time, as on a link of this speed. */
-const minBytesPerMs = 100;
 const maxConcurrentReads = 16;
 const cacheKey = "index.json.gz";
 const cacheSchema = list(z.tuple([text, text]));
@@ -31,15 +28,13 @@ const maxCacheBytes = 500 * 1024 * 1024;
 /** Its methods throw StoreUnavailable if the store fails. */
 export class RunStore {
   readonly where: string;
-  readonly #store: SharedStore;
-  readonly #prefix: string;
-  readonly #timing: { readonly clock: Clock; readonly stop: AbortSignal | undefined };
+  readonly #objects: Objects;
+  readonly #clock: Clock;
 
   constructor(store: SharedStore, environment: string, clock: Clock, stop?: AbortSignal) {
-    this.#store = store;
-    this.#prefix = runsPrefix(environment);
-    this.#timing = { clock, stop };
-    this.where = `${store.where}/${this.#prefix.slice(0, -1)}`;
+    this.#objects = new Objects(store, { clock, stop, prefix: runsPrefix(environment) });
+    this.#clock = clock;
+    this.where = this.#objects.where;
   }
 
   /** Also repairs a damaged copy. @returns whether anything had to be written */
@@ -66,7 +61,7 @@ export class RunStore {
   async list(isWanted: (name: string) => boolean = () => true): Promise<StoredRuns> {
     const all = await this.#current();
     const wanted = all.filter(({ name }) => isWanted(name));
-    const cache = wanted.length > maxUncached ? await this.#get(cacheKey, all.length * 500) : undefined;
+    const cache = wanted.length > maxUncached ? await this.#objects.get(cacheKey, all.length * 500) : undefined;
     const bodies = new Map(
       cache && cacheSchema.safeParse(jsonOf(unzip(cache.body, maxCacheBytes)?.toString() ?? "")).data,
     );
@@ -76,7 +71,7 @@ export class RunStore {
     const failures = await fewAtOnce(wanted, maxConcurrentReads, async ({ name, object }) => {
       const cached = bodies.has(object) && parseManifest(object, bodies.get(object)!);
       if (cached && !(cached instanceof Error)) return void manifests.push(cached);
-      const body = (await this.#get(`index/${object}`))?.body.toString();
+      const body = (await this.#objects.get(`index/${object}`))?.body.toString();
       // It has expired since it was listed.
       if (body === undefined) return;
       const manifest = parseManifest(object, body);
@@ -88,14 +83,14 @@ export class RunStore {
     if (bodies.size - cachedBefore > maxUncached) {
       const entries = all.flatMap(({ object }) => (bodies.has(object) ? [[object, bodies.get(object)]] : []));
       // The cache is optional: this user may only be allowed to read, or another may have renewed it first.
-      await Promise.allSettled([this.#put(cacheKey, gzipSync(JSON.stringify(entries)), cache?.version)]);
+      await Promise.allSettled([this.#objects.put(cacheKey, gzipSync(JSON.stringify(entries)), cache?.version)]);
     }
     return { manifests, unreadable };
   }
 
   /** @throws ExpectedError if it is missing, or is not what was uploaded */
   async read(name: string, file: StoredFile): Promise<Buffer> {
-    const found = await this.#get(fileKey(name, file), file.sizeBytes);
+    const found = await this.#objects.get(fileKey(name, file), file.sizeBytes);
     const body = found && unpack(found.body, file);
     if (body) return body;
     throw new ExpectedError(
@@ -105,18 +100,12 @@ export class RunStore {
 
   /** Shows that runs can be listed, written and read. */
   async checkAccess(): Promise<void> {
-    await this.#page(undefined);
-    await this.#put(".access", Buffer.alloc(1), (await this.#get(".access"))?.version);
+    await this.#objects.names("index/");
+    await this.#objects.put(".access", Buffer.alloc(1), (await this.#objects.get(".access"))?.version);
   }
 
   async #current(): Promise<{ name: string; object: string }[]> {
-    const objects: string[] = [];
-    let page: string | undefined;
-    do {
-      const { names, next } = await this.#page(page);
-      for (const object of names) objects.push(object);
-      page = next;
-    } while (page !== undefined);
+    const objects = await this.#objects.names("index/");
     const current = new Map<string, { name: string; lines: number; object: string }>();
     for (const object of objects.sort()) {
       const parts = parseManifestName(object);
@@ -129,33 +118,12 @@ export class RunStore {
   async #ensure(key: string, body: Buffer, isIntact: (found: Buffer) => boolean): Promise<boolean> {
     let found: StoredObject | undefined;
     for (let attempt = 0; attempt < 5; attempt += 1) {
-      await this.#timing.clock.sleep(attempt * 100);
-      if (await this.#put(key, body, found?.version)) return true;
-      found = await this.#get(key, body.length);
+      await this.#clock.sleep(attempt * 100);
+      if (await this.#objects.put(key, body, found?.version)) return true;
+      found = await this.#objects.get(key, body.length);
       if (found && isIntact(found.body)) return false;
     }
     throw new ExpectedError(`${this.where}/${key} is being written by somebody else`);
-  }
-
-  #page(page: string | undefined): ReturnType<SharedStore["list"]> {
-    return this.#call("listed", 0, (signal) => this.#store.list(`${this.#prefix}index/`, page, signal));
-  }
-
-  #get(key: string, sizeBytes = 0): Promise<StoredObject | undefined> {
-    return this.#call("read", sizeBytes, (signal) => this.#store.get(this.#prefix + key, signal));
-  }
-
-  #put(key: string, body: Buffer, version: string | undefined): Promise<boolean> {
-    return this.#call("written", body.length, (signal) => this.#store.put(this.#prefix + key, body, version, signal));
-  }
-
-  #call<T>(
-    verb: Parameters<typeof callStore>[1],
-    sizeBytes: number,
-    work: (signal: AbortSignal) => Promise<T>,
-  ): Promise<T> {
-    const transferMs = 1_000 * Math.floor(sizeBytes / minBytesPerMs / 1_000);
-    return callStore(this.#store, verb, { ...this.#timing, deadlineMs: deadlineMs + transferMs }, work);
   }
 }
 

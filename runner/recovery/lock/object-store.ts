@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { z } from "zod";
 import { jsonOf, type Clock } from "../../core/index.ts";
-import { callStore, StoreUnavailable, type Store } from "../../platform/index.ts";
+import { Objects, StoreUnavailable, type Store } from "../../platform/index.ts";
 import { compareAndSwap, type Versioned } from "./compare-and-swap.ts";
 import { holdIn, type Hold } from "./hold.ts";
 import { lockRecord, type LockRecord, type LockStore } from "./record.ts";
@@ -16,7 +16,8 @@ const lockObject = z.object({
   /** The ids of the latest writes. They tell a writer whose answer was lost, and keep a version from recurring. */
   writes: z.array(z.string()),
 });
-const released = '{"released":true}';
+const released = { released: true };
+const lineOf = (value: object): string => `${JSON.stringify(value)}\n`;
 
 /**
  * An environment's lock and hold, as two objects under `locks/` in a store.
@@ -24,9 +25,9 @@ const released = '{"released":true}';
  * @param name the environment's name, which alone decides who shares the lock: two people's files for one platform
  *   differ in contexts, endpoints and the sections that they have
  */
-export function objectLockStore(store: Store, name: string, clock: Clock, deadlineMs?: number): LockStore {
+export function objectLockStore(store: Store, name: string, clock: Clock, deadlineMs = defaultDeadlineMs): LockStore {
   const keys = lockKeys(name);
-  const objects = withDeadlines(store, clock, deadlineMs);
+  const objects = new Objects(store, { clock, deadlineMs });
   const lock = lockAt(objects, keys.lock);
   const hold = compareAndSwap(holdAt(objects, keys.hold));
   return { where: lock.where, lookEveryMs: 1_000, ...compareAndSwap(lock), hold };
@@ -44,29 +45,16 @@ export function lockKeys(name: string): { readonly lock: string; readonly hold: 
  * @throws StoreUnavailable
  */
 export async function checkLockAccess(store: Store, name: string, clock: Clock): Promise<void> {
-  const objects = withDeadlines(store, clock);
+  const objects = new Objects(store, { clock, deadlineMs: defaultDeadlineMs });
   const { lock, hold } = lockKeys(name);
   await lockAt(objects, lock).read();
   await objects.get(hold);
-  await objects.put(lock, JSON.stringify({ lock: null, writes: [] }), undefined);
-  await objects.put(hold, released, undefined);
-}
-
-type Objects = ReturnType<typeof withDeadlines>;
-
-function withDeadlines(store: Store, clock: Clock, deadlineMs = defaultDeadlineMs) {
-  const call = <T>(verb: "read" | "written", work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
-    callStore(store, verb, { clock, deadlineMs }, work);
-  return {
-    where: store.where,
-    get: (key: string) => call("read", (signal) => store.get(key, signal)),
-    put: (key: string, text: string, version: string | undefined) =>
-      call("written", (signal) => store.put(key, Buffer.from(`${text}\n`), version, signal)),
-  };
+  await objects.put(lock, lineOf({ lock: null, writes: [] }), undefined);
+  await objects.put(hold, lineOf(released), undefined);
 }
 
 function lockAt(
-  objects: Objects,
+  objects: Objects<Store>,
   key: string,
 ): Versioned<LockRecord | undefined, { readonly stored?: string; readonly writes: readonly string[] }> {
   const read: ReturnType<typeof lockAt>["read"] = async () => {
@@ -83,7 +71,7 @@ function lockAt(
     read,
     async write(record, { stored, writes }) {
       const id = randomUUID();
-      const text = JSON.stringify({ lock: record ?? null, writes: [...writes, id].slice(-rememberedWrites) });
+      const text = lineOf({ lock: record ?? null, writes: [...writes, id].slice(-rememberedWrites) });
       const hasArrived = async (): Promise<boolean> => (await read()).version.writes.includes(id);
       try {
         return (await objects.put(key, text, stored)) || (await hasArrived());
@@ -96,14 +84,15 @@ function lockAt(
 }
 
 /** Apart from the lock, so that any tool can write one without overwriting a run's record. */
-function holdAt(objects: Objects, key: string): Versioned<Hold | undefined, string | undefined> {
+function holdAt(objects: Objects<Store>, key: string): Versioned<Hold | undefined, string | undefined> {
   return {
     where: `hold ${objects.where}/${key}`,
     async read() {
       const found = await objects.get(key);
-      const text = found?.body.toString().trim() ?? released;
-      return { value: text === released ? undefined : holdIn(text, { by: "somebody" }), version: found?.version };
+      const text = found?.body.toString().trim();
+      const isFree = text === undefined || text === JSON.stringify(released);
+      return { value: isFree ? undefined : holdIn(text, { by: "somebody" }), version: found?.version };
     },
-    write: (hold, version) => objects.put(key, hold ? JSON.stringify(hold) : released, version),
+    write: (hold, version) => objects.put(key, lineOf(hold ?? released), version),
   };
 }
