@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
@@ -9,6 +8,7 @@ import {
   findCopy,
   freeDeadLock,
   freeLock,
+  hasJournal,
   leftBy,
   locksOfMachine,
   NotBegun,
@@ -203,7 +203,7 @@ export async function tellNotBegun(
 
 async function findRun(name: string | undefined, out: string, left: readonly LeftRun[]): Promise<LeftRun | NotBegun> {
   if (name !== undefined) {
-    const folder = [join(out, name), name].find((one) => existsSync(join(one, journalFileName)));
+    const folder = [join(out, name), name].find(hasJournal);
     if (folder !== undefined) return readRun(folder);
     const [orphan] = await orphanedRuns(process.env, (copy) => basename(copy.folder) === basename(name));
     if (orphan) return orphan;
@@ -212,7 +212,7 @@ async function findRun(name: string | undefined, out: string, left: readonly Lef
   const own = left.find(({ folder }) => journalNotOurs(folder) === undefined);
   if (own) return own;
   if (left[0]) throw new ExpectedError(journalNotOurs(left[0].folder)!);
-  const newest = (await runNames(out)).find((run) => existsSync(join(out, run, journalFileName)));
+  const newest = (await runNames(out)).find((run) => hasJournal(join(out, run)));
   if (newest === undefined)
     throw new ExpectedError(
       `there is no run in ${out}; specify where runs are kept with --out, or undo by the ownership tags on the platform with --sweep`,

@@ -1,13 +1,11 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { lostWords } from "../../reports/words/cleanup.ts";
 import { recoveryWords } from "../../reports/words/endings.ts";
 import { messageOf, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { RunStore } from "../../runner/history/index.ts";
-import { journalFileName } from "../../runner/journal/index.ts";
 import type { SharedStore } from "../../runner/platform/index.ts";
-import { completeLostRuns, StartedRuns, type SweepFindings } from "../../runner/recovery/index.ts";
+import { completeLostRuns, hasJournal, StartedRuns, type SweepFindings } from "../../runner/recovery/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import { notifyLost } from "../platform/notify.ts";
 import { warn } from "../terminal/output.ts";
@@ -32,7 +30,7 @@ export async function completeLost(
         words: recoveryWords,
         swept,
         store: world.stores.shared && recordsIn(world.stores.shared, environment, stop),
-        ownFolder: (run) => [join(out, run)].find((one) => existsSync(join(one, journalFileName)) && isOwnRun(one)),
+        ownFolder: (run) => [join(out, run)].find((one) => hasJournal(one) && isOwnRun(one)),
         notifyLost: (run) => notifyLost(run, by, environment, warn),
         say: warn,
       }),
@@ -46,11 +44,10 @@ function recordsIn(shared: SharedStore, { name }: Environment, stop: AbortSignal
   const store = new RunStore(shared, name, realClock, stop);
   return {
     started: new StartedRuns(shared, name, realClock, stop),
-    async download(run: string, folder: string): Promise<boolean> {
+    async download(run: string, folder: string): Promise<void> {
       const { manifests, unreadable } = await store.list((one) => one === run);
       if (unreadable[0]) throw new Error(unreadable[0].why);
       if (manifests[0]) await download(store, manifests[0], folder);
-      return manifests.length > 0;
     },
     async upload(folder: string): Promise<void> {
       const record = localRecord(folder);

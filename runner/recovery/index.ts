@@ -25,7 +25,7 @@ export {
 } from "./lock/record.ts";
 export { cleanUp, freeLock, type CleanUpInput } from "./clean-up.ts";
 export { completeLostRuns, type SweepFindings } from "./lost-runs.ts";
-export { currentFolder, findCopy, orphanedCopies, releaseCopy, startCopy } from "./run-copy.ts";
+export { currentFolder, findCopy, hasJournal, orphanedCopies, releaseCopy, startCopy, temporaryRun } from "./run-copy.ts";
 export { shareRun, StartedRuns } from "./started-runs.ts";
 export { pathInCopy, withCopiedFiles } from "./undo-files.ts";
 export { checkMarks, findMarks, type MarkedFault, type MarkFinding } from "./marks.ts";
@@ -42,7 +42,6 @@ export {
   type OpenFault,
   type Remark,
 } from "./recover.ts";
-export { releaseUntilDone } from "./watchdog/release.ts";
 export {
   deleteLeftJobs,
   deleteLeftLeases,
@@ -57,5 +56,5 @@ export { previewSweep, type FoundFault, type Stuck, type SweepNote, type Swept }
 export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, watchdogNeedsLease } from "./watchdog/job.ts";
 export { Hearing, startWatchdog, watchOver } from "./watchdog/process.ts";
 export { followHarness } from "./watchdog/follow.ts";
-export { holdJournal, temporaryRun, undoUntilDone, type Locate } from "./watchdog/undo-loop.ts";
+export { holdJournal, releaseUntilDone, undoUntilDone, type Locate } from "./watchdog/undo-loop.ts";
 export { copyTo, journalText, sharedSecret, type SharedSecret } from "./watchdog/secret.ts";

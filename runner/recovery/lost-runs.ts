@@ -1,17 +1,15 @@
 // Completing the records of runs that nobody has recovered from their journal: after a sweep, or after a later run.
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
-import { messageOf, privateFile, privateFolder, type Clock } from "../core/index.ts";
+import { rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { messageOf, type Clock } from "../core/index.ts";
 import { platformKey } from "../environment/index.ts";
-import { journalFileName } from "../journal/index.ts";
 import { StoreUnavailable } from "../platform/index.ts";
 import { appendTo, closeRecord, type RecordInput } from "./clean-up.ts";
 import { seemsAlive } from "./lock/holder.ts";
 import { lockStore } from "./lock/lock-store.ts";
 import type { LockRecord } from "./lock/record.ts";
 import { orphanedRuns, readLeftRun, type LeftRun } from "./recover.ts";
-import { findCopy, removeCopy } from "./run-copy.ts";
+import { findCopy, removeCopy, temporaryRun } from "./run-copy.ts";
 import type { StartedRuns } from "./started-runs.ts";
 
 /** What a sweep has found out about runs. */
@@ -27,8 +25,8 @@ export interface LostRunsInput extends RecordInput {
   readonly store?:
     | {
         readonly started: StartedRuns;
-        /** Fetches a run's uploaded record into an empty folder; false if there is none. */
-        download(run: string, folder: string): Promise<boolean>;
+        /** Fetches a run's uploaded record into a folder, if there is one. */
+        download(run: string, folder: string): Promise<void>;
         upload(folder: string): Promise<void>;
       }
     | undefined;
@@ -107,22 +105,17 @@ async function completeLocal(folder: string, state: RunState, input: LostRunsInp
 
 async function completeStored(name: string, state: RunState, input: LostRunsInput): Promise<void> {
   const store = input.store!;
-  const temporary = await mkdtemp(join(tmpdir(), "firedrill-lost-"));
+  const folder = await temporaryRun(name, await store.started.lastCheckpoint(name));
   try {
-    const folder = join(temporary, name);
-    await mkdir(folder, privateFolder);
-    if (!(await store.download(name, folder))) {
-      const journal = await store.started.lastCheckpoint(name);
-      await writeFile(join(folder, journalFileName), journal, { flag: "wx", ...privateFile });
-    }
+    await store.download(name, folder);
     const before = await readLeftRun(folder);
-    if (before.started.run !== basename(folder)) throw new Error(`its journal is that of ${before.started.run}`);
+    if (before.started.run !== name) throw new Error(`its journal is that of ${before.started.run}`);
     const run = await withFindings(before, state, input);
     // Only the store remembers that the receivers were told.
     await upload(run, input);
     if (run.isClosed && !before.isClosed) await input.notifyLost(run);
   } finally {
-    await rm(temporary, { recursive: true });
+    await rm(dirname(folder), { recursive: true });
   }
 }
 

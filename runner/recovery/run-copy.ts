@@ -1,11 +1,12 @@
 // CI wipes a workspace whenever it likes. So while a run may have something to undo, its journal and the files that
 // its undo needs are also in the user's state folder.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { copyFile, rename } from "node:fs/promises";
+import { copyFile, mkdir, mkdtemp, rename, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { writtenIn } from "../../scenarios/schema.ts";
-import { copiesFolder, copyPathOf, jsonOf, messageOf, privateFolder, replaceFile, type Clock } from "../core/index.ts";
+import { copiesFolder, copyPathOf, jsonOf, messageOf, privateFile, privateFolder, replaceFile, type Clock } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { journalFileName, openFile, type JournalSink } from "../journal/index.ts";
 import { copyUndoFiles } from "./undo-files.ts";
@@ -25,7 +26,7 @@ const originSchema = z.object({
 /** `path` is a run's folder like any other. */
 export type RunCopy = z.output<typeof originSchema> & { readonly path: string };
 
-const hasJournal = (folder: string): boolean => existsSync(join(folder, journalFileName));
+export const hasJournal = (folder: string): boolean => existsSync(join(folder, journalFileName));
 
 /** @param folder a run's own, or that of its copy */
 export function findCopy(folder: string, variables: Variables): RunCopy | undefined {
@@ -38,6 +39,14 @@ export function findCopy(folder: string, variables: Variables): RunCopy | undefi
 /** The folder that has a run's journal now: its own, or else its copy. */
 export function currentFolder(folder: string, variables: Variables): string {
   return hasJournal(folder) ? folder : (findCopy(folder, variables)?.path ?? folder);
+}
+
+/** A run's folder with this journal, in a new temporary folder. */
+export async function temporaryRun(run: string, journal: string | Buffer): Promise<string> {
+  const folder = join(await mkdtemp(join(tmpdir(), "firedrill-run-")), run);
+  await mkdir(folder, privateFolder);
+  await writeFile(join(folder, journalFileName), journal, { flag: "wx", ...privateFile });
+  return folder;
 }
 
 /** The copies whose original was deleted. */

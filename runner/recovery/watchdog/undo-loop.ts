@@ -1,32 +1,16 @@
 // What a watchdog does once its harness is gone.
-import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, open, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { open } from "node:fs/promises";
 import { basename, join } from "node:path";
-import {
-  exitCodes,
-  ExpectedError,
-  hasCode,
-  privateFile,
-  privateFolder,
-  Refused,
-  type Clock,
-} from "../../core/index.ts";
+import { exitCodes, ExpectedError, hasCode, Refused, type Clock } from "../../core/index.ts";
 import { journalFileName } from "../../journal/index.ts";
+import type { LockStore } from "../lock/record.ts";
+import { freeDeadLock } from "../lock/shared-lock.ts";
 import { NotBegun, readLeftRun, type LeftRun } from "../recover.ts";
-import { currentFolder } from "../run-copy.ts";
+import { currentFolder, hasJournal, temporaryRun } from "../run-copy.ts";
 import { untilDone } from "./process.ts";
 
 /** The folder that has a run's journal now; undefined if none does. */
 export type Locate = () => Promise<string | undefined>;
-
-/** A run's folder in the temporary one, with this journal. */
-export async function temporaryRun(run: string, journal: string | Buffer): Promise<string> {
-  const folder = join(await mkdtemp(join(tmpdir(), "firedrill-watchdog-")), run);
-  await mkdir(folder, privateFolder);
-  await writeFile(join(folder, journalFileName), journal, { flag: "wx", ...privateFile });
-  return folder;
-}
 
 /** Keeps a run's journal open, so that it can be read even if its copy is deleted too, as with a home in the workspace. */
 export async function holdJournal(folder: string, variables: NodeJS.ProcessEnv) {
@@ -37,7 +21,7 @@ export async function holdJournal(folder: string, variables: NodeJS.ProcessEnv) 
   let rescued: string | undefined;
   const locate: Locate = async () => {
     const now = currentFolder(rescued ?? folder, variables);
-    if (existsSync(join(now, journalFileName))) return now;
+    if (hasJournal(now)) return now;
     if (!file || rescued !== undefined) return undefined;
     return (rescued = await temporaryRun(basename(folder), await file.readFile()));
   };
@@ -97,6 +81,27 @@ export async function undoUntilDone(input: UndoLoopInput): Promise<void> {
         notifiedMs = nowMs;
         await notifyStuck(error, run);
       }
+      return false;
+    }
+  });
+}
+
+/** A store that is gone for good must not keep a process alive for ever. */
+const maxOutageMs = 6 * 3_600_000;
+
+/**
+ * Releases the lock of a run that has left nothing, once its process is gone and the store answers again.
+ *
+ * @throws ExpectedError, the store's last one, if it stays down
+ */
+export async function releaseUntilDone(store: LockStore, run: string, clock: Clock): Promise<void> {
+  const untilMs = clock.now() + maxOutageMs;
+  await untilDone(clock, async () => {
+    try {
+      await freeDeadLock(store, run, clock);
+      return (await store.read())?.run !== run || clock.now() > untilMs;
+    } catch (error) {
+      if (!(error instanceof ExpectedError) || clock.now() > untilMs) throw error;
       return false;
     }
   });
