@@ -55,6 +55,7 @@ export async function lockForCampaign(
       kind,
       run: id,
       folder,
+      job: process.env["FIREDRILL_JOB"],
       environment,
       store: lockStore(environment, world, realClock),
       clock: realClock,

@@ -1,10 +1,8 @@
-import { existsSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, relative, resolve } from "node:path";
 import { jobWords } from "../../reports/words/cleanup.ts";
 import { obstacleInWords } from "../../reports/words/endings.ts";
 import { exitCodes, ExpectedError, isProcessAlive, realClock, Refused, startTimeOf } from "../../runner/core/index.ts";
-import { journalFileName } from "../../runner/journal/index.ts";
-import { currentFolder, freeDeadLock, leftBy, NotBegun, orphanedCopies } from "../../runner/recovery/index.ts";
+import { brokenBy, currentFolder, freeDeadLock, hasJournal, isAlive, leftBy, locksOfMachine, NotBegun, orphanedCopies, type LockRecord, type LockStore, type Obstacle } from "../../runner/recovery/index.ts";
 import { sendSignal } from "../during/signal-relay.ts";
 import type { OptionsOf } from "../options.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
@@ -26,7 +24,7 @@ const maxLockWaitMs = 4 * 60_000;
  * A CI job's cleanup step: ends the job's firedrill processes, and undoes what its runs left. Unlike `stop`, it never
  * acts on whoever holds the lock, which may be the next job by now.
  *
- * @returns 0 if the job has left no fault in force, 6 if a human is needed
+ * @returns 0 if the job has left no fault in force, 6 if a human is needed, 4 if nothing tells
  */
 export async function recoverJob(job: string, name: string | undefined, options: RecoverOptions): Promise<number> {
   if (name !== undefined) throw new ExpectedError(`--job undoes all runs of a job: omit either ${name} or --job`);
@@ -37,7 +35,14 @@ export async function recoverJob(job: string, name: string | undefined, options:
   let isUndone = true;
   for (const folder of runs.toReversed()) if (!(await undo(folder, options))) isUndone = false;
   if (runs.length > 0) await queueRuns(names, options);
-  if (!isUndone || !(await settleLock(runs, options))) return exitCodes.notUndone;
+  if (!isUndone) return exitCodes.notUndone;
+  const { left, isComplete } = await settleLocks(job, runs, options);
+  for (const obstacle of left) warn(obstacleInWords(obstacle));
+  if (left.length > 0) return exitCodes.notUndone;
+  if (!isComplete && runs.length === 0 && (await readJob(options.out, job)).processes.length === 0) {
+    warn(jobWords.unknown(job, options.out));
+    return exitCodes.inconclusive;
+  }
   forgetJob(options.out, job);
   warn(runs.length === 0 ? jobWords.noRuns(job, options.out) : jobWords.nothingLeft(job));
   return exitCodes.held;
@@ -85,7 +90,7 @@ async function undo(original: string, options: RecoverOptions): Promise<boolean>
   for (let attempt = 0; ; attempt += 1) {
     const folder = currentFolder(original, process.env);
     // It was refused, or its watchdog has finished and removed the copy.
-    if (!existsSync(join(folder, journalFileName))) return true;
+    if (!hasJournal(folder)) return true;
     let isHarmless = false;
     try {
       const run = await readRun(folder);
@@ -96,7 +101,7 @@ async function undo(original: string, options: RecoverOptions): Promise<boolean>
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error;
       // It was deleted just now.
-      if (!existsSync(join(folder, journalFileName))) continue;
+      if (!hasJournal(folder)) continue;
       // The run's watchdog holds the lock while it undoes, and may not outlive the job.
       const retries = error instanceof Refused && !isHarmless && realClock.now() < deadlineMs;
       if (attempt === 0 || !retries) warn(error.message);
@@ -107,29 +112,46 @@ async function undo(original: string, options: RecoverOptions): Promise<boolean>
 }
 
 /**
- * Frees the lock of a run that was killed after its undo: no other machine can tell that it left nothing.
+ * What the locks say of the job, which they name even if all of its records are gone.
  *
- * @returns false if a dead run of this workspace holds it, and no journal says what that has left
+ * @returns `isComplete`: false if the environment's lock could not be read
  */
-async function settleLock(runs: readonly string[], options: RecoverOptions): Promise<boolean> {
-  const last = runs.at(-1);
+async function settleLocks(job: string, runs: readonly string[], options: RecoverOptions) {
+  const settle = async (stores: readonly LockStore[]): Promise<Obstacle[]> => {
+    // No other machine can tell that a run which was killed after its undo has left nothing.
+    for (const folder of runs.slice(-1).filter(hasJournal))
+      for (const store of stores) await freeDeadLock(store, basename(folder), realClock);
+    // Another pipeline may count its jobs the same way.
+    const isOwn = (held: LockRecord): boolean =>
+      held.job === job && (!isUnderWay(held) || !relative(options.out, held.folder).startsWith(".."));
+    await endHolders(job, stores, isOwn);
+    const left = (await recordsIn(stores)).flatMap(({ record, store }) =>
+      brokenBy(record)
+        .filter(isOwn)
+        .map((held) => leftBy({ ...held, displaced: undefined }, store)),
+    );
+    return (await Promise.all(left)).flat();
+  };
   try {
-    return await withStores(options, async (stores) => {
-      if (last !== undefined && existsSync(join(last, journalFileName)))
-        for (const store of stores) await freeDeadLock(store, basename(last), realClock);
-      const own = (await recordsIn(stores)).filter(
-        ({ record }) =>
-          runs.includes(record.folder) ||
-          (runs.length === 0 && dirname(record.folder) === resolve(options.out) && !isUnderWay(record)),
-      );
-      const left = (await Promise.all(own.map(({ record, store }) => leftBy(record, store)))).flat();
-      const unknown = left.filter((one) => one.code === "no-journal" && own.some(({ record }) => record === one.held));
-      for (const one of unknown) warn(obstacleInWords(one));
-      return unknown.length === 0;
-    });
+    return { left: await withStores(options, settle), isComplete: true };
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     warn(error.message);
-    return true;
+    // The environment file is gone, or its store is down. This machine has the default lock, and a store's counterpart.
+    return { left: await settle(locksOfMachine(process.env, realClock)), isComplete: false };
+  }
+}
+
+/** Ends the holders that are alive on this machine, and waits for them. A watchdog gets to finish its attempt. */
+async function endHolders(job: string, stores: readonly LockStore[], isOwn: (held: LockRecord) => boolean): Promise<void> {
+  const signalled = new Set<number>();
+  for (const untilMs = realClock.now() + maxLockWaitMs; realClock.now() < untilMs; await realClock.sleep(retryMs)) {
+    const alive = (await recordsIn(stores)).flatMap(({ record }) => (isOwn(record) && isAlive(record, realClock) ? record : []));
+    if (alive.length === 0) return;
+    if (signalled.size === 0) warn(jobWords.stopping(job));
+    for (const { pid, undoing } of alive) {
+      if (!undoing && !signalled.has(pid)) sendSignal(pid, "SIGTERM");
+      signalled.add(pid);
+    }
   }
 }

@@ -204,5 +204,7 @@ export const sweepWords = {
 export const jobWords = {
   stopping: (job: string) => `stopping what job ${job} still runs, and waiting for it to end`,
   noRuns: (job: string, out: string) => `job ${job} has no runs in ${out}`,
+  unknown: (job: string, out: string) =>
+    `can't tell what job ${job} has left: ${out} has no record of it, and the environment's lock can't be read`,
   nothingLeft: (job: string) => `job ${job} has left nothing to undo`,
 };

@@ -168,6 +168,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       store,
       run: id,
       folder,
+      job: host.variables["FIREDRILL_JOB"],
       clock: realClock,
       words: host.recoveryWords,
       note(fact) {

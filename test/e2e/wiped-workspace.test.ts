@@ -19,13 +19,13 @@ describe("a run whose checkout is deleted", function () {
       .flatMap((one) => (one["about"] === about ? one["says"]! : []));
   const until = (what: string, check: () => boolean) => eventually(what, check, 120_000);
 
-  /** Its undo is a script that needs its neighbour, and fails while the file `stuck` exists. */
+  /** Its undo is a script that needs its neighbour, waits while the file `slow` exists, and fails while `stuck` does. */
   const checkOut = (more: object = {}): void => {
-    put(at("checkout"), "bin/lib.sh", `down=${at("down")}; stuck=${at("stuck")}`);
+    put(at("checkout"), "bin/lib.sh", `down=${at("down")}; stuck=${at("stuck")}; slow=${at("slow")}`);
     const script = (name: string, text: string) =>
       put(at("checkout"), `bin/${name}.sh`, `#!/bin/sh\n. "$(dirname "$0")/lib.sh"\n${text}\n`, 0o755);
     script("cut", 'touch "$down"');
-    script("mend", '[ ! -e "$stuck" ] && rm -f "$down"');
+    script("mend", 'while [ -e "$slow" ]; do echo > "$slow.seen"; sleep 0.1; done; [ ! -e "$stuck" ] && rm -f "$down"');
     script("check", 'test -e "$down"');
     service.environment({
       commands: { down: { run: ["bin/cut.sh"], undo: ["bin/mend.sh"], inForce: ["sh", "bin/check.sh"] } },
@@ -84,14 +84,36 @@ describe("a run whose checkout is deleted", function () {
       );
     });
 
-  it("is undone by its watchdog if the state folder goes too", async () => {
+  it("is undone by its watchdog if the state folder goes too, and the cleanup step fails until then", async () => {
     checkOut();
     put(service.folder, "stuck", "");
     await kill(await start("--undo-timeout", "5s"));
     await until("the first notice", () => notices("broken").length > 0);
-    for (const gone of ["checkout/runs", "state", "stuck"]) wipe(gone);
-    await until("the undo", () => notices("abort").length > 0);
+    for (const gone of ["checkout/runs", "state"]) wipe(gone);
+    await until("the rescued journal", () => globSync(at("tmp/firedrill-run-*/*/journal.ndjson")).length > 0);
+    assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stderr, /recover/);
+    await service.expect(0, "recover", "--job", "8", "--yes", ...where);
+
+    put(service.folder, "slow", "");
+    wipe("stuck");
+    await until("the next attempt", () => existsSync(at("slow.seen")));
+    const step = service.start(["recover", "--job", "7", "--yes", ...where]);
+    await step.says(/waiting for it to end/);
+    assert.equal(service.isDown(), true);
+    wipe("slow");
+    assert.deepEqual([(await step.ended).code, service.isDown()], [0, false]);
+    await until("the notice", () => notices("abort").length > 0);
+  });
+
+  it("is stopped by the cleanup step if it lives and no record is left, but not by another pipeline's", async () => {
+    checkOut();
+    const run = await start();
+    for (const gone of ["checkout/runs", "state"]) wipe(gone);
+    await service.expect(0, "recover", "--job", "7", "--env", "checkout/env.json", "--out", "elsewhere");
+    assert.equal(service.isDown(), true);
+    await service.expect(0, "recover", "--job", "7", "--yes", ...where);
     assert.equal(service.isDown(), false);
+    await run.ended;
   });
 
   it("fails the job's cleanup step if no record is left at all", async () => {
@@ -99,6 +121,9 @@ describe("a run whose checkout is deleted", function () {
     await kill(await start("--no-watchdog"));
     for (const gone of ["checkout/runs", "state"]) wipe(gone);
     assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stderr, /recover --sweep/);
+    wipe();
+    assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stderr, /recover --sweep/);
+    assert.match((await service.expect(4, "recover", "--job", "8", "--yes", ...where)).stderr, /can't tell what job 8/);
   });
 
   it("still ends with a verdict in the store if it lives, and leaves no copy", async () => {

@@ -28,6 +28,8 @@ export interface AcquireInput {
   readonly run: string;
   /** Where its records are or will be, for those who find the lock. */
   readonly folder: string;
+  /** The CI job that it belongs to. */
+  readonly job?: string | undefined;
   readonly clock: Clock;
   readonly words: RecoveryWords;
   /** The id of the campaign that this run is part of, which holds the lock for it. */
@@ -48,9 +50,10 @@ export interface AcquireInput {
 const recoveryTimeoutMs = 120_000;
 const maxRememberedRuns = 20;
 
-export function holderFor({ run, environment, folder, clock, process = thisProcess() }: AcquireInput): Holder {
+export function holderFor({ run, environment, folder, job, clock, process = thisProcess() }: AcquireInput): Holder {
   const now = timestamp(clock);
-  return { run, environment: environment.name, ...process, since: now, renewed: now, lastsMs, folder: resolve(folder) };
+  const times = { since: now, renewed: now, lastsMs };
+  return { run, environment: environment.name, ...process, ...times, folder: resolve(folder), ...(job && { job }) };
 }
 
 interface Busy {

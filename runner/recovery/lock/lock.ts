@@ -95,8 +95,9 @@ async function takeOver(input: LockInput, own: LockRecord): Promise<LockRecord> 
     if (held && !mayTakeOver(held, run, clock)) throw new Refused([words.obstacle(whyNot(held, store, clock))]);
     const displaced = held?.run === run || held?.leavesNothing ? held.displaced : held && holderPart(held);
     // The process that recovers may die too.
-    const untagged = held?.run === run ? held.untagged : undefined;
-    const next = { ...own, renewed: timestamp(clock), ...(untagged && { untagged }), ...(displaced && { displaced }) };
+    const { untagged, job } = held?.run === run ? held : own;
+    const kept = { ...(untagged && { untagged }), ...(job && { job }), ...(displaced && { displaced }) };
+    const next = { ...own, renewed: timestamp(clock), ...kept };
     return passTo(next, held?.notUndone?.run === run ? { ...held, notUndone: undefined } : held, clock);
   });
   return taken!;

@@ -28,6 +28,8 @@ const holder = z.object({
   lastsMs: z.number(),
   /** The folder of the run, on that host. */
   folder: z.string(),
+  /** The CI job that started it. Its cleanup step may have no other record of it. */
+  job: z.string().optional(),
 });
 
 export type Holder = Readonly<z.output<typeof holder>>;
@@ -83,7 +85,7 @@ export function untaggedBy(
 }
 
 /** Runs that got as far as breaking something that needs undoing, including runs whose lock was taken over. */
-export function brokenBy(held: LockRecord): readonly Pick<LockRecord, "run" | "renewed">[] {
+export function brokenBy(held: LockRecord): readonly LockRecord[] {
   return withDisplaced(held).filter(({ leavesNothing }) => !leavesNothing);
 }
 
