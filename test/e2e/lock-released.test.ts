@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
+import * as stateFiles from "../../runner/campaigns/schedule/state-file.ts";
+import { realClock } from "../../runner/core/index.ts";
 import { noteUntested } from "../notes.ts";
 import { newMachine, race, stalled, startContender, type Contender } from "../runner/recovery/lock/contenders.ts";
 import { root, tempFolder } from "../scratch.ts";
@@ -14,12 +16,13 @@ describe("a run of 0.3.0 and one of this version", function () {
     return noteUntested("locks beside version 0.3.0", "needs the repository's history");
   this.timeout("5m");
   let both: [then: Contender, now: Contender];
+  let checkout: string;
   before(() => {
-    const folder = tempFolder();
+    checkout = tempFolder();
     const unpack = `git archive ${release} package.json reports runner scenarios | tar -x -C "$0"`;
-    execFileSync("sh", ["-c", unpack, folder], { cwd: root });
-    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-    both = [startContender(folder), startContender()];
+    execFileSync("sh", ["-c", unpack, checkout], { cwd: root });
+    symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
+    both = [startContender(checkout), startContender()];
   });
 
   for (const [place, keysIn] of [
@@ -43,4 +46,21 @@ describe("a run of 0.3.0 and one of this version", function () {
       assert.equal(await stalled(now, "take", async () => assert.equal(await then({ do: "take" }), "done")), "refused");
       await then({ do: "release" });
     });
+
+  it("take turns with a schedule's state", async () => {
+    const then = (await import(join(checkout, "runner/campaigns/schedule/state-file.ts"))) as typeof stateFiles;
+    const [folder, slot] = [tempFolder(), "weekly@1"];
+    const ours = await stateFiles.openStateFile(folder, realClock);
+    await ours.append({ type: "begun", slot, drill: "d", seed: 1, run: "run-1" });
+    await ours.append({ type: "ended", slot, exit: 6, unhealthy: ["etcd"] });
+    await ours.close();
+    const theirs = await then.openStateFile(folder, realClock);
+    const stopped = await theirs.append({ type: "stopped", why: "SIGTERM" });
+    await theirs.close();
+    assert.deepEqual(
+      theirs.records.map(({ type }) => type),
+      ["begun", "ended", "stopped"],
+    );
+    assert.deepEqual(await stateFiles.readRecords(folder), [...ours.records, stopped]);
+  });
 });

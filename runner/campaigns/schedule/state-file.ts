@@ -12,6 +12,15 @@ import {
 import { recordSchema, type RecordOf, type ScheduleRecord } from "./state.ts";
 
 export const stateFileName = "schedule.ndjson";
+/** Version 0.3.0 rejects a state with keys that it doesn't know. So the records that have any are whole only here. */
+const detailsFileName = "schedule-details.ndjson";
+
+function withoutDetails(record: ScheduleRecord): ScheduleRecord {
+  if (record.type === "begun") return { ...record, run: undefined };
+  return record.type === "ended" ? { ...record, unhealthy: undefined } : record;
+}
+
+const lineOf = (record: ScheduleRecord): string => `${JSON.stringify(record)}\n`;
 
 export type NewRecord = { [T in ScheduleRecord["type"]]: Omit<RecordOf<T>, "at"> }[ScheduleRecord["type"]];
 
@@ -28,7 +37,10 @@ export interface StateFile {
  * @throws ExpectedError when any other line is invalid
  */
 export async function readRecords(folder: string): Promise<ScheduleRecord[]> {
-  return (await readWhole(join(folder, stateFileName))).records;
+  const { records } = await readWhole(join(folder, stateFileName));
+  const details = await readWhole(join(folder, detailsFileName));
+  const whole = new Map(details.records.map((record) => [lineOf(withoutDetails(record)), record]));
+  return records.map((record) => whole.get(lineOf(record)) ?? record);
 }
 
 /** @throws ExpectedError when the folder or the file can't be made, or a line before the last is not a record */
@@ -36,17 +48,17 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
   const path = join(folder, stateFileName);
   try {
     await mkdir(folder, privateFolder);
-    const { records, wholeBytes, isWhole } = await readWhole(path);
-    const file = await open(path, appendHere, privateFile.mode);
-    if (!isWhole) await file.truncate(wholeBytes);
+    const records = await readRecords(folder);
+    const [file, details] = [await openLog(path), await openLog(join(folder, detailsFileName))];
     await syncFolder(folder);
     return {
       records,
       async append(record) {
         const whole = recordSchema.parse({ ...record, at: new Date(clock.wall()).toISOString() });
         try {
-          await file.appendFile(`${JSON.stringify(whole)}\n`);
-          await file.sync();
+          const line = lineOf(withoutDetails(whole));
+          if (line !== lineOf(whole)) await details.append(lineOf(whole));
+          await file.append(line);
         } catch (error) {
           throw new ExpectedError(
             `the state of the schedule can't be written, so nothing more is started: ${path}: ${messageOf(error)}`,
@@ -57,7 +69,7 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
         records.push(whole);
         return whole;
       },
-      close: () => file.close(),
+      close: async () => void (await Promise.all([file.close(), details.close()])),
     };
   } catch (error) {
     if (error instanceof ExpectedError) throw error;
@@ -65,6 +77,13 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
       cause: error,
     });
   }
+}
+
+async function openLog(path: string) {
+  const { wholeBytes, isWhole } = await readWhole(path);
+  const file = await open(path, appendHere, privateFile.mode);
+  if (!isWhole) await file.truncate(wholeBytes);
+  return { append: (line: string) => file.appendFile(line).then(() => file.sync()), close: () => file.close() };
 }
 
 async function readWhole(path: string): Promise<{ records: ScheduleRecord[]; wholeBytes: number; isWhole: boolean }> {
