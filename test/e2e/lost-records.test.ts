@@ -7,6 +7,7 @@ import type { Listing } from "../../runner/history/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
+import { createLockedBucket, startFront, startSeaweed, writer } from "./store-servers.ts";
 
 describe("the record of a run whose runner is lost", function () {
   this.timeout("5m");
@@ -14,11 +15,8 @@ describe("the record of a run whose runner is lost", function () {
   let store: string;
   let runner: SmallService;
   let colleague: SmallService;
-  const inStore = (pattern: string): string[] => globSync(join(store, "runs/small", pattern));
-  const checkpoints = (): string =>
-    inStore("started/*/*.gz")
-      .map((file) => gunzipSync(readFileSync(file)).toString())
-      .join("");
+  /** Reads them without firedrill. */
+  let checkpoints: () => Promise<Buffer[]>;
   const notices = (): string[] => runner.posted.map(({ body }) => (JSON.parse(body) as { says: string }).says);
   const history = async () => JSON.parse((await colleague.expect(0, "history", "--json", ...env)).stdout) as Listing;
   const evidence = async (out: string): Promise<Evidence> => {
@@ -30,30 +28,37 @@ describe("the record of a run whose runner is lost", function () {
   const loseRun = async (): Promise<string> => {
     const run = runner.start(["run", "long.json", ...env, "--yes", "--no-watchdog"]);
     await run.says(/says yes/);
-    await eventually("the stored fault", () => checkpoints().includes('"type":"fault.injected"'), 120_000);
+    const isStored = async () => (await checkpoints()).some((one) => gunzipSync(one).includes('"type":"fault.injected"'));
+    await eventually("the stored fault", isStored, 120_000);
     run.child.kill("SIGKILL");
     await run.ended;
     return runner.runs()[0]!;
+  };
+
+  /** Gives each machine its own checkout. The fault only begins if the command `check` succeeds. */
+  const checkOut = (place: string | object, check: string): void => {
+    const down = join(runner.folder, "down");
+    for (const machine of [runner, colleague]) {
+      put(machine.folder, "cut.sh", `#!/bin/sh\n${check} && touch ${down}\n`, 0o755);
+      put(machine.folder, "mend.sh", `#!/bin/sh\nrm -f ${down}\n`, 0o755);
+      machine.environment({
+        store: place,
+        commands: { down: { run: ["./cut.sh"], undo: ["./mend.sh"], inForce: ["test", "-e", down] } },
+        notify: { webhooks: { pager: { url: runner.url, secret: "0123456789abcdef0123", on: ["abort"] } } },
+      });
+    }
   };
 
   beforeEach(async () => {
     store = tempFolder();
     [runner, colleague] = [await startSmallService(), await startSmallService()];
     afterTest(() => [runner, colleague].forEach((one) => one.close()));
-    const down = join(runner.folder, "down");
-    for (const machine of [runner, colleague]) {
-      // Each has its own checkout. The fault only begins if the store knows of the run.
-      put(machine.folder, "cut.sh", `#!/bin/sh\nls ${store}/runs/small/started/*.started && touch ${down}\n`, 0o755);
-      put(machine.folder, "mend.sh", `#!/bin/sh\nrm -f ${down}\n`, 0o755);
-      machine.environment({
-        store,
-        commands: { down: { run: ["./cut.sh"], undo: ["./mend.sh"], inForce: ["test", "-e", down] } },
-        notify: { webhooks: { pager: { url: runner.url, secret: "0123456789abcdef0123", on: ["abort"] } } },
-      });
-    }
+    checkOut(store, `ls ${store}/runs/small/started/*.started`);
+    checkpoints = async () => globSync(join(store, "runs/small/started/*/*.gz")).map((file) => readFileSync(file));
   });
 
-  it("is named at once, and completed and reported once by a sweep from another machine", async () => {
+  /** @returns the run's id */
+  const loseAndSweep = async (): Promise<string> => {
     assert.deepEqual((await evidence("empty")).runs, []);
     const id = await loseRun();
     assert.deepEqual(
@@ -78,6 +83,39 @@ describe("the record of a run whose runner is lost", function () {
       [id],
     );
     assert.match((await colleague.expect(0, "status", ...env)).stdout, new RegExp(`long: died before its end.*${id}`));
+    return id;
+  };
+
+  it("is named at once, and completed and reported once by a sweep from another machine", async () => {
+    await loseAndSweep();
+  });
+
+  it("is completed in the same way in a bucket with Object Lock and required encryption", async () => {
+    const seaweed = await startSeaweed();
+    const bucket = `${seaweed}/locked`;
+    await createLockedBucket(bucket);
+    // S3 insists on the checksum, and such a bucket's policy on the rest.
+    const rejected: string[] = [];
+    const endpoint = await startFront(seaweed, ({ method, url, headers }, response) => {
+      const isSealed = headers["content-md5"] && headers["x-amz-server-side-encryption"] === "AES256";
+      if (method === "GET" || (method === "PUT" && isSealed)) return false;
+      rejected.push(`${method} ${url}`);
+      return response.writeHead(403).end();
+    });
+    const keys = async (): Promise<string[]> =>
+      [...(await (await fetch(`${bucket}?list-type=2`)).text()).matchAll(/<Key>(.+?)<\/Key>/g)].map(([, key]) => key!);
+    const read = async (key: string) => Buffer.from(await (await fetch(`${bucket}/${key}`)).arrayBuffer());
+    checkOut({ url: "s3://locked", endpoint, credentials: writer, encryption: "AES256" }, "true");
+    checkpoints = async () => Promise.all((await keys()).filter((key) => /started\/.*\.gz$/.test(key)).map(read));
+
+    const id = await loseAndSweep();
+    const journal = (await keys()).find((key) => key.startsWith(`runs/small/files/${id}/`))!;
+    assert.match(gunzipSync(await read(journal)).toString(), /"cleanedUpBy":"firedrill recover --sweep"/);
+    for (const key of [journal, `runs/small/started/${id}.ended`]) {
+      const { headers } = await fetch(`${bucket}/${key}`, { method: "HEAD" });
+      assert.equal(headers.get("x-amz-object-lock-mode"), "COMPLIANCE", key);
+    }
+    assert.deepEqual(rejected, []);
   });
 
   it("is completed by the next run, which doesn't claim an undo that nobody has recorded", async () => {

@@ -1,4 +1,5 @@
 // Real servers for stores, on loopback. Each ends with the test, or with the suite if a `before` hook starts it.
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { globSync, mkdirSync, rmSync } from "node:fs";
@@ -71,6 +72,14 @@ export async function startSeaweed(): Promise<string> {
     120_000,
   );
   return url;
+}
+
+/** Creates a bucket in which no version of an object can be changed or deleted for a day. */
+export async function createLockedBucket(url: string): Promise<void> {
+  await fetch(url, { method: "PUT", headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  const retention = "<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule>";
+  const body = `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>${retention}</ObjectLockConfiguration>`;
+  assert.equal((await fetch(`${url}?object-lock`, { method: "PUT", body })).status, 200);
 }
 
 /** Writes objects below an address, without firedrill. */

@@ -14,7 +14,7 @@ import { writeCertificates } from "./certificates.ts";
 import { expectEnded, type Running } from "./firedrill.ts";
 import { all } from "./sample.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
-import { reader, startSeaweed, startSshd, writer } from "./store-servers.ts";
+import { createLockedBucket, reader, startSeaweed, startSshd, writer } from "./store-servers.ts";
 
 function lockOf(keys: object): LockStore {
   const world = worldFor(keys);
@@ -71,10 +71,7 @@ describe("a store in a bucket", function () {
   });
 
   it("may have Object Lock with a default retention", async () => {
-    await fetch(`${seaweed}/locked`, { method: "PUT", headers: { "x-amz-bucket-object-lock-enabled": "true" } });
-    const retention = "<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule>";
-    const body = `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>${retention}</ObjectLockConfiguration>`;
-    assert.equal((await fetch(`${seaweed}/locked?object-lock`, { method: "PUT", body })).status, 200);
+    await createLockedBucket(`${seaweed}/locked`);
     // SeaweedFS verifies a checksum, but unlike S3 doesn't insist on one.
     intercept = ({ method, headers }, response) =>
       method === "PUT" && !headers["content-md5"] && fail(response, 400, "InvalidRequest");
