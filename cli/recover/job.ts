@@ -2,7 +2,20 @@ import { basename, relative, resolve } from "node:path";
 import { jobWords } from "../../reports/words/cleanup.ts";
 import { obstacleInWords } from "../../reports/words/endings.ts";
 import { exitCodes, ExpectedError, isProcessAlive, realClock, Refused, startTimeOf } from "../../runner/core/index.ts";
-import { brokenBy, currentFolder, freeDeadLock, hasJournal, isAlive, leftBy, locksOfMachine, NotBegun, orphanedCopies, type LockRecord, type LockStore, type Obstacle } from "../../runner/recovery/index.ts";
+import {
+  brokenBy,
+  currentFolder,
+  freeDeadLock,
+  hasJournal,
+  isAlive,
+  leftBy,
+  locksOfMachine,
+  NotBegun,
+  orphanedCopies,
+  type LockRecord,
+  type LockStore,
+  type Obstacle,
+} from "../../runner/recovery/index.ts";
 import { sendSignal } from "../during/signal-relay.ts";
 import type { OptionsOf } from "../options.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
@@ -29,7 +42,11 @@ const maxLockWaitMs = 4 * 60_000;
 export async function recoverJob(job: string, name: string | undefined, options: RecoverOptions): Promise<number> {
   if (name !== undefined) throw new ExpectedError(`--job undoes all runs of a job: omit either ${name} or --job`);
   if (job === "") throw new ExpectedError("--job is empty; give the value that FIREDRILL_JOB had in the job");
-  await endProcesses(options.out, job);
+  await endProcesses(job, Infinity, async () =>
+    (await readJob(options.out, job)).processes.filter(
+      ({ pid, startTime }) => startTimeOf(pid) === startTime && isProcessAlive(pid, startTime),
+    ),
+  );
   const runs = await runsOf(job, options.out);
   const names = runs.map((folder) => basename(folder));
   let isUndone = true;
@@ -67,18 +84,25 @@ async function queueRuns(runs: readonly string[], options: RecoverOptions): Prom
   }
 }
 
-async function endProcesses(out: string, job: string): Promise<void> {
-  const signalled = new Set<number>();
-  for (;;) {
-    // Read again each time: a gate may just have started another run.
-    const alive = (await readJob(out, job)).processes.filter(
-      ({ pid, startTime }) => startTimeOf(pid) === startTime && isProcessAlive(pid, startTime),
-    );
+/**
+ * Stops processes and waits for them. One that is undoing, such as a watchdog, gets to finish its attempt.
+ *
+ * @param find is asked again and again: a gate may just have started another run
+ */
+async function endProcesses(
+  job: string,
+  maxWaitMs: number,
+  find: () => Promise<readonly Pick<LockRecord, "pid" | "undoing">[]>,
+): Promise<void> {
+  const untilMs = realClock.now() + maxWaitMs;
+  const seen = new Set<number>();
+  while (realClock.now() < untilMs) {
+    const alive = await find();
     if (alive.length === 0) return;
-    if (signalled.size === 0) warn(jobWords.stopping(job));
-    for (const { pid } of alive) {
-      if (!signalled.has(pid)) sendSignal(pid, "SIGTERM");
-      signalled.add(pid);
+    if (seen.size === 0) warn(jobWords.stopping(job));
+    for (const { pid, undoing } of alive) {
+      if (!undoing && !seen.has(pid)) sendSignal(pid, "SIGTERM");
+      seen.add(pid);
     }
     await realClock.sleep(pollMs);
   }
@@ -124,7 +148,9 @@ async function settleLocks(job: string, runs: readonly string[], options: Recove
     // Another pipeline may count its jobs the same way.
     const isOwn = (held: LockRecord): boolean =>
       held.job === job && (!isUnderWay(held) || !relative(options.out, held.folder).startsWith(".."));
-    await endHolders(job, stores, isOwn);
+    await endProcesses(job, maxLockWaitMs, async () =>
+      (await recordsIn(stores)).map(({ record }) => record).filter((held) => isOwn(held) && isAlive(held, realClock)),
+    );
     const left = (await recordsIn(stores)).flatMap(({ record, store }) =>
       brokenBy(record)
         .filter(isOwn)
@@ -139,19 +165,5 @@ async function settleLocks(job: string, runs: readonly string[], options: Recove
     warn(error.message);
     // The environment file is gone, or its store is down. This machine has the default lock, and a store's counterpart.
     return { left: await settle(locksOfMachine(process.env, realClock)), isComplete: false };
-  }
-}
-
-/** Ends the holders that are alive on this machine, and waits for them. A watchdog gets to finish its attempt. */
-async function endHolders(job: string, stores: readonly LockStore[], isOwn: (held: LockRecord) => boolean): Promise<void> {
-  const signalled = new Set<number>();
-  for (const untilMs = realClock.now() + maxLockWaitMs; realClock.now() < untilMs; await realClock.sleep(retryMs)) {
-    const alive = (await recordsIn(stores)).flatMap(({ record }) => (isOwn(record) && isAlive(record, realClock) ? record : []));
-    if (alive.length === 0) return;
-    if (signalled.size === 0) warn(jobWords.stopping(job));
-    for (const { pid, undoing } of alive) {
-      if (!undoing && !signalled.has(pid)) sendSignal(pid, "SIGTERM");
-      signalled.add(pid);
-    }
   }
 }

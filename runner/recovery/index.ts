@@ -25,7 +25,15 @@ export {
 } from "./lock/record.ts";
 export { cleanUp, freeLock, type CleanUpInput } from "./clean-up.ts";
 export { completeLostRuns, type SweepFindings } from "./lost-runs.ts";
-export { currentFolder, findCopy, hasJournal, orphanedCopies, releaseCopy, startCopy, temporaryRun } from "./run-copy.ts";
+export {
+  currentFolder,
+  findCopy,
+  hasJournal,
+  orphanedCopies,
+  releaseCopy,
+  startCopy,
+  temporaryRun,
+} from "./run-copy.ts";
 export { shareRun, StartedRuns } from "./started-runs.ts";
 export { pathInCopy, withCopiedFiles } from "./undo-files.ts";
 export { checkMarks, findMarks, type MarkedFault, type MarkFinding } from "./marks.ts";

@@ -6,7 +6,16 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { writtenIn } from "../../scenarios/schema.ts";
-import { copiesFolder, copyPathOf, jsonOf, messageOf, privateFile, privateFolder, replaceFile, type Clock } from "../core/index.ts";
+import {
+  copiesFolder,
+  copyPathOf,
+  jsonOf,
+  messageOf,
+  privateFile,
+  privateFolder,
+  replaceFile,
+  type Clock,
+} from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { journalFileName, openFile, type JournalSink } from "../journal/index.ts";
 import { copyUndoFiles } from "./undo-files.ts";

@@ -28,7 +28,8 @@ describe("the record of a run whose runner is lost", function () {
   const loseRun = async (): Promise<string> => {
     const run = runner.start(["run", "long.json", ...env, "--yes", "--no-watchdog"]);
     await run.says(/says yes/);
-    const isStored = async () => (await checkpoints()).some((one) => gunzipSync(one).includes('"type":"fault.injected"'));
+    const isStored = async () =>
+      (await checkpoints()).some((one) => gunzipSync(one).includes('"type":"fault.injected"'));
     await eventually("the stored fault", isStored, 120_000);
     run.child.kill("SIGKILL");
     await run.ended;

@@ -132,12 +132,16 @@ export function tagList(tags: Readonly<Record<string, string>>): { Key: string; 
 }
 
 export function wasAnswered(error: unknown): boolean {
-  return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
+  return httpStatusOf(error) !== undefined;
+}
+
+function httpStatusOf(error: unknown): number | undefined {
+  return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
 }
 
 /** Whether the call certainly had no effect. */
 function isRejected(error: unknown): boolean {
-  const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode ?? 0;
+  const status = httpStatusOf(error) ?? 0;
   return isThrottled(error) || (status >= 400 && status < 500);
 }
 
