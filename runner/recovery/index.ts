@@ -4,7 +4,7 @@
  */
 export { fileStore } from "./lock/file-store.ts";
 export { addHold, holdText, joined, releaseHolds, separate, type Hold } from "./lock/hold.ts";
-export { lockName, locksOfMachine } from "./lock/machine-store.ts";
+export { locksOfMachine } from "./lock/machine-store.ts";
 export { hasLocalLock, isCounterpart, localLockName, lockStore } from "./lock/lock-store.ts";
 export { checkLockAccess, lockKeys, objectLockStore } from "./lock/object-store.ts";
 export { freeDeadLock, isResponsive, localLockOf, takeCampaignLock, takeLock } from "./lock/shared-lock.ts";
@@ -38,13 +38,11 @@ export { shareRun, StartedRuns } from "./started-runs.ts";
 export { pathInCopy, withCopiedFiles } from "./undo-files.ts";
 export { checkMarks, findMarks, type MarkedFault, type MarkFinding } from "./marks.ts";
 export {
-  checkCluster,
   leftRuns,
   NotBegun,
   openFaults,
   orphanedRuns,
   readLeftRun,
-  requireAccount,
   runNames,
   type LeftRun,
   type OpenFault,
