@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { existsSync, globSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../eventually.ts";
@@ -93,10 +94,25 @@ describe("a run whose checkout is deleted", function () {
     await until("the rescued journal", () => globSync(at("tmp/firedrill-run-*/*/journal.ndjson")).length > 0);
     assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stderr, /recover/);
     await service.expect(0, "recover", "--job", "8", "--yes", ...where);
-
-    put(service.folder, "slow", "");
     wipe("stuck");
-    await until("the next attempt", () => existsSync(at("slow.seen")));
+    await until("the undo", () => notices("abort").length > 0);
+    assert.equal(service.isDown(), false);
+  });
+
+  it("makes the cleanup step wait for its watchdog if the state folder goes too", async () => {
+    checkOut();
+    put(service.folder, "slow", "");
+    const run = await start();
+    const { pid } = run.child;
+    const openInChildren = (): string =>
+      textAt(`/proc/${pid}/task/${pid}/children`)
+        .split(" ")
+        .map((child) => spawnSync("ls", ["-l", `/proc/${child}/fd`], { encoding: "utf8" }).stdout)
+        .join("");
+    await until("the watchdog to open the journal", () => openInChildren().includes("journal.ndjson"));
+    for (const gone of ["checkout/runs", "state"]) wipe(gone);
+    await kill(run);
+    await until("the undo to begin", () => existsSync(at("slow.seen")));
     const step = service.start(["recover", "--job", "7", "--yes", ...where]);
     await step.says(/waiting for it to end/);
     assert.equal(service.isDown(), true);
