@@ -23,13 +23,12 @@ export function describeLock(name: string, newKeys: () => object | Promise<objec
     let store: LockStore;
     /** Only the default lock needs its users on one machine. Elsewhere, that would hide a second holder. */
     const elsewhere = (): NodeJS.ProcessEnv => (Object.keys(keys).length === 0 ? here : newMachine());
-    const others = (count: number): Promise<Contender[]> =>
-      Promise.all(
-        contenders.slice(0, count).map(async (tell) => {
-          assert.equal(await tell({ do: "open", keys, variables: elsewhere() }), "done");
-          return tell;
-        }),
-      );
+    /** One by one: a dozen logins at once take a busy machine longer than a store may. */
+    const others = async (count: number): Promise<Contender[]> => {
+      const some = contenders.slice(0, count);
+      for (const tell of some) assert.equal(await tell({ do: "open", keys, variables: elsewhere() }), "done");
+      return some;
+    };
     before(() => {
       while (contenders.length < processes) contenders.push(startContender());
     });
