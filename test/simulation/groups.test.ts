@@ -57,8 +57,7 @@ function summaryOf({ verdict, capacity }: JudgedRun): string {
   return [verdict.value, ...[before, worst, end].map((zones) => Object.values(zones).join("/")), state].join(" ");
 }
 
-describe("a group in three zones that loses one", function () {
-  this.timeout(60_000);
+describe("a group in three zones that loses one", () => {
   const shapes: Record<string, [ZoneSettings, Options?]> = {
     subnets: [{ group: { subnets } }],
     "zones but no subnets": [{}],
@@ -130,8 +129,7 @@ describe("a group in three zones that loses one", function () {
   });
 });
 
-describe("failing launches", function () {
-  this.timeout(60_000);
+describe("failing launches", () => {
   const shapes: Record<string, ZoneSettings> = {
     "a launch template": { group: { subnets } },
     "mixed instances": { weight: 1 },

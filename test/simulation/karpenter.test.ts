@@ -72,9 +72,7 @@ const requirementsOf = (pool: Raw): object[] => pool.spec.template.spec.requirem
 const requiring = (requirement: object) => (karpenter: SimulatedKarpenter) =>
   karpenter.edit((pool) => requirementsOf(pool).push({ key: zoneKey, ...requirement }));
 
-describe("a zone of Karpenter's nodes that loses power", function () {
-  this.timeout(120_000);
-
+describe("a zone of Karpenter's nodes that loses power", () => {
   for (const hasRealClients of [false, true])
     it(`is refilled in another zone, and no other node is replaced${hasRealClients ? ", through the real clients" : ""}`, async () => {
       const { said, karpenter, assertRestored } = await drill({
@@ -239,8 +237,7 @@ describe("a zone of Karpenter's nodes that loses power", function () {
   });
 });
 
-describe("a node pool that has lost two of six machines", function () {
-  this.timeout(120_000);
+describe("a node pool that has lost two of six machines", () => {
   const needing = (needed: number) => (karpenter: SimulatedKarpenter) => {
     karpenter.needed = needed;
     karpenter.edit((pool) => delete pool.spec.replicas);

@@ -14,8 +14,7 @@ const seeds = [1, 2, 3, 4, 5, 6];
 const calm = { platform: quickPlatform, weather: fair, hasWatchdog: false, accidents: [] };
 
 // An engine that never said held would pass every invariant.
-describe("some drills are held, and are still right when the platform is at rest, where", function () {
-  this.timeout("1m");
+describe("some drills are held, and are still right when the platform is at rest, where", () => {
   for (const [name, situation] of Object.entries(situations))
     it(name, async () => {
       const verdicts = [];

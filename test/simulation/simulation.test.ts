@@ -21,9 +21,7 @@ const kinds = await loadKinds();
 const { life: calm } = foundLives()[0]!;
 
 describe("a drill in simulated time", () => {
-  it("is byte-identical for the same seed", async function () {
-    // The real clients are slow.
-    this.timeout("3m");
+  it("is byte-identical for the same seed", async () => {
     const drawn = Array.from({ length: 12 }, (_, seed) => ({ ...drawLife(seed, kinds), hasRealClients: false }));
     const real = drawn
       .filter(({ platform }) => platform.cluster)

@@ -47,9 +47,7 @@ async function outcome({ zone = zones[1], platform, before, change, ...rest }: A
 
 const machineIn = (aws: FakeAws) => [...aws.instances.values()].find(({ zone }) => zone === zones[1])!;
 
-describe("aws-zone-loss in other accounts", function () {
-  this.timeout(120_000);
-
+describe("aws-zone-loss in other accounts", () => {
   it("chooses a zone where there is no database", async () => {
     assert.match(await outcome({ zone: "any" }), /^held/);
   });

@@ -39,9 +39,7 @@ async function loseZone(platform: Partial<DrawnPlatform> = {}) {
   return checked(judge(parseJournal(journal, "journal")));
 }
 
-describe("aws-zone-loss in an account with groups, databases, caches and tasks", function () {
-  this.timeout(120_000);
-
+describe("aws-zone-loss in an account with groups, databases, caches and tasks", () => {
   it("hits them all, holds, and names the replica that it spared", async () => {
     const { verdict, faults, waterfall, capacity } = await loseZone();
     assert.equal(verdict.value, "held", verdict.headline);
