@@ -294,13 +294,24 @@ describe("the plan of a fault on a mesh", () => {
     ]);
   });
 
-  it("advises only the retry settings that a Service lacks", async () => {
+  async function retryAdvice(annotations: Record<string, string>, port: object = {}) {
     const { aws, plan } = inMesh("linkerd", deploymentScale);
     aws.kubernetes.put("services", {
-      metadata: { name: "web", namespace: "shop", annotations: { "retry.linkerd.io/http": "503" } },
-      spec: { selector: { app: "web" }, ports: [{ port: 80 }] },
+      metadata: { name: "web", namespace: "shop", annotations },
+      spec: { selector: { app: "web" }, ports: [{ port: 80, ...port }] },
     });
-    const { remedies } = await plan(ofWeb("identity"));
-    assert.match(remedies![0]!.command!, / -n shop annotate service\/web retry.linkerd.io\/limit=3$/);
+    const { remedies = [] } = await plan(ofWeb("identity"));
+    return remedies.map(({ command }) => command!.split("service/web ")[1]!.replaceAll("'", ""));
+  }
+
+  it("advises only the retry settings that a Service lacks", async () => {
+    assert.deepEqual(await retryAdvice({ "retry.linkerd.io/http": "5xx" }), ["retry.linkerd.io/limit=3"]);
+    assert.deepEqual(await retryAdvice({ "retry.linkerd.io/http": "429", "retry.linkerd.io/limit": "3" }), [
+      "retry.linkerd.io/http=429,5xx",
+    ]);
+  });
+
+  it("advises no HTTP retries for gRPC, whose failures have status 200", async () => {
+    assert.deepEqual(await retryAdvice({}, { name: "grpc" }), []);
   });
 });

@@ -1,6 +1,7 @@
 /** The outages that a fault on a mesh will probably cause, and the settings that prevent them. */
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import type { FaultPlan, Pod, Remedy, Workload } from "../../../core/index.ts";
+import type { Environment } from "../../../environment/index.ts";
 import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
 import {
   defaultPolicyAnnotation,
@@ -15,6 +16,7 @@ import {
 import { kubectl } from "../../../undoing/index.ts";
 import { containerOf } from "../kubernetes/pods.ts";
 import { takenAtOnce, type Live } from "../kubernetes/update-strategy.ts";
+import { retryRemedies } from "../routes/remedies.ts";
 
 type Part = NonNullable<NonNullable<FaultSpec["select"]>["mesh"]>;
 
@@ -27,8 +29,7 @@ interface Subject {
   readonly services: readonly V1Service[];
   /** The variables of that pod's proxy; undefined unless it is Linkerd's. */
   readonly linkerd: ReadonlyMap<string, string | undefined> | undefined;
-  /** A command in its namespace. */
-  readonly kubectl: (...args: string[]) => string;
+  readonly environment: Environment;
 }
 
 interface Weakness extends Omit<Remedy, "symptom"> {
@@ -95,7 +96,7 @@ async function read(sample: Pod, part: Part, { world, inventory, signal }: PlanC
       pod,
       services,
       linkerd: proxy && new Map(proxy.env?.map((variable) => [variable.name, variable.value])),
-      kubectl: (...args) => kubectl(world.environment, "-n", namespace, ...args),
+      environment: world.environment,
     },
   ];
 }
@@ -103,8 +104,8 @@ async function read(sample: Pod, part: Part, { world, inventory, signal }: PlanC
 /** These parts are tested by a rollout, the others by the loss of one pod. */
 const needsRollout = (part: Part): boolean => part === "discovery" || part === "control-plane";
 
-function patch({ workload, kubectl: command }: Subject, spec: object): string {
-  return command("patch", workload.ref, "--type=merge", "-p", JSON.stringify({ spec }));
+function patch({ workload: { namespace, ref }, environment }: Subject, spec: object): string {
+  return kubectl(environment, "-n", namespace, "patch", ref, "--type=merge", "-p", JSON.stringify({ spec }));
 }
 
 function singleReplica({ part, workload: { ref, desired } }: Subject): Weakness | undefined {
@@ -173,20 +174,14 @@ function slowReadiness({ workload, pod, linkerd }: Subject): Weakness[] {
   ];
 }
 
-function noRetries({ services, pod, linkerd, kubectl: command }: Subject): Weakness[] {
+function noRetries({ workload: { namespace }, services, pod, linkerd, environment }: Subject): Weakness[] {
   return (linkerd ? services : []).flatMap((service) => {
     const { name = "", annotations = {} } = service.metadata ?? {};
-    const ports = servicePortsOf(service, pod).filter(({ isAuxiliary }) => !isAuxiliary);
-    const missing = Object.entries({
-      "retry.linkerd.io/http": "5xx",
-      "retry.linkerd.io/limit": "3",
-    }).filter(([key]) => !(key in annotations));
-    if (missing.length === 0 || ports.every(({ protocol }) => protocol === "tcp" || protocol === "https")) return [];
-    return {
-      cause: `Linkerd doesn't try another pod of Service ${name} when one fails`,
-      change: "retries, if its requests are safe to repeat",
-      command: command("annotate", `service/${name}`, ...missing.map((pair) => pair.join("="))),
-    };
+    const speaksHttp = servicePortsOf(service, pod).some(
+      ({ isAuxiliary, protocol = "http" }) => !isAuxiliary && (protocol === "http" || protocol === "h2c"),
+    );
+    const annotated = new Map([[`service/${name}`, annotations]]);
+    return speaksHttp ? retryRemedies({ namespace, service: name }, annotated, environment) : [];
   });
 }
 

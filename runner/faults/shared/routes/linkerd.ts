@@ -94,7 +94,9 @@ export async function fitToLinkerd(subject: Subject, world: World) {
     ...(hasCircuitBreaker && {
       alsoFailsRequests: [callFailures.noResponse, callFailures.timeout, "503", "504"],
     }),
-    remedies: retryRemedies(record, annotated, world.environment),
+    remedies: retryRemedies(record, annotated, world.environment).flatMap((remedy) =>
+      (["failed-requests", "slow-requests", "not-ready"] as const).map((symptom) => ({ symptom, ...remedy })),
+    ),
     warnings: [
       unverified.length > 0 &&
         `these credentials may not list Linkerd's Servers, so nothing is injected if the helper pod meets one; see ${advice("permissions")}`,

@@ -1,4 +1,4 @@
-// The annotations with which Linkerd hides a route fault from callers.
+// The annotations with which Linkerd hides failed and slow HTTP requests from callers.
 import type { Labels, Remedy } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { kubectl } from "../../../undoing/index.ts";
@@ -20,11 +20,12 @@ export function retriesErrors(annotations: Labels): boolean {
   return /(^|,)(5xx|500|(500|[1-4]\d\d)-5\d\d)(,|$)/i.test(annotations[`${prefix}http`] ?? "");
 }
 
+/** For failed requests, or with `delayMs` for slow ones. */
 export function retryRemedies(
-  { namespace, service, delayMs }: RouteRecord,
+  { namespace, service, delayMs }: Pick<RouteRecord, "namespace" | "service" | "delayMs">,
   annotated: Annotated,
   environment: Environment,
-): Remedy[] {
+): Omit<Remedy, "symptom">[] {
   if (delayMs !== undefined && [...annotated.values()].some((own) => circuitBreakerAnnotation in own)) return [];
   // A route with any retry setting of its own inherits none from the Service.
   const deciding = [...annotated].filter(
@@ -50,5 +51,5 @@ export function retryRemedies(
         : "retries with a timeout for each attempt, if its requests are safe to repeat and take far less even under load: otherwise the retries overload it",
     command: commands.join(" && "),
   };
-  return (["failed-requests", "slow-requests", "not-ready"] as const).map((symptom) => ({ symptom, ...remedy }));
+  return [remedy];
 }
