@@ -3,14 +3,17 @@ import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { all } from "../e2e/sample.ts";
+import { textAt } from "../scratch.ts";
 import { until, useCluster } from "./cluster/index.ts";
 import { isRealLinkerd, type Kind } from "./mesh/index.ts";
-import { runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
+import { argsOf, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
 import { degradedMs, failingMs, isReady, longestOutageMs, unmeshed, type Witnessed } from "./mesh/witness.ts";
 
 interface Row extends Drill, PlatformOptions {
   /** Runs beside the drill. */
   readonly meanwhile?: (platform: Platform) => Promise<void>;
+  /** The drill is refused for its limit on pods, and a copy with a higher one is run, as the refusal advises. */
+  readonly exceedsPodLimit?: boolean;
   readonly exitCode: number;
   readonly check: (witnessed: Witnessed, report: JudgedRun) => void;
   /** The setting that the verdict has to name. It is then set, by default with the printed command, and the drill has to hold. */
@@ -265,7 +268,7 @@ const rows: Row[] = [
       assert.match(verdict.headline, new RegExp(`${unmeshed(seen)!.metadata!.name}.* without its proxy`)),
     remedy: { names: /failurePolicy: Fail/i, apply: ({ mesh }) => mesh.configure({ failurePolicy: "Fail" }) },
   },
-  { ...restart, ...stopsOldPodsFirst, kinds: ["linkerd"] },
+  { ...restart, ...stopsOldPodsFirst, kinds: ["linkerd"], exceedsPodLimit: true },
   {
     ...restart,
     when: "proxies reconnect",
@@ -287,9 +290,18 @@ const rows: Row[] = [
   },
 ];
 
+async function withoutPodLimit({ user }: Platform, drill: Drill): Promise<Drill> {
+  const { stderr } = await user.expectExit(3, "plan", ...argsOf(drill));
+  const [, file] = /limits.podsOfWorkload is 50% in drill \S+ \((.+?)\)/.exec(stderr) ?? [];
+  assert.ok(file, stderr);
+  user.write("copy.yaml", textAt(file).replace("podsOfWorkload: 50%", "podsOfWorkload: all"));
+  return { ...drill, drill: "copy.yaml" };
+}
+
 async function test(kind: Kind, row: Row): Promise<void> {
   const platform = await setUp(kind, row);
-  const [[seen, report]] = await Promise.all([runDrill(platform, row, row.exitCode), row.meanwhile?.(platform)]);
+  const drill = row.exceedsPodLimit ? await withoutPodLimit(platform, row) : row;
+  const [[seen, report]] = await Promise.all([runDrill(platform, drill, row.exitCode), row.meanwhile?.(platform)]);
   row.check(seen, report);
   if (!row.remedy) return;
   const [remedy] = report.verdict.remedies ?? [];
