@@ -5,9 +5,11 @@ import type { SurveyResult } from "../../runner/campaigns/index.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { afterTest, textAt } from "../scratch.ts";
 import { addImages, useCluster } from "./cluster/index.ts";
+import { nodes } from "./cluster/layout.ts";
 import { isRealLinkerd } from "./mesh/index.ts";
 import { argsOf, restoring, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
 
+const targetRef = { group: "policy.linkerd.io", kind: "Server", name: "web" };
 const policies = [
   {
     apiVersion: "policy.linkerd.io/v1beta3",
@@ -20,7 +22,7 @@ const policies = [
     kind: "AuthorizationPolicy",
     metadata: { name: "callers" },
     spec: {
-      targetRef: { group: "policy.linkerd.io", kind: "Server", name: "web" },
+      targetRef,
       requiredAuthenticationRefs: [{ kind: "ServiceAccount", name: "caller" }],
     },
   },
@@ -85,6 +87,21 @@ async function authorize({ user }: Platform, drill: Drill): Promise<void> {
 const setMinReady = ({ shop }: Platform, minReadySeconds: number) =>
   shop.kubectl("patch", "deployment/web", `--patch=${JSON.stringify({ spec: { minReadySeconds } })}`);
 
+/** Without one, a survey only counts replicas. Linkerd admits the kubelets' HTTP probes by itself, but not these. */
+async function addGrpcProbe({ shop }: Platform): Promise<void> {
+  const apiVersion = "policy.linkerd.io/v1alpha1";
+  const metadata = { name: "kubelets" };
+  const networks = nodes.map(({ podRange }) => ({ cidr: podRange.replace(".0/24", ".1/32") }));
+  const requiredAuthenticationRefs = [{ group: "policy.linkerd.io", kind: "NetworkAuthentication", ...metadata }];
+  await shop.apply(
+    { apiVersion, kind: "NetworkAuthentication", metadata, spec: { networks } },
+    { apiVersion, kind: "AuthorizationPolicy", metadata, spec: { targetRef, requiredAuthenticationRefs } },
+  );
+  const containers = [{ name: "app", readinessProbe: { httpGet: null, grpc: { port: 8080 } } }];
+  await shop.kubectl("patch", "deployment/web", "-p", JSON.stringify({ spec: { template: { spec: { containers } } } }));
+  await shop.rolledOut("web");
+}
+
 for (const [name, options] of Object.entries(services)) {
   describe(`on linkerd in production, with ${name},`, function () {
     this.timeout("12m");
@@ -118,13 +135,14 @@ for (const [name, options] of Object.entries(services)) {
 
     it("the survey holds, and the witness only loses requests to the frozen pod", async () => {
       const { user, client } = platform;
+      if (options.grpc) await addGrpcProbe(platform);
       await authorize(platform, drills[0]!);
       const sinceMs = Date.now();
       // Two cores don't carry the default rate through these proxies during a rollout.
       const { stdout, stderr } = await restoring(platform, () =>
         user.firedrill("survey", "--set=web.rate=10/s", "--yes", "--json"),
       );
-      const { cells, survey } = JSON.parse(stdout) as SurveyResult;
+      const { cells, services, survey } = JSON.parse(stdout) as SurveyResult;
       const { outcomes, answers } = await client.seen(sinceMs);
       const states = cells.map(({ id, state }) => `${id} ${state}`);
       console.log(`      ${states.join(", ")}\n      The witness: ${JSON.stringify(outcomes)}`);
@@ -133,6 +151,7 @@ for (const [name, options] of Object.entries(services)) {
           cells.every(({ state, requests }) => state === "held" && (options.grpc ?? requests!.sent > 0)),
         stderr,
       );
+      assert.equal(services[0]!.measures, "requests");
       const frozen = cells.find(({ id }) => id === "web/pod-frozen")!;
       const { run } = JSON.parse(textAt(user.folder, "runs", survey, frozen.run!, "report.json")) as JudgedRun;
       const others = answers.filter(
