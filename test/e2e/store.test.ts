@@ -194,6 +194,10 @@ describe("a store in a bucket", function () {
       assert.match(stderr, /the store s3:\S+ can't be read: .*store\.endpoint/);
     });
 
+    const whileReadOnly: [number, ...string[]][] = [
+      [0, "stop"],
+      [3, "stop", "--hold", "incident 42"],
+    ];
     const stops = [["stop", ...env], ...(all ? [["stop"], ["stop", "--hold", "incident 42", ...env]] : [])];
     for (const words of stops)
       it(`doesn't keep ${words.join(" ")} from undoing while it hangs`, async () => {
@@ -202,6 +206,16 @@ describe("a store in a bucket", function () {
         await Promise.all([hangUntilUndone(runner), runner.expect(0, ...words)]);
         assert.equal((await run.ended).code, 130);
         assert.equal(await holder(), undefined);
+      });
+
+    for (const [exitCode, ...words] of whileReadOnly)
+      it(`doesn't keep ${words.join(" ")} from undoing while it can only be read`, async () => {
+        const runner = await machine();
+        const run = await breaking(runner);
+        intercept = ({ method }, response) => method !== "GET" && response.writeHead(403).end();
+        await runner.expect(exitCode, ...words, ...env);
+        assert.equal(runner.isDown(), false);
+        assert.equal((await run.ended).code, 130);
       });
 
     for (const by of ["the watchdog", ...(all ? ["recover", "stop"] : [])])

@@ -24,9 +24,10 @@ export function localLockOf(store: LockStore | SharedLockStore): LockStore | und
   return "local" in store ? store.local : undefined;
 }
 
-/** Whether a store can be read without delay. */
+/** Whether a held lock can be changed without delay. A store that is full or read-only still answers reads. */
 export async function isResponsive(store: LockStore, clock: Clock): Promise<boolean> {
-  return (await briefly(store.read(), clock)) === undefined;
+  const rewrite = store.change((held) => held && { ...held });
+  return (await briefly(rewrite, clock)) === undefined;
 }
 
 /** Takes an environment's lock, wherever it is kept: see {@link takeOne}. */
