@@ -27,7 +27,7 @@ import { leftObservers, nameOf } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import { follow, newProgress } from "../live/progress.ts";
-import type { OptionsOf } from "../options.ts";
+import { out as defaultOut, type OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
 import { isUnderWay, leftHere, lives, locksAndHolds, lostRuns, ownRuns, runningNow } from "../platform/locks.ts";
@@ -43,15 +43,16 @@ import type { status as declared } from "./command.ts";
  * @returns 0 if nothing is broken, 6 if something is, 4 if that is unknown
  */
 export async function statusCommand(options: OptionsOf<typeof declared>): Promise<number> {
+  const out = (options.out === defaultOut.default && (await outOfSchedule(options.state))) || options.out;
   const chosen = await chooseEnvironment(options);
   if (chosen) stepInside(chosen.environment, chosen.file);
   const { locks: all, holds } = await locksAndHolds(options);
-  const isOwn = chosen ? () => true : await ownRuns(resolve(options.out));
+  const isOwn = chosen ? () => true : await ownRuns(resolve(out));
   const locks = all.filter(isOwn);
   const running = locks.filter(({ record }) => isUnderWay(record)).map(({ record }) => record);
   const underWay = running.filter((record) => !isBetweenRuns(record)).map(({ run }) => run);
   const left = await leftHere(
-    options.out,
+    out,
     locks.map(({ record }) => record),
     chosen?.environment,
   );
@@ -94,7 +95,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
     ...(holds.length > 0 && { holds: holds.map(({ store, hold }) => ({ ...hold, where: store.where })) }),
     last: await withStoredRuns(
       await lastRuns(
-        options.out,
+        out,
         all.map(({ record }) => record),
       ),
       chosen?.environment,
@@ -118,6 +119,12 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   else process.stdout.write(visibleLines(statusText(status, terminalColumns(process.stdout))));
   if (broken.length > 0) return exitCodes.notUndone;
   return status.unknown.length > 0 ? exitCodes.inconclusive : exitCodes.held;
+}
+
+/** Where a schedule put its last run. Its scheduler often runs in another folder than whoever asks. */
+async function outOfSchedule(state: string | undefined): Promise<string | undefined> {
+  const records = state === undefined ? [] : await readRecords(state);
+  return records.flatMap((record) => (record.type === "finished" && record.run ? dirname(record.run) : [])).at(-1);
 }
 
 async function scheduleStatus(folder: string): Promise<NonNullable<Status["schedule"]>> {

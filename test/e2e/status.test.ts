@@ -39,6 +39,14 @@ describe("firedrill status and gameday schedule", function () {
     );
   });
 
+  it("looks where the schedule keeps its runs, from any folder", async () => {
+    await makeRun(at("my runs"), run, { ...written, undo: { group: "g" } });
+    const state = await openStateFile(at("state"), realClock);
+    await state.append({ type: "finished", slot: "weekly", drill: "drill", exit: 6, run: at(`my runs/${run}`) });
+    await state.close();
+    assert.match((await answers(6, "status", "--state", at("state"))).stdout, /^broken now .* --out '\S+my runs'$/m);
+  });
+
   it("shows the next slots and the last verdicts, and exits with 0 when nothing is broken", async () => {
     await makeRun(at("runs"), run, written);
     const state = await openStateFile(at("state"), realClock);
