@@ -126,9 +126,9 @@ export async function gamedayRunCommand(file: string | undefined, options: RunOp
       await journal.close();
       await signEnd(join(folder, dayFileName), environment, warn);
       await keepReceipt(join(folder, dayFileName), process.env, warn);
-      stdout.write(await report(await readDay(folder)));
+      stdout.write(await report(journal.entries));
     }
-    return judgeDay(await readDay(folder)).exitCode;
+    return judgeDay(journal.entries).exitCode;
   });
 }
 

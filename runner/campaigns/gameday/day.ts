@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Gameday } from "../../../scenarios/gameday.ts";
 import { exitCodes, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
@@ -206,6 +206,8 @@ export async function openDay({ folder, clock, mask, again = false }: DayJournal
     try {
       await sink.write(lineOf(entry));
       await sink.sync();
+      // Writing to a deleted file succeeds.
+      await access(path);
     } catch (error) {
       throw new ExpectedError(
         `${path} can't be written: ${messageOf(error)}; the day goes no further`,

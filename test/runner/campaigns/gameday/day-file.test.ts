@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { verifiedInWords } from "../../../../reports/words/evidence.ts";
 import { isAnythingLeft, openDay, pauseLeftMs, progressOf, readDay } from "../../../../runner/campaigns/index.ts";
@@ -44,6 +44,14 @@ describe("a game day's journal", () => {
     );
     assert.doesNotMatch(readFileSync(path(), "utf8"), /hunter2/);
     await assert.rejects(openDay({ folder, clock, mask }), /day\.ndjson can't be made: EEXIST/);
+  });
+
+  it("ends the day once it has been deleted", async () => {
+    const journal = await openDay({ folder, clock: simulatedClock(), mask: createMask() });
+    await journal.append("day.started", started);
+    rmSync(path());
+    await assert.rejects(journal.append("day.resumed", resumed), { message: /goes no further/, exitCode: 4 });
+    await journal.close();
   });
 
   it("is resumed after its last complete line", async () => {
