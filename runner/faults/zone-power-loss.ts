@@ -111,7 +111,11 @@ export default defineFault<{ machines?: PowerOff }>({
 
   claims(undoRecord) {
     const { instances = [], nodePools, ...record } = powerRecord.parse(undoRecord);
-    return [...changedGroups(record), ...instances.map(({ id }) => id), ...(nodePools?.pools ?? []).map(({ name }) => `node pool ${name}`)];
+    return [
+      ...changedGroups(record),
+      ...instances.map(({ id }) => id),
+      ...(nodePools?.pools ?? []).map(({ name }) => `node pool ${name}`),
+    ];
   },
 
   async preflight({ undo }, context) {

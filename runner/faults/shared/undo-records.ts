@@ -1,6 +1,15 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { advice, ExpectedError, listed, messageOf, Refused, shortName, type UndoRecord, type Volume } from "../../core/index.ts";
+import {
+  advice,
+  ExpectedError,
+  listed,
+  messageOf,
+  Refused,
+  shortName,
+  type UndoRecord,
+  type Volume,
+} from "../../core/index.ts";
 import type { FaultContext } from "../../kinds/index.ts";
 import { codeOf, isConflict, isDenied, isGone, missingRight, type MachineRef } from "../../platform/index.ts";
 import { patiently } from "../../undoing/index.ts";

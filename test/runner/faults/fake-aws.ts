@@ -37,7 +37,10 @@ export class FakeAws extends FakeAccount {
       traffic: { hosts: ["*.example.com"], maxRate: "100/s", maxRequests: 10_000 },
       events: { nats: { servers: "nats.example.com:4222" }, topics: ["orders.placed"] },
     });
-    const events = { describe: async () => ({ denied: [] }), publish: (event: PublishedEvent, done: () => void): void => (this.published.push(event), done()) };
+    const events = {
+      describe: async () => ({ denied: [] }),
+      publish: (event: PublishedEvent, done: () => void): void => (this.published.push(event), done()),
+    };
     const commands = this.commands.client();
     const sts = { accountId: async () => environment.aws!.accountId, endsBefore: async () => undefined };
     const etcd = this.etcd.fleet();

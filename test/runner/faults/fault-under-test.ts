@@ -122,8 +122,7 @@ export function underTest(
           },
         ),
       ),
-    preflight: (plan) =>
-      clock.until(fault.preflight!(plan, { ...context("run-1", plan), hitMachines: plan.targets })),
+    preflight: (plan) => clock.until(fault.preflight!(plan, { ...context("run-1", plan), hitMachines: plan.targets })),
     inject: (plan, run = "run-1", also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
     undo: (plan, run = "run-1") =>
       clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),

@@ -22,7 +22,11 @@ const nothing = { instances: [], groups: [], volumes: [] };
 
 type Row = [what: string, isRefused: boolean, fault: PlannedFault, more: Partial<GuardInput>, inventory?: Inventory];
 
-function listed(machine: object, ownHost = laptop, reach: object = { ssh: {} }): [PlannedFault, Partial<GuardInput>, Inventory] {
+function listed(
+  machine: object,
+  ownHost = laptop,
+  reach: object = { ssh: {} },
+): [PlannedFault, Partial<GuardInput>, Inventory] {
   const environment = sampleEnvironment({ machines: [{ name: "m1", ...machine }], reach });
   const inventory = { ...nothing, machines: listedMachines(environment) };
   return [faultOn([targetOf(inventory.machines[0]!, inventory)]), { environment, ownHost }, inventory];
@@ -71,7 +75,10 @@ describe("the guard, on the machine that firedrill runs on,", () => {
     });
     const world = { ...aws.world(), environment: sampleEnvironment(), ownHost };
     for (let seed = 0; seed < 10; seed += 1)
-      assert.notEqual((await makePlan({ scenario, world, kinds, inventory: platform, seed })).zones["zone"], "eu-west-1a");
+      assert.notEqual(
+        (await makePlan({ scenario, world, kinds, inventory: platform, seed })).zones["zone"],
+        "eu-west-1a",
+      );
   });
 });
 

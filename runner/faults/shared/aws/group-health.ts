@@ -68,7 +68,8 @@ export async function membersAtRisk(
     if (!isHit && (state !== "running" || lifecycle !== "InService")) return undefined;
     if (state !== "running") return `is ${state}`;
     if (notStarted.has(id)) return "has not been started yet";
-    if (!healthy) return `is marked as unhealthy by the group (if it is well, run ${markHealthy(id, world.environment)})`;
+    if (!healthy)
+      return `is marked as unhealthy by the group (if it is well, run ${markHealthy(id, world.environment)})`;
     // Whoever has resumed the group by hand has settled what we can't find out.
     if (failed.status === "rejected")
       return isHit && isProtecting ? `may be failing its health checks (${messageOf(failed.reason)})` : undefined;
@@ -76,7 +77,10 @@ export async function membersAtRisk(
     return failed.value.get(id) ?? (isTooEarly ? "went down too recently for its load balancer to tell" : undefined);
   };
   return instances.flatMap(({ id, name, state }) => {
-    const risk = riskOf(members.find(({ instanceId }) => instanceId === id)!, state);
+    const risk = riskOf(
+      members.find(({ instanceId }) => instanceId === id)!,
+      state,
+    );
     return risk === undefined ? [] : `${name === id ? id : `${shortName(name)} (${id})`} ${risk}`;
   });
 }
