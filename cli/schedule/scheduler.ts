@@ -113,8 +113,14 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
         words: scheduleWords,
         once: options.once,
         look: (open) => whatItLeft(open, out, chosen),
-        // A scheduler may run for months.
-        run: (slot, signal) => run(slot, state, signal).finally(uploadQueued),
+        async run(slot, signal) {
+          try {
+            return await run(slot, state, signal);
+          } finally {
+            // A scheduler may run for months.
+            await uploadQueued();
+          }
+        },
       });
       if (options.once) return mostSevere(exits, exitCodes.notUndone);
       const last = exits.at(-1);

@@ -42,7 +42,8 @@ export default defineFault<{ processes: readonly Process[] }>({
   conditionalPermissions: [
     {
       ...protectionPermissions,
-      whenSet: ({ processes = [] }) => processes.some((one) => replacingProcesses.includes(one)),
+      whenSet: ({ processes = [] }: { processes?: readonly Process[] }) =>
+        processes.some((one) => replacingProcesses.includes(one)),
     },
   ],
   traits: { wording: { clause: "Auto Scaling was suspended" } },
