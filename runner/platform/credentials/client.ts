@@ -103,9 +103,13 @@ export async function openCredentials(
   };
 
   /** A token that a drill brings along expires like any other. */
-  const ofDrill = ({ url, headers = {} }: Destination, tls: Login["tls"]): Login => {
+  const ofDrill = (destination: Destination, tls: Login["tls"]): Login => {
+    const { url, headers = {} } = destination;
     const header = Object.keys(headers).find(isSecretName);
-    if (header === undefined) return { ...anonymous, tls };
+    if (header === undefined) {
+      const isPrivate = hasPrivateResponses(hosts.get(new URL(url).origin)?.settings, mayLogIn(destination));
+      return { ...anonymous, isPrivate, tls };
+    }
     const session = new Session(undefined, clock, mask);
     session.take({ headers: noHeaders, secrets: [] }, Infinity);
     const setting = `the drill's ${header} header`;
@@ -158,6 +162,14 @@ export async function openCredentials(
       for (const session of sessions) session.close();
     },
   };
+}
+
+/** Whether a header, a query parameter or a field of the body is named like a login. */
+function mayLogIn({ url, headers = {}, body = "" }: Destination): boolean {
+  const fields = `${new URL(url).search} ${body}`.match(/[\w-]{1,60}(?="?\s*[:=])/g) ?? [];
+  return [...Object.keys(headers), ...fields].some(
+    (name) => isSecretName(name) || /auth(?!or)|session|jwt|signature|^sig$|(?:subscription|functions)-key/i.test(name),
+  );
 }
 
 /** The issuer for a private service may be private too, or public. */

@@ -9,6 +9,7 @@ export interface Destination {
   readonly url: string;
   readonly method?: string | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly body?: string | undefined;
   readonly serverName?: string | undefined;
   /** `node-local`: through proxies whose addresses may not be known yet. */
   readonly via?: string | undefined;

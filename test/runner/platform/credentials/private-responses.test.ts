@@ -61,9 +61,25 @@ describe("the response to a request with a login", () => {
   for (const [answer, expect, says] of failures)
     it(`is left out of ${says.source}`, async () => assert.match(await saidOf(answer, send({ expect })), says));
 
-  it("is left out if the login is the drill's own header", async () => {
-    const spec = { headers: { Cookie: "session=1" } };
-    assert.equal(await saidOf(json(500, { data }), send(spec), () => ({})), "5xx: 500 “…”");
+  it("is left out if the drill brings its own login, in a header, the query or the body", async () => {
+    for (const [query, spec] of [
+      ["", { headers: { Cookie: "session=1" } }],
+      ["", { headers: { "X-Auth": "1" } }],
+      ["?api_key=1", {}],
+      ["", { method: "POST", body: '{ "user": "ada", "password": "1" }' }],
+      ["", { method: "POST", body: "user=ada&password=1" }],
+    ] as const) {
+      const ask: ReturnType<typeof send> = (world, url) => send(spec)(world, url + query);
+      assert.equal(await saidOf(json(500, { data }), ask, () => ({})), "5xx: 500 “…”");
+    }
+  });
+
+  it("is told from that to a request without one", async () => {
+    const { url, close } = await startServer(json(500, { data }));
+    const world = worldOf({ traffic: { hosts: ["127.0.0.1"], maxRate: "9/s", maxRequests: 9 } });
+    afterTest(() => (close(), world.close()));
+    const spec = { method: "POST", headers: { "Idempotency-Key": "1" }, body: '{ "author": "a token of thanks" }' };
+    assert.match(await send(spec)(world, `${url}?page=2`), new RegExp(data));
   });
 
   it("is left out of a token issuer's error, apart from a standard code", async () => {
