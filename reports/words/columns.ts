@@ -133,20 +133,30 @@ function longestWord(texts: readonly string[]): number {
   return widthOf(texts.flatMap((text) => text.split(breaks)));
 }
 
-/** Wraps between words, or in a name after a hyphen. Returns at least one line. */
+const program =
+  /firedrill (?:approve|baseline|gameday|gate|history|list|permissions|plan|recover|report|run|status|stop|survey)|kubectl|etcdctl|aws \w+ \w+-[\w-]+/;
+/** To the end of its clause, which a quoted argument doesn't end. */
+const command = new RegExp(String.raw`\b(?:${program.source})(?:(?<![;,:.)]) (?:'[^']*'(?:\\''[^']*')*\S*|\S+))*`, "g");
+/** Stands for a command's spaces while wrapping. */
+const glue = "\0";
+
+/**
+ * Wraps between words, or in a name after a hyphen. Returns at least one line. A command stays whole even if it is too
+ * long, so that it can be pasted.
+ */
 function brokenUp(text: string, width: number): string[] {
   const lines = [""];
-  for (const word of text.split(breaks)) {
+  for (const word of text.replaceAll(command, (whole) => whole.replaceAll(" ", glue)).split(breaks)) {
     const line = lines.at(-1)!;
     if (line === "") lines[lines.length - 1] = word;
     else if (line.length + 1 + word.length <= width) lines[lines.length - 1] = `${line} ${word}`;
     else lines.push(word);
-    while (lines.at(-1)!.length > width) {
+    while (lines.at(-1)!.length > width && !word.includes(glue)) {
       const long = lines.at(-1)!;
       const between = Math.max(long.lastIndexOf("-", width - 1), long.lastIndexOf(" ", width - 1)) + 1;
       const at = between > width / 2 ? between : width;
       lines.splice(-1, 1, long.slice(0, at).trimEnd(), long.slice(at));
     }
   }
-  return lines;
+  return lines.map((line) => line.replaceAll(glue, " "));
 }

@@ -200,7 +200,9 @@ describe("what commands print", () => {
       // A command for copying stays on one line.
       for (const [what, told] of Object.entries(all))
         assert.deepEqual(
-          told.split("\n").filter((line) => line.length > columns && !/^ +drill +firedrill run /.test(line)),
+          told
+            .split("\n")
+            .filter((line) => line.length > columns && !/^ *(drill +)?firedrill (run|recover) /.test(line)),
           [],
           what,
         );
