@@ -82,14 +82,13 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
     for (const [name, { needs }] of Object.entries(options))
       if (needs && name in given && !(needs in given))
         throw new UsageError(`${flagOf(name)} only applies together with ${flagOf(needs)}`);
-    const typed = { ...given };
     const run = async (): Promise<number> => {
       try {
         if (declared.runsDrills) (await import("./run/job-record.ts")).recordJobProcess(given["out"] as string);
         const use = declared.platform?.(given as never);
         if (use || "envFrom" in given)
           await (await import("./settle-platform.ts")).settlePlatform(given, use, declared);
-        (await import("./advice.ts")).adviseFor(typed, given, declared, parser.processedArgs);
+        (await import("./terminal/advice.ts")).adviseFor(given, declared, parser.processedArgs);
         return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
       } catch (error) {
         const shown = await (

@@ -4,6 +4,7 @@ import { environmentLimitBytes } from "../runner/environment/index.ts";
 import { textOrEmpty } from "../scenarios/read-file.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "./inside.ts";
 import { usualEnvironmentFile, type AnyCommand, type PlatformUse } from "./options.ts";
+import { noteCopy } from "./terminal/advice.ts";
 import { warn } from "./terminal/output.ts";
 import { comeFirst } from "./terminal/processes.ts";
 import { defaultEnvironment } from "./platform/default-environment.ts";
@@ -33,6 +34,7 @@ export async function settlePlatform(
     const { fromBranch } = await import("./trust/from-branch.ts");
     const copied = async (file: string): Promise<string> => {
       const copy = await fromBranch(envFrom, file);
+      noteCopy(copy, { env: file, envFrom });
       if (!withoutPlugins) await (await import("./trust/branch-packages.ts")).installPluginPackages(copy);
       return copy;
     };

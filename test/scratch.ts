@@ -30,7 +30,7 @@ export const mochaHooks = {
   beforeEach(): void {
     beforeTest = cleanUps.length;
     // An earlier test may have run a command in this process.
-    adviseWith({ env: undefined, lab: undefined, envFrom: undefined, out: undefined, drill: undefined });
+    adviseWith({});
   },
   afterEach: (): Promise<void> => cleanUpTo(beforeTest),
   afterAll: (): Promise<void> => cleanUpTo(0),

@@ -2,6 +2,7 @@ import { lstatSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import {
+  advice,
   exitCodes,
   ExpectedError,
   messageOf,
@@ -18,7 +19,7 @@ import { drillFingerprint, seedOf } from "../../runner/planning/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { askForName } from "../terminal/confirm.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { platformWords, shellWords } from "../terminal/arguments.ts";
+import { shellWords } from "../terminal/arguments.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { lookOnly, planText, powersFor } from "../plan/plan.ts";
 import { terminalColumns, visibleLines } from "../terminal/output.ts";
@@ -64,15 +65,8 @@ export async function approveCommand(
     async (seen) => seen,
   );
   if (ofPlan !== undefined && prepared.planHash !== what) {
-    const again = shellWords([
-      "firedrill",
-      "plan",
-      name,
-      ...options.set.flatMap((set) => ["--set", set]),
-      ...platformWords(options),
-    ]);
     throw new Refused([
-      `this is plan ${prepared.planHash}, not ${what}: the drill, its settings, the environment or the platform changed since it was planned; plan again: ${again}`,
+      `this is plan ${prepared.planHash}, not ${what}: the drill, its settings, the environment or the platform changed since it was planned; plan again: ${advice("plan")}`,
     ]);
   }
   // A drill may be approved at an hour at which it may not run.

@@ -18,14 +18,7 @@ import { warnOfLocalLock } from "../platform/shared-lock.ts";
 import { currentJob, recordJobRun } from "../run/job-record.ts";
 import { drillOrigin, tellRun, thisHost } from "../run/record.ts";
 import { whoRuns } from "../who-runs.ts";
-import {
-  environmentFlag,
-  givenDuration,
-  lockTimeoutMs,
-  optionWords,
-  platformWords,
-  shellWords,
-} from "../terminal/arguments.ts";
+import { givenDuration, lockTimeoutMs, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { mask, warn } from "../terminal/output.ts";
 import { comeFirst, interruptSignal, stopSignals } from "../terminal/processes.ts";
 import { hasTerminal, type CommandProcess } from "./command-process.ts";
@@ -48,7 +41,6 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
   const signals = handleSignals(followed.running);
   const judged = await runDrill({
     ...watched,
-    environmentFlag: environmentFlag(options),
     command: `${shellWords(["firedrill", "during", ...watchWords(options)])} -- ${name}`,
     interrupt: signals.interrupt,
     // Only the command breaks anything, and the user typed it.
@@ -101,7 +93,6 @@ async function observeCommand(time: string, options: WatchOptions): Promise<numb
   let live: LiveOutput | undefined;
   const judged = await runDrill({
     ...watched,
-    environmentFlag: environmentFlag(options),
     command: shellWords(["firedrill", "during", "--for", time, ...watchWords(options)]),
     interrupt: interruptSignal("the reports are being written; firedrill will then exit"),
     async confirm() {

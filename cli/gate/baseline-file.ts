@@ -22,7 +22,7 @@ export async function readBaseline(source: string, path: string): Promise<{ base
   const text = await fileOn(source, path);
   if (text === undefined)
     throw new ExpectedError(
-      `${path} is not on branch ${source}. For a first baseline, run the gate with --baseline none, then firedrill baseline update, and merge the file. If the suite was renamed or moved, name the old file under its key “baseline”`,
+      `${path} is not on branch ${source}. For a first baseline, run the gate with --baseline none, then ${advice("baseline update")}, and merge the file. If the suite was renamed or moved, name the old file under its key “baseline”`,
     );
   return { baseline: parseBaseline(text, name), source: name };
 }

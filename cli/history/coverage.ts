@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { coveragePage, coverageText } from "../../reports/past/coverage.ts";
 import { coverageWords } from "../../reports/words/coverage.ts";
 import { coverageOf, readLiveServices, type LiveServices } from "../../runner/campaigns/index.ts";
@@ -7,11 +8,11 @@ import { environmentNameOf, type RunSummary } from "../../runner/history/index.t
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { requireVerifiedTls } from "../../runner/planning/index.ts";
 import { platformIds } from "../../runner/platform/index.ts";
-import { quoted } from "../../scenarios/shell.ts";
-import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
+import { out as usualOut, type OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { fileIn } from "../store/open.ts";
+import { isFolder } from "../terminal/arguments.ts";
 import type { history } from "./command.ts";
 import { show } from "./history.ts";
 import { mayPass, momentOf } from "../results/read-runs.ts";
@@ -41,12 +42,14 @@ export async function coverageCommand(options: OptionsOf<typeof history>): Promi
   const pages = new Map(
     team.runs.flatMap(({ summary, folder, hasPage }) => (hasPage ? [[summary.run, folder] as const] : [])),
   );
-  const flags =
-    chosen?.environment.store && chosen.file !== usualEnvironmentFile ? ` --env ${quoted(chosen.file)}` : "";
+  const pathOf = (run: string): string => {
+    const folder = join(options.out, run);
+    return options.out !== usualOut.default && isFolder(folder) ? folder : run;
+  };
   return show({ ...coverage, warnings, incomplete }, options, {
     file: "coverage.html",
     page: (data) => coveragePage(data, pages),
-    text: (data, style) => coverageText(data, style, flags),
+    text: (data, style) => coverageText(data, style, pathOf),
   });
 }
 

@@ -1,4 +1,12 @@
-import { exitCodes, ExpectedError, messageOf, randomSeed, realClock, Refused } from "../../runner/core/index.ts";
+import {
+  advice,
+  exitCodes,
+  ExpectedError,
+  messageOf,
+  randomSeed,
+  realClock,
+  Refused,
+} from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
@@ -18,9 +26,7 @@ import { RunStore } from "../../runner/history/index.ts";
 import { namespacesInWords, StoreUnavailable, visibleNamespaces, type World } from "../../runner/platform/index.ts";
 import { checkLockAccess } from "../../runner/recovery/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { boundsText, proposedBounds } from "../plan/bounds-text.ts";
-import { optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { drillsFor, fittingDrills } from "../drills/fitting-drills.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
 import { print } from "../terminal/output.ts";
@@ -77,9 +83,9 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     for (const { says, fix } of unverified) print(`warning   TLS is not verified: ${says}; ${fix}`);
     for (const line of [...unknown, ...conditional.unknown]) print(`unknown   ${line}`);
     if (limitedTo) print(`unknown   nodes, zones, and everything else outside ${namespacesInWords(limitedTo)}`);
-    if (drills.length === 0) print(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}`);
+    if (drills.length === 0) print(`fits      ${await whatFits(chosen.environment, kinds)}`);
     print(
-      `${checked + atStore.checked + atPostgres.checked + atBrokers.checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...optionWords("--env", options.env)].map(quoted).join(" ")}`,
+      `${checked + atStore.checked + atPostgres.checked + atBrokers.checked} permissions checked, ${missing.length} missing; to see what is needed: ${advice("permissions")}`,
     );
     // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
     const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== "expected");
@@ -127,7 +133,7 @@ async function checkDatabases(world: World): Promise<{ checked: number; missing:
 }
 
 /** One line only: another command lists the drills, and why the others don't fit. */
-async function whatFits(environment: Environment, kinds: Kinds, platform: readonly string[]): Promise<string> {
+async function whatFits(environment: Environment, kinds: Kinds): Promise<string> {
   const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
     if (error instanceof ExpectedError) return messageOf(error);
     throw error;
@@ -135,7 +141,7 @@ async function whatFits(environment: Environment, kinds: Kinds, platform: readon
   if (typeof all === "string") return `can't tell which drills this platform can run: ${all}`;
   const fitting = all.filter(({ fits }) => fits);
   const [first] = fitting;
-  return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ""}; to list them: ${shellWords(["firedrill", "list", "drills", "--fits", ...platform])}`;
+  return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ""}; to list them: ${advice("list drills --fits")}`;
 }
 
 async function boundsOf(

@@ -1,9 +1,8 @@
-import { ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
+import { advice, ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { canRun, fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
-import { shellWords } from "../terminal/arguments.ts";
 import { withHowToGrant } from "../platform/granting.ts";
 
 const mostNamed = 3;
@@ -12,17 +11,13 @@ interface Attempt {
   readonly scenario: Scenario;
   readonly environment: Environment;
   readonly kinds: Kinds;
-  readonly platform: readonly string[];
   readonly rights: readonly string[];
 }
 
 /** Rethrows an error with a hint: the drills that do fit the platform, or the commands that grant what was denied. */
-export async function withHints(
-  error: unknown,
-  { scenario, environment, kinds, platform, rights }: Attempt,
-): Promise<never> {
+export async function withHints(error: unknown, { scenario, environment, kinds, rights }: Attempt): Promise<never> {
   if (error instanceof NothingSelected || (error instanceof Refused && !canRun(scenario, environment, kinds))) {
-    const instead = await whatFitsInstead(scenario, environment, kinds, platform);
+    const instead = await whatFitsInstead(scenario, environment, kinds);
     if (instead !== undefined)
       error = new ExpectedError(`${error.message}\n${instead}`, error.exitCode, { cause: error });
   }
@@ -34,7 +29,6 @@ export async function whatFitsInstead(
   { tags }: Scenario,
   environment: Environment,
   kinds: Kinds,
-  platform: readonly string[],
 ): Promise<string | undefined> {
   const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
     if (error instanceof ExpectedError) return undefined;
@@ -46,7 +40,7 @@ export async function whatFitsInstead(
     .filter(({ fits }) => fits)
     .toSorted((a, b) => inCommon(b) - inCommon(a))
     .slice(0, mostNamed);
-  const list = shellWords(["firedrill", "list", "drills", "--fits", ...platform]);
+  const list = advice("list drills --fits");
   return fitting.length === 0
     ? `no drill in the catalogue fits this platform; to see why: ${list}`
     : `what this platform can run: ${fitting.map(({ name }) => name).join(", ")}; full list: ${list}`;

@@ -23,7 +23,7 @@ import {
   type Prepared,
 } from "../../runner/planning/index.ts";
 import type { World } from "../../runner/platform/index.ts";
-import { leftRuns, lockStanding, lockStore, type MarkFinding } from "../../runner/recovery/index.ts";
+import { leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
@@ -31,12 +31,13 @@ import { addressLines, resolveNames, type ResolvedName } from "./addresses.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
 import { trialLines, withRemedies } from "./probe-trials.ts";
 import { chooseDrill } from "../drills/drill.ts";
-import { environmentFlag, drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
+import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
 import { canRun } from "../drills/fitting-drills.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { expectationsFor } from "./expected.ts";
 import { howToGrant } from "../platform/granting.ts";
 import { terminalColumns, visibleLines, warn } from "../terminal/output.ts";
+import { inCheckout } from "../trust/from-branch.ts";
 import { withHints, whatFitsInstead } from "./hints.ts";
 import type { OptionsOf } from "../options.ts";
 import type { plan as declared } from "./command.ts";
@@ -54,8 +55,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const seed = options.seed ?? randomSeed();
   const { allowProtected, set } = options;
   const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
-  const here = { scenario, environment, kinds, platform: platformWords(options) };
-  const rights = [name, ...optionWords("--set", ...set), "--env", file];
+  const rights = [name, ...optionWords("--set", ...set), "--env", inCheckout(file)];
   const { prepared, bounds, lock, approval } = await lookOnly(
     { scenario, kinds, environment, seed, allowProtected },
     async (seen, world) => {
@@ -64,7 +64,6 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
         seen.refusals.length === 0
           ? await lockStanding(lockStore(environment, world, realClock), realClock, campaignIn(environment))
           : { left: [] };
-      const inWords = (fact: MarkFinding): string => markFindingInWords(fact, environmentFlag(options));
       // The run that holds the lock undoes its own faults before this one can start.
       const checked = standing.busy
         ? seen
@@ -74,7 +73,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
             world,
             clock: realClock,
             out: options.out,
-            inWords,
+            inWords: markFindingInWords,
           });
       const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
       const reasons = [
@@ -119,7 +118,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
         approval: state,
       };
     },
-  ).catch((error: unknown) => withHints(error, { ...here, rights }));
+  ).catch((error: unknown) => withHints(error, { scenario, environment, kinds, rights }));
   const { planHash: hash, refusals } = prepared;
   const warnings = [
     ...(prepared.warnings ?? []),
@@ -140,7 +139,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   for (const line of await howToGrant(prepared.deniedBy, environment, rights)) warn(line);
   const instead = canRun(scenario, environment, kinds)
     ? undefined
-    : await whatFitsInstead(scenario, environment, kinds, here.platform);
+    : await whatFitsInstead(scenario, environment, kinds);
   if (instead !== undefined) warn(instead);
   return refusals.length === 0 ? exitCodes.held : exitCodes.refused;
 }

@@ -7,6 +7,7 @@ import { steppedInto } from "../inside.ts";
 import { queueUpload } from "./upload-queue.ts";
 import { warn } from "../terminal/output.ts";
 import { openWorld } from "./connect.ts";
+import { advising } from "./environment-file.ts";
 import { removePool } from "./observer-pool.ts";
 import { warnOfLocalLock } from "./shared-lock.ts";
 
@@ -51,19 +52,21 @@ export async function lockForCampaign(
   const world = openWorld(environment, id);
   try {
     if (isLockOnNetwork(environment)) await requireVerifiedTls(world, process.env);
-    const lock = await takeCampaignLock({
-      kind,
-      run: id,
-      folder,
-      job: process.env["FIREDRILL_JOB"],
-      environment,
-      store: lockStore(environment, world, realClock),
-      clock: realClock,
-      words: recoveryWords,
-      ...wait,
-      onWait: warn,
-      note: (fact) => warn(recoveryWords.remark(fact)),
-    });
+    const lock = await advising(environment, () =>
+      takeCampaignLock({
+        kind,
+        run: id,
+        folder,
+        job: process.env["FIREDRILL_JOB"],
+        environment,
+        store: lockStore(environment, world, realClock),
+        clock: realClock,
+        words: recoveryWords,
+        ...wait,
+        onWait: warn,
+        note: (fact) => warn(recoveryWords.remark(fact)),
+      }),
+    );
     queueUpload(environment, out);
     process.env[marker] = [id, ...held.set(key, lock.ended).keys()].join(" ");
     return {

@@ -3,7 +3,7 @@ import type { Environment } from "../../runner/environment/index.ts";
 import { connect, type World } from "../../runner/platform/index.ts";
 import { mask } from "../terminal/output.ts";
 import { version } from "../version.js";
-import { ownPlace } from "./environment-file.ts";
+import { advising, ownPlace } from "./environment-file.ts";
 
 /** The caller closes it. @param run for the platform's audit logs */
 export function openWorld(environment: Environment, run?: string): World {
@@ -26,7 +26,7 @@ export async function withWorld<T>(
 ): Promise<T> {
   const world = openWorld(environment, run);
   try {
-    return await work(world);
+    return await advising(environment, () => work(world));
   } finally {
     await world.close();
   }

@@ -1,7 +1,8 @@
-import { ExpectedError } from "../../runner/core/index.ts";
+import { adviseOn, ExpectedError, type TypedPlatform } from "../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../runner/environment/index.ts";
 import type { OwnPlace } from "../../runner/platform/index.ts";
 import { dropStrayMarker, requireOwnLab, steppedInto } from "../inside.ts";
+import { asTyped, ownLabMarker } from "../terminal/advice.ts";
 import { mask, warn } from "../terminal/output.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
@@ -31,7 +32,15 @@ export async function chooseEnvironment(
     envCopy,
   );
   await requireOwnLab(environment, file);
+  if (envCopy === undefined) namedAs.set(environment, asTyped({ env, lab }));
   return { environment, file };
+}
+
+const namedAs = new WeakMap<Environment, TypedPlatform | undefined>();
+
+/** The advice that `work` gives names this environment, even if a suite or a game day chose it. */
+export function advising<T>(environment: Environment, work: () => T): T {
+  return adviseOn(namedAs.get(environment), work);
 }
 
 /** Stopping and undoing go ahead without secrets that they may not need, and plugins and names need none. */
@@ -74,8 +83,6 @@ async function fileOfLab(lab: string): Promise<string> {
   const { labEnvironmentFile } = await import("../../lab/index.ts");
   return labEnvironmentFile(lab);
 }
-
-export const ownLabMarker = "FIREDRILL_OWN_LAB";
 
 export function ownLab(): boolean {
   return process.env[ownLabMarker] !== undefined;

@@ -1,7 +1,7 @@
 import { markFindingInWords } from "../../reports/words/marks.ts";
 import { statusWords } from "../../reports/words/status.ts";
 import { failingMembers, lacksOf, type Lack } from "../../runner/campaigns/index.ts";
-import { messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
+import { advice, messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { discover, requireVerifiedTls } from "../../runner/planning/index.ts";
 import { otherPlatform } from "../../runner/platform/index.ts";
@@ -11,8 +11,6 @@ import { lostRuns, recordsIn } from "./locks.ts";
 
 interface HealthCheckOptions {
   readonly out: string;
-  /** How the user named the environment, for the commands that it suggests. */
-  readonly platform: string;
   readonly stop?: AbortSignal;
   warn?(line: string): void;
 }
@@ -22,7 +20,7 @@ export function healthCheck(
   environment: Environment,
   options: HealthCheckOptions,
 ): Promise<{ lacks: Lack[]; inventory: Inventory }> {
-  const { platform, stop } = options;
+  const { stop } = options;
   // Credentials that only read the platform may have no right to the lock.
   const withoutLock = (error: unknown): [] => {
     options.warn?.(`warning: ${statusWords.notSearched({ what: "the lock", why: messageOf(error) })}`);
@@ -44,10 +42,8 @@ export function healthCheck(
     const { refusals } = await checkMarks({ world, clock: realClock, out: options.out, usesReach: false });
     const lost = await lostRuns(await recordsIn([lockStore(environment, world, realClock)]).catch(withoutLock));
     const marked = [
-      ...refusals.map((finding) => markFindingInWords(finding, platform)),
-      ...lost.map((record) =>
-        statusWords.broken({ what: statusWords.lost(record), todo: `firedrill recover --sweep ${platform}` }),
-      ),
+      ...refusals.map(markFindingInWords),
+      ...lost.map((record) => statusWords.broken({ what: statusWords.lost(record), todo: advice("recover --sweep") })),
     ].map((why) => ({ what: environment.name, why, isError: true as const, mayBeMeant: false }));
     return { lacks: [...lacksOf(inventory), ...(await failingMembers(inventory, world, stop)), ...marked], inventory };
   });

@@ -3,7 +3,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import { needsOf, type Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { exitOf, onSignals, stopSignals } from "../terminal/processes.ts";
-import { ownLabMarker } from "./environment-file.ts";
+import { ownLabMarker } from "../terminal/advice.ts";
 import { warn } from "../terminal/output.ts";
 
 export interface LabParts {

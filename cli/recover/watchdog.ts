@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { lostWords, undoneText, watchdogWords } from "../../reports/words/cleanup.ts";
-import { exitCodes, ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { environmentSchema, hideSecrets, type Environment } from "../../runner/environment/index.ts";
 import { connectInCluster } from "../../runner/platform/index.ts";
 import {
@@ -105,7 +105,7 @@ async function leaveToCluster(secret: SharedSecret): Promise<void> {
   try {
     await secret.goWith(job);
   } catch (error) {
-    say(`${secret.where} will outlive this Job, until somebody runs firedrill recover --sweep: ${messageOf(error)}`);
+    say(`${secret.where} will outlive this Job, until somebody runs ${advice("recover --sweep")}: ${messageOf(error)}`);
   }
 }
 

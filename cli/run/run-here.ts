@@ -4,13 +4,13 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { campaignIn } from "../platform/campaign.ts";
 import { ownLab } from "../platform/environment-file.ts";
-import { environmentFlag, platformWords, type NamedPlatform } from "../terminal/arguments.ts";
+import { platformWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { thisProgram } from "../terminal/processes.ts";
 import { noteOwnRecord } from "../trust/agreements.ts";
 import { whoRuns } from "../who-runs.ts";
 import { drillOrigin, thisHost } from "./record.ts";
 
-type Derived = "by" | "campaign" | "drillFile" | "environmentFlag" | "host" | "watchdog";
+type Derived = "by" | "campaign" | "drillFile" | "host" | "watchdog";
 
 /** Runs a drill in this process, as part of the campaign that holds the lock, if one does. @throws as `runDrill` does */
 export async function runHere(
@@ -26,7 +26,6 @@ export async function runHere(
     by: whoRuns(environment, process.env),
     campaign: campaignIn(environment),
     drillFile: await drillOrigin(read),
-    environmentFlag: environmentFlag(options),
     host: thisHost(),
     watchdog: hasWatchdog ? [...thisProgram(), "watchdog", ...platformWords(options)] : undefined,
   });

@@ -16,6 +16,7 @@ import { warnOfLocalLock } from "../platform/shared-lock.ts";
 import { journalLines, liveOutput, type LiveOutput } from "../live/output.ts";
 import { approvalRule } from "../../runner/environment/index.ts";
 import { terminalColumns, warn } from "../terminal/output.ts";
+import { inCheckout } from "../trust/from-branch.ts";
 import { recordJobRun } from "./job-record.ts";
 import type { OptionsOf } from "../options.ts";
 import type { run } from "./command.ts";
@@ -81,9 +82,9 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     },
     say: warn,
   }).catch(async (error: unknown) => {
-    const rights = [name, ...optionWords("--set", ...options.set), "--env", file];
+    const rights = [name, ...optionWords("--set", ...options.set), "--env", inCheckout(file)];
     const { withHints } = await import("../plan/hints.ts");
-    return withHints(error, { scenario, environment, kinds, platform: platformWords(options), rights });
+    return withHints(error, { scenario, environment, kinds, rights });
   });
   // With --json, standard output belongs to the journal.
   await tellRun(judged, environment, options, options.json ? process.stderr : process.stdout);

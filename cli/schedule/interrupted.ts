@@ -7,7 +7,7 @@ import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import { isAlive, localLockOf, lockStore, NotBegun, type LeftRun } from "../../runner/recovery/index.ts";
-import type { ChosenEnvironment } from "../platform/environment-file.ts";
+import { advising, type ChosenEnvironment } from "../platform/environment-file.ts";
 import { readRun } from "../recover/recover.ts";
 import { withWorld } from "../platform/connect.ts";
 
@@ -15,11 +15,11 @@ import { withWorld } from "../platform/connect.ts";
 export async function whatItLeft(
   { begun }: OpenSlot,
   out: string,
-  { environment, file }: ChosenEnvironment,
+  { environment }: ChosenEnvironment,
 ): Promise<{ run?: string; todo: string }> {
   const name = begun?.run;
   if (name === undefined || !existsSync(join(out, name, journalFileName)))
-    return { todo: slotWords.noRun(begun, file) };
+    return { todo: advising(environment, () => slotWords.noRun(begun)) };
   const run = join(out, name);
   return { run, todo: todoFor(await readRun(run), await isUnderWay(name, environment), name, out) };
 }

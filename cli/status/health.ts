@@ -3,7 +3,6 @@ import { exitCodes } from "../../runner/core/index.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
 import { healthCheck } from "../platform/health.ts";
 import { print, warn } from "../terminal/output.ts";
-import { environmentFlag } from "../terminal/arguments.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
 
@@ -13,11 +12,7 @@ import type { status } from "./command.ts";
  */
 export async function healthCommand(options: OptionsOf<typeof status>): Promise<number> {
   const { environment } = await requireEnvironment(options, "to check");
-  const { lacks, inventory } = await healthCheck(environment, {
-    out: options.out,
-    platform: environmentFlag(options),
-    warn,
-  });
+  const { lacks, inventory } = await healthCheck(environment, { out: options.out, warn });
   if (options.json) print(JSON.stringify({ environment: environment.name, lacks }));
   else
     print(

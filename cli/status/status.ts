@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { recoverIn } from "../../reports/words/endings.ts";
 import { statusWords } from "../../reports/words/status.ts";
 import {
   lastRun,
@@ -63,7 +64,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
       .filter(({ started }) => !underWay.includes(started.run))
       .map(({ started, open, folder }) => ({
         what: statusWords.notUndone({ started, open }),
-        todo: `firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`,
+        todo: recoverIn(basename(folder), dirname(folder)),
         since: open.map(({ since }) => since).sort()[0]!,
         tried: open.flatMap(({ tried }) => tried ?? []),
       })),

@@ -1,4 +1,4 @@
-import { adviseWith, advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import {
   addHold,
@@ -25,10 +25,8 @@ import { stop, theOneMeant } from "./stop.ts";
 export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
   if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
   return withStores(options, async (stores, environment) => {
-    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment("lock"))) {
-      adviseWith({ env: usualEnvironmentFile });
+    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment("lock")))
       return holdCommand(reason, { env: usualEnvironmentFile });
-    }
     const store = environment ? stores[0]! : await lockOfRun(stores);
     const stoppedHere = await stopHereIfDown(store);
     const own = { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };

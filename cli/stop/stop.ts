@@ -5,7 +5,7 @@ import { undoneText } from "../../reports/words/cleanup.ts";
 import { stopWords } from "../../reports/words/stop.ts";
 import { obstacleInWords } from "../../reports/words/endings.ts";
 import { ActNames } from "../../reports/words/live.ts";
-import { adviseWith, advice, exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { journalFileName, readJournal } from "../../runner/journal/index.ts";
 import {
   currentFolder,
@@ -53,10 +53,7 @@ export async function stopCommand(options: StopOptions, isNamed = true): Promise
     const all = (await Promise.all(stores.map(readLock))).flat();
     const held = all.filter(({ record }) => run === undefined || namesIn(record).includes(run));
     if (held.length > 0) return stop(theOneMeant(held, await ownRuns()), run);
-    if (!environment && (await mayUseDefault())) {
-      adviseWith({ env: usualEnvironmentFile });
-      return stopCommand({ ...options, env: usualEnvironmentFile }, false);
-    }
+    if (!environment && (await mayUseDefault())) return stopCommand({ ...options, env: usualEnvironmentFile }, false);
     if (run === undefined) return nothingHeld(stores, environment, isNamed);
     const hint =
       meant(

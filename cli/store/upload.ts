@@ -16,6 +16,7 @@ import type { RunStore } from "../../runner/history/index.ts";
 import { entriesIfAny, journalFileName } from "../../runner/journal/index.ts";
 import { StoreUnavailable } from "../../runner/platform/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
+import { advising } from "../platform/environment-file.ts";
 import { runningNow } from "../platform/locks.ts";
 import type { Upload } from "../platform/upload-queue.ts";
 import { isFolder } from "../terminal/arguments.ts";
@@ -45,7 +46,7 @@ export async function uploadPending(
       if (completesLost) await completeLost(environment, out, { stop: stop.signal });
     });
   } catch (error) {
-    warn(storeWords.postponed(out, messageOf(error)));
+    warn(advising(environment, () => storeWords.postponed(out, messageOf(error))));
   } finally {
     cancel();
   }

@@ -36,11 +36,6 @@ export function platformWords({ env, lab }: NamedPlatform): string[] {
   return [...optionWords("--env", env), ...optionWords("--lab", lab)];
 }
 
-/** The same, for a command that somebody is told to type. */
-export function environmentFlag(options: NamedPlatform): string {
-  return shellWords(platformWords(options));
-}
-
 export function drillWords(
   { drill, set, seed, undoEarly }: DrillWords,
   platform: readonly string[],

@@ -1,6 +1,6 @@
+import { advice } from "../../runner/core/advice.ts";
 import type { Evidence, HeldDay, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { document, section } from "../page/document.ts";
 import { cell, figures, html, name, plainTable, rowHead, type Content, type Markup } from "../page/markup.ts";
 import { badge } from "../page/verdict.ts";
@@ -39,7 +39,7 @@ export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {
       html`${
         leftBroken.length > 0 &&
         html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">${alarmWords.title}</h2>
-<ul>${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>firedrill recover ${quoted(run)}</code></li>`)}</ul></section>`
+<ul>${leftBroken.map(({ run, says }) => html`<li>${name(says)}: run <code>${advice("recover", run)}</code></li>`)}</ul></section>`
       }
 <header class="top"><p class="kind">firedrill <span>evidence</span></p>
 <h1>Digital operational resilience tests</h1>

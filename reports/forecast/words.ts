@@ -1,3 +1,4 @@
+import { advice } from "../../runner/core/advice.ts";
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { inMinutes } from "../../runner/core/durations.ts";
 import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
@@ -52,7 +53,7 @@ export function footnotes({ controlPlane, mesh, meshes = [], withoutPreStop, unj
 /** @param id `bank/deployment/web` */
 function drillOn(drill: string, id: string): string {
   const [namespace, ...workload] = id.split("/");
-  return `firedrill run ${drill} --set ${quoted(`namespace=${namespace}`)} --set ${quoted(`workload=${workload.join("/")}`)}`;
+  return advice("run", drill, "--set", `namespace=${namespace}`, "--set", `workload=${workload.join("/")}`);
 }
 
 function installationText({
@@ -75,7 +76,7 @@ function preStopText(ids: readonly string[]): string {
 }
 
 function controlPlaneText({ nodes, needs }: NonNullable<Forecast["controlPlane"]>): string {
-  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. To test it: firedrill run control-plane-quorum-loss`;
+  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. To test it: ${advice("run", "control-plane-quorum-loss")}`;
 }
 
 export function withoutMeshText(cell: ServiceForecast["withoutMesh"], wants: number): string {
@@ -89,7 +90,7 @@ function meshText(mesh: NonNullable<Forecast["mesh"]>): string {
   const now = missingOn.length === 0 ? "" : `. It is currently down on ${listed(missingOn, 3)}`;
   if (enrolled)
     return `${daemonName(mesh)} lost on one node: that node's meshed pods are cut off until it restarts, but stay ready${now}. To test it: ${drillOn("mesh-proxy-kill", enrolled[0]!)}`;
-  return `${daemonName(mesh)} lost on one node: that node's pods can't reach other services until it restarts${now}. To test it: firedrill run linkerd-kill-one-node --set ${quoted(`namespace=${namespace}`)} --set ${quoted(`daemon=${daemon}`)}`;
+  return `${daemonName(mesh)} lost on one node: that node's pods can't reach other services until it restarts${now}. To test it: ${advice("run", "linkerd-kill-one-node", "--set", `namespace=${namespace}`, "--set", `daemon=${daemon}`)}`;
 }
 
 export function backText({ back, afterMs = 0, why }: Pick<Cell, "back" | "afterMs" | "why">): string {
@@ -186,17 +187,8 @@ export function standing({ accepted, proven }: Risk): string {
 export function drillCommand({ proof }: Risk): string | undefined {
   if (proof && Object.values(proof.set).some((value) => hasShellCode(String(value))))
     return `# ${quoted(proof.drill)}: no command is given, as one of the names contains shell characters`;
-  return (
-    proof &&
-    [
-      "firedrill",
-      "run",
-      proof.drill,
-      ...Object.entries(proof.set).flatMap(([name, value]) => ["--set", `${name}=${value}`]),
-    ]
-      .map(quoted)
-      .join(" ")
-  );
+  const set = Object.entries(proof?.set ?? {}).flatMap(([name, value]) => ["--set", `${name}=${value}`]);
+  return proof && advice("run", proof.drill, ...set);
 }
 
 export function headline({ services, risks, zones, unread, namespaces, unjudged }: Forecast): string {

@@ -1,5 +1,4 @@
 import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { document, section } from "../page/document.ts";
 import { cell, figures, html, name, plainTable, rowHead, tableHead, type Markup } from "../page/markup.ts";
 import { badge, sign } from "../page/verdict.ts";
@@ -19,6 +18,7 @@ import {
   momentText,
   momentTime,
   reportLink,
+  recoverDrill,
 } from "../words/day.ts";
 import { cut } from "../words/sentences.ts";
 import { nothing } from "../words/times.ts";
@@ -68,7 +68,7 @@ function alarm(day: JudgedDay): Markup | null {
   if (left.length === 0) return null;
   return html`<section class="alarm" role="alert" aria-labelledby="alarm">
 <h2 id="alarm">${alarmWords.title}</h2>
-<ul>${left.map(({ planned, runId }) => html`<li><b>${name(planned.title)}</b>: ${alarmWords.byHand(html`<code>${`firedrill recover ${runId ? quoted(runId) : ""}`.trim()}</code>`)}</li>`)}</ul>
+<ul>${left.map(({ planned, runId }) => html`<li><b>${name(planned.title)}</b>: ${alarmWords.byHand(html`<code>${recoverDrill(runId)}</code>`)}</li>`)}</ul>
 </section>`;
 }
 

@@ -1,6 +1,5 @@
 import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import {
   dayLine,
   nobodyAsked,
@@ -19,6 +18,7 @@ import {
   momentText,
   momentTime,
   reportLink,
+  recoverDrill,
 } from "../words/day.ts";
 import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/untrusted.ts";
 import { nothing } from "../words/times.ts";
@@ -71,8 +71,7 @@ function warning(day: JudgedDay): string {
   const left = leftBroken(day);
   if (left.length === 0) return "";
   const lines = left.map(
-    ({ planned, runId }) =>
-      `> - ${escaped(planned.title)}: ${alarmWords.byHand(code(`firedrill recover ${runId ? quoted(runId) : ""}`.trim())).join("")}`,
+    ({ planned, runId }) => `> - ${escaped(planned.title)}: ${alarmWords.byHand(code(recoverDrill(runId))).join("")}`,
   );
   return ["> [!CAUTION]", `> **${alarmWords.title}:**`, ...lines].join("\n");
 }

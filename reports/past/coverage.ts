@@ -1,6 +1,6 @@
+import { advice } from "../../runner/core/advice.ts";
 import type { Coverage, Proof } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { cell, figures, html, name, plainTable, rowHead } from "../page/markup.ts";
 import { searchable } from "../survey/controls.ts";
@@ -33,12 +33,12 @@ type Pages = ReadonlyMap<string, string>;
 
 const titles = { workload: "workloads", group: "groups", etcd: "etcd", other: "others" };
 
-/** @param flags what `firedrill report` needs to find the store, with a space in front */
-export function coverageText(coverage: Shown, style: Style = plainStyle, flags = ""): string {
+/** @param pathOf the folder of a run that `firedrill report` would not find by its name */
+export function coverageText(coverage: Shown, style: Style = plainStyle, pathOf = (run: string) => run): string {
   const wrapped = (texts: readonly string[]): string[] =>
     texts.flatMap((text) => sentenceLines(visible(text), style.columns));
   const rows = brokenCells(coverage).map(({ id, proof }) =>
-    [`${signs.broken} ${id}`, `firedrill report ${quoted(proof.run)}${flags}`].map(visible),
+    [`${signs.broken} ${id}`, advice("report", pathOf(proof.run))].map(visible),
   );
   const parts = [
     wrapped([coverageWords.title(coverage.environment)]).map(style.strong),

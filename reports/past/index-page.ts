@@ -1,3 +1,4 @@
+import { advice } from "../../runner/core/advice.ts";
 import type { ListedCampaign, ListedRun, Listing } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
@@ -108,7 +109,7 @@ ${cell(utcOf(startedAt).slice(0, 16), "num left")}
 ${cell(figures(time(tookMs)), "num left")}
 ${cell(figures(backAfter(summary)), "num left")}
 ${cell(isRunning ? nothing : figures(scoreText(score.value)), "num left")}
-${cell([isRunning ? plainWords.onlyBegun : figures(headline), isStored && html`<small><code>firedrill report ${folder}</code></small>`, problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
+${cell([isRunning ? plainWords.onlyBegun : figures(headline), isStored && html`<small><code>${advice("report", folder)}</code></small>`, problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
 ${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : isStored ? "stored" : nothing)}
 </tr>`;
 }

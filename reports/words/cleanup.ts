@@ -35,7 +35,7 @@ export function stuckInWords(stuck: Stuck): ForHuman {
     return {
       what: stuck.what,
       why: `could not be searched: ${stuck.why}`,
-      todo: "make it reachable or grant access (firedrill permissions), then sweep again",
+      todo: `make it reachable or grant access (${advice("permissions")}), then sweep again`,
     };
   const { thing, run, fault, untag } = stuck;
   const journal = run && ` from its journal (${advice("recover", run)}), with the version that ran it, or`;
@@ -90,7 +90,7 @@ export const recoverWords = {
   nothingLeft: (run: string) => `run ${run} has left nothing to undo`,
   notRecovered: (missing: readonly string[]) =>
     `when it ended, not everything it hit had recovered: ${visible(missing.join("; "))}`,
-  needsHuman: (run: string) => `run ${run}: a human is needed, then run ${advice("recover")} again`,
+  needsHuman: (run: string) => `run ${run}: a human is needed, then run ${advice("recover", run)} again`,
   foreign: (folder: string, environment: string) =>
     `${visible(folder)} is not a run that you started on this machine. In environment ${environment}, its journal would undo:`,
   outOfReach: (what: string, folder: string) =>

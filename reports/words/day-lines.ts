@@ -9,8 +9,16 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
 import { listedInProse } from "../../runner/core/counts.ts";
-import { quoted } from "../../scenarios/shell.ts";
-import { dayEnd, dayExit, dayHeadline, drillSays, drillState, killedMeanwhile, leftBroken } from "./day.ts";
+import {
+  dayEnd,
+  dayExit,
+  dayHeadline,
+  drillSays,
+  drillState,
+  killedMeanwhile,
+  leftBroken,
+  recoverDrill,
+} from "./day.ts";
 import { stopInWords } from "./gate.ts";
 import { aside, because, was } from "./sentences.ts";
 import { signs } from "./verdicts.ts";
@@ -107,8 +115,8 @@ export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
       (drill) =>
         `  ${drill.run && drill.state === "run" ? signs[drill.run.verdict.value] : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
     ),
-    ...leftBroken(day).map(({ planned, runId }) =>
-      `Something may still be broken by “${planned.title}”: firedrill recover ${runId ? quoted(runId) : ""}`.trimEnd(),
+    ...leftBroken(day).map(
+      ({ planned, runId }) => `Something may still be broken by “${planned.title}”: ${recoverDrill(runId)}`,
     ),
     ...(end === null ? [] : [end]),
     `${dayHeadline(day)} Exit code ${day.exitCode}: ${dayExit(day)}`,

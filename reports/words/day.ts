@@ -1,3 +1,4 @@
+import { advice } from "../../runner/core/advice.ts";
 import type {
   Answer,
   DayBodies,
@@ -88,6 +89,11 @@ export function reportLink({ runId }: DayDrill): string | null {
 
 export function leftBroken({ drills }: JudgedDay): readonly DayDrill[] {
   return drills.filter(({ mayBeLeft }) => mayBeLeft);
+}
+
+/** @param run null if it was never named */
+export function recoverDrill(run: string | null): string {
+  return run ? advice("recover", run) : advice("recover");
 }
 
 export function momentTime({ at }: DayMoment): string {

@@ -1,4 +1,5 @@
 // What is said about other runs' marks on the platform.
+import { advice } from "../../runner/core/advice.ts";
 import { listed } from "../../runner/core/counts.ts";
 import type { MarkedFault, MarkFinding } from "../../runner/recovery/index.ts";
 
@@ -9,8 +10,7 @@ function markedInWords({ run, fault, things }: MarkedFault): string {
   return `fault ${fault || "(unknown)"} of run ${run || "(unknown)"} is marked as in force on ${listed([...new Set(names)], maxNamed)}`;
 }
 
-/** @param platform the arguments that name the environment, such as `--env staging.yaml` */
-export function markFindingInWords(finding: MarkFinding, platform = "--env <file>"): string {
+export function markFindingInWords(finding: MarkFinding): string {
   if (finding.code === "not-searched") {
     const { unseen } = finding;
     const parts = unseen.map(({ what }) => what);
@@ -19,7 +19,9 @@ export function markFindingInWords(finding: MarkFinding, platform = "--env <file
   const { marked } = finding;
   if (finding.code === "nearby")
     return `${markedInWords(marked)}, for environment ${marked.environment} in the same account; if that is this platform, give both files the same name`;
-  const sweep = `firedrill recover --sweep ${finding.isOurs ? platform : `--env <the file of ${marked.environment}>`}`;
+  const sweep = finding.isOurs
+    ? advice("recover --sweep")
+    : `firedrill recover --sweep --env <the file of ${marked.environment}>`;
   if (Number.isNaN(marked.expiresMs)) return `${markedInWords(marked)}; if that run is over, undo it: ${sweep}`;
   const expires = new Date(marked.expiresMs).toISOString().replace(/\.\d+/, "");
   return finding.isOverdue

@@ -1,4 +1,5 @@
 // What status, watch and a schedule say about runs that are under way, or that left something broken.
+import { advice } from "../../runner/core/advice.ts";
 import { recoverIn } from "./endings.ts";
 import type { Broken, OpenSlot, RunReport, ScheduleWords, SlotWords, Status } from "../../runner/campaigns/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
@@ -131,8 +132,8 @@ export const slotWords = {
     `drill ${drill} of slot ${slot} has ended with exit code ${exitCode}${judged ? `; ${folder}` : `: ${error}`}`,
   notNotified: (receiver: string, why: string) => `${receiver} could not be notified: ${why}`,
   willBeLeftOut: (why: string) => `will be left out: ${why}`,
-  noRun: (begun: OpenSlot["begun"], environmentFile: string) =>
-    `${!begun ? "none of its drills was running" : begun.run ? "it had not broken anything yet" : "its run was not recorded"}; to be sure that nothing is left broken: firedrill recover --sweep --env ${quoted(environmentFile)}`,
+  noRun: (begun: OpenSlot["begun"]) =>
+    `${!begun ? "none of its drills was running" : begun.run ? "it had not broken anything yet" : "its run was not recorded"}; to be sure that nothing is left broken: ${advice("recover --sweep")}`,
   stillRuns: (run: string, out: string) =>
     `run ${run} is still running on its own, and will undo its faults; afterwards: ${recoverIn(run, out)}`,
   leftNothing: (run: string, out: string) =>

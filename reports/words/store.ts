@@ -1,5 +1,5 @@
+import { advice } from "../../runner/core/advice.ts";
 import { count, listed } from "../../runner/core/counts.ts";
-import { quoted } from "../../scenarios/shell.ts";
 
 export const storeWords = {
   uploaded: (records: number, where: string) => `uploaded ${count(records, "record")} to ${where}`,
@@ -7,7 +7,7 @@ export const storeWords = {
   ofOthers: (records: number) => `${records} from other environments ${records === 1 ? "was" : "were"} left out`,
   notUploaded: (folder: string, why: string) => `warning: ${folder} was not uploaded: ${why}`,
   postponed: (out: string, why: string) =>
-    `warning: the upload failed: ${why}. The runs are still in ${out}, and the next run there uploads them; or use firedrill history --upload ${quoted(out)} --env <file>`,
+    `warning: the upload failed: ${why}. The runs are still in ${out}, and the next run there uploads them; or use ${advice("history --upload", out)}`,
   onlyLocal: (why: string) => `the team's runs are missing here, because ${why}`,
   unreadable: (runs: readonly string[]) =>
     `${count(runs.length, "run")} in the store can't be read: ${listed(runs, 3)}`,

@@ -1,3 +1,4 @@
+import { advice } from "../../runner/core/advice.ts";
 import type {
   CellState,
   FailureId,
@@ -251,7 +252,7 @@ function measureNote(service: SurveyService, names: string): string | undefined 
 /** What a person has to look at now, if anything. */
 export function surveyAlarm({ exitCode, unhealthy }: SurveyResult): { title: string; lines: string[] } | undefined {
   if (exitCode === 6)
-    return { title: alarmWords.title, lines: [...unhealthy, alarmWords.byHand("firedrill recover").join("")] };
+    return { title: alarmWords.title, lines: [...unhealthy, alarmWords.byHand(advice("recover")).join("")] };
   return unhealthy.length > 0 ? { title: "The platform is not healthy", lines: [...unhealthy] } : undefined;
 }
 

@@ -54,7 +54,7 @@ export type {
   WatchedWorkload,
   WatchScope,
 } from "./cluster-watch.ts";
-export { advice, adviseWith } from "./advice.ts";
+export { advice, adviseOn, adviseWith, type TypedPlatform } from "./advice.ts";
 export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import {
+  advice,
   ExpectedError,
   keepHeapSmall,
   realClock,
@@ -64,7 +64,6 @@ import {
   startWatchdog,
   takeLock,
   type Lock,
-  type MarkFinding,
   type RecoveryWords,
   type Remark,
   type UntaggedFault,
@@ -85,8 +84,6 @@ export interface DrillInput {
   /** The folder of runs. Runs in it that left something broken are recovered first. */
   readonly out: string;
   readonly command: string;
-  /** How the user named the environment, such as `--env staging.yaml`, for the commands that a refusal suggests. */
-  readonly environmentFlag?: string;
   /** Who runs it; the identities that the platforms report are added. */
   readonly by: RunBy;
   readonly drillFile: DrillOrigin;
@@ -345,7 +342,7 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Locked): 
     approval,
     unverified,
   });
-  const inWords = (fact: MarkFinding): string => input.host.recoveryWords.mark(fact, input.environmentFlag);
+  const inWords = input.host.recoveryWords.mark;
   const prepared = await withOtherRuns(preparing, { scenario, kinds, world, clock: realClock, out, inWords });
   const refusals = [...prepared.refusals, ...otherThanApproved(input, prepared)];
   if (refusals.length > 0) throw new Refused(refusals, prepared.deniedBy);
@@ -353,11 +350,11 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Locked): 
 }
 
 /** Plans again: the result matches the approved plan only if none of its inputs has changed. */
-function otherThanApproved({ approved, source, seed }: DrillInput, { planHash }: Prepared): string[] {
+function otherThanApproved({ approved, seed }: DrillInput, { planHash }: Prepared): string[] {
   if (approved === undefined || approved === planHash) return [];
   return [
     // Not about a run: a refusal before one.
-    `plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: firedrill plan ${quoted(source)} --seed ${seed}`,
+    `plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: ${advice("plan", "--seed", String(seed))}`,
   ];
 }
 

@@ -13,7 +13,7 @@ import {
   type PlannedFault,
   type Target,
 } from "../core/index.ts";
-import type { Environment } from "../environment/index.ts";
+import { approvalRule, type Environment } from "../environment/index.ts";
 import { machinesIn, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import {
   unlistedMember,
@@ -228,7 +228,8 @@ function notAsApproved({ approved, faults }: GuardInput): string[] {
  */
 function approvedByNobodyElse(input: GuardInput): string[] {
   const { written: scenario = input.scenario, environment, planHash, approval, span } = input;
-  const again = `a second person has to approve it: firedrill approve ${planHash ?? "<hash>"} <drill>, as firedrill plan prints it; then add --plan and --approval${scenario.faults.length === 0 ? " to firedrill run" : ""}`;
+  const key = approvalRule(environment)?.signers === undefined ? "" : " --key <your SSH key>";
+  const again = `a second person has to approve it: ${advice("approve", planHash ?? "<hash>")}${key}; then add --plan and --approval${scenario.faults.length === 0 ? " to firedrill run" : ""}`;
   return unlessOnlyLooking(
     { ...input, probeChanges: [...(input.probeChanges ?? []), ...(input.probeLogins ?? [])] },
     whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map(

@@ -20,7 +20,7 @@ describe("printed advice, pasted into a shell as it stands", function () {
     return service;
   };
   const paste = async ({ folder }: SmallService, { stdout, stderr }: Ended, after: string): Promise<string> => {
-    const line = new RegExp(`${after} (firedrill [^;\n]*)`).exec(stdout + stderr)?.[1];
+    const line = new RegExp(`${after} (firedrill [^;)\n]*)`).exec(stdout + stderr)?.[1];
     assert.ok(line, `no command after "${after}": ${stdout}${stderr}`);
     const bin = tempFolder();
     put(bin, "firedrill", `#!/bin/sh\nexec "${process.execPath}" "${main}" "$@"\n`, 0o755);
@@ -55,6 +55,50 @@ describe("printed advice, pasted into a shell as it stands", function () {
     put(laptop.folder, env[1]!, textAt(laptop.folder, env[1]!).replace("{", `{"store":"${tempFolder()}",`));
     await paste(laptop, await laptop.expect(3, "plan", "short.json", ...env), "until you run:");
     await laptop.expect(0, "plan", "short.json", ...env);
+  });
+
+  it("releases the hold of the one environment that blocks a gate, or a game day that names it", async () => {
+    const [laptop, other] = [await machine({}), await machine({ name: "other", store: tempFolder() })];
+    const held = join(other.folder, env[1]!);
+    const drills = ["one", "two"].map((id) => ({ drill: "short.json", id, in: id }));
+    const environments = { one: { env: env[1] }, two: { env: held } };
+    put(laptop.folder, "suite.json", JSON.stringify({ name: "both", environments, drills }));
+    put(
+      laptop.folder,
+      "day.json",
+      JSON.stringify({ name: "day", title: "A day", environment: held, drills: [{ drill: "short.json" }] }),
+    );
+    await laptop.expect(0, "trust", held, "--yes");
+    for (const command of [
+      ["gate", "suite.json", "--env", `one=${env[1]!}`, "--env", `two=${held}`],
+      ["gameday", "run", "day.json"],
+    ]) {
+      await laptop.expect(0, "stop", "--hold", "incident 42", "--env", held);
+      const refused = await laptop.expect(3, ...command, "--yes");
+      assert.match(await paste(laptop, refused, "until you run:"), /^released: incident 42/);
+    }
+  });
+
+  it("approves a refused plan, and plans again what has changed", async () => {
+    const laptop = await machine({ requireApproval: true, protected: true });
+    const given = ["short.json", ...named, "--allow-protected", "small", "--yes"];
+    const refused = await laptop.expect(3, "run", ...given);
+    const stderr = refused.stderr.replace("; then add", " --yes;");
+    assert.match(await paste(laptop, { ...refused, stderr }, "has to approve it:"), /^approved by /m);
+    const changed = await laptop.expect(3, "run", ...given, "--plan", `7-${"0".repeat(64)}`);
+    assert.match(await paste(laptop, changed, "look again:"), /in small, seed 7/);
+  });
+
+  it("uploads a run once the store is back", async () => {
+    const store = tempFolder();
+    const laptop = await machine({ store, lock: { file: join(tempFolder(), "lock") } });
+    const run = await breaking(laptop);
+    renameSync(store, `${store}.away`);
+    run.child.kill("SIGINT");
+    const ended = await run.ended;
+    renameSync(`${store}.away`, store);
+    await paste(laptop, ended, "or use");
+    assert.match((await (await machine({ store })).expect(0, "history", ...env)).stdout, /inconclusive/);
   });
 
   it("recovers a killed run", async () => {

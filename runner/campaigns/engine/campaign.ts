@@ -1,5 +1,5 @@
 /** The one way into a campaign: it holds the locks from before the first run until the result is written. */
-import { exitCodes, ExpectedError, Refused } from "../../core/index.ts";
+import { advice, exitCodes, ExpectedError, Refused } from "../../core/index.ts";
 import { approvalRule, platformKey, type Environment } from "../../environment/index.ts";
 import type { CampaignLock } from "../../recovery/index.ts";
 import type { ApprovalState, CampaignHost, DrillCall, Outcome, Reporter, Source } from "./contract.ts";
@@ -102,6 +102,6 @@ export function requireDrillApprovals(environment: Environment): void {
   const rule = approvalRule(environment);
   if (!rule || rule.drillValidMs !== undefined) return;
   throw new Refused([
-    `environment ${environment.name} accepts approvals of plans only, and here plans are made right before they run; set requireApproval.drillDays to accept approvals of drills too, then have a second person approve each one: firedrill approve <drill>`,
+    `environment ${environment.name} accepts approvals of plans only, and here plans are made right before they run; set requireApproval.drillDays to accept approvals of drills too, then have a second person approve each one: ${advice("approve")}`,
   ]);
 }

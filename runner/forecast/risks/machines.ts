@@ -1,3 +1,4 @@
+import { advice } from "../../core/index.ts";
 import { hasShellCode, quoted } from "../../../scenarios/shell.ts";
 import { whyNoLaunch } from "../effect.ts";
 import type { Evidence, Finding, Seen } from "../risk.ts";
@@ -31,7 +32,7 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
           : "Whatever ran on it has to fit on the other machines until someone notices.",
         // Killing a machine that nothing replaces would prove it, but leave the platform short, so the drill is for
         // after the fix.
-        fix: `${lostTemplate === undefined ? resume : "Give the group a launch template that exists"}; then check that it works: firedrill run ${hasMember ? "etcd-member-loss" : "node-loss"}`,
+        fix: `${lostTemplate === undefined ? resume : "Give the group a launch template that exists"}; then check that it works: ${advice("run", hasMember ? "etcd-member-loss" : "node-loss")}`,
       },
     ];
   });

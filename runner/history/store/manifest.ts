@@ -1,6 +1,7 @@
 /** What the store knows about a run or a campaign without its files. It is written last, so it proves them complete. */
 import { z } from "zod";
 import {
+  advice,
   ExpectedError,
   hashOf,
   jsonOf,
@@ -109,6 +110,6 @@ export function parseManifest(object: string, body: string): Manifest | Expected
   return new ExpectedError(
     Number(json?.schemaVersion) > 1
       ? "a newer firedrill has stored it; upgrade this one"
-      : `index/${object} in the store is damaged; upload the run again with firedrill history --upload, or delete that object`,
+      : `index/${object} in the store is damaged; upload the run again with ${advice("history --upload", "<folder>")}, or delete that object`,
   );
 }

@@ -8,7 +8,7 @@
 import { hash } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { z } from "zod";
-import { ExpectedError, fewAtOnce, hasCode, jsonOf, list, text, type Clock } from "../../core/index.ts";
+import { advice, ExpectedError, fewAtOnce, hasCode, jsonOf, list, text, type Clock } from "../../core/index.ts";
 import { Objects, runsPrefix, type SharedStore, type StoredObject } from "../../platform/index.ts";
 import { manifestName, parseManifest, parseManifestName, type Manifest, type StoredFile } from "./manifest.ts";
 
@@ -94,7 +94,7 @@ export class RunStore {
     const body = found && unpack(found.body, file);
     if (body) return body;
     throw new ExpectedError(
-      `${this.where}/${fileKey(name, file)} is ${found ? "not what was uploaded" : "missing"}; upload the run again with firedrill history --upload`,
+      `${this.where}/${fileKey(name, file)} is ${found ? "not what was uploaded" : "missing"}; upload the run again with ${advice("history --upload", "<folder>")}`,
     );
   }
 

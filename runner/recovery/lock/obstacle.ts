@@ -23,8 +23,7 @@ export type Obstacle =
 export interface RecoveryWords {
   obstacle(fact: Obstacle): string;
   remark(fact: Remark): string;
-  /** @param platform the arguments that name the environment */
-  mark(fact: MarkFinding, platform: string | undefined): string;
+  readonly mark: (fact: MarkFinding) => string;
   waiting(maxMs: number, reason: string): string;
   waited(forMs: number, reason: string): string;
 }

@@ -17,6 +17,7 @@ import {
 import { lockForSweep } from "../../../runner/recovery/sweep-lock.ts";
 import { sweep } from "../../../runner/recovery/sweep.ts";
 import { FakeAws } from "../faults/fake-aws.ts";
+import { adviseOn } from "../../../runner/core/advice.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";
 import { simulatedClock } from "../simulated-clock.ts";
@@ -26,7 +27,7 @@ const kinds = await loadKinds();
 const minuteMs = 60_000;
 const web = { select: { owner: "deployment/web" }, to: 1 };
 const inWords = (all: readonly MarkFinding[]): string =>
-  all.map((one) => markFindingInWords(one, "--env staging.yaml")).join("\n");
+  adviseOn({ env: "staging.yaml" }, () => all.map(markFindingInWords)).join("\n");
 
 describe("the marks of other runs", () => {
   let aws: FakeAws;
