@@ -18,7 +18,7 @@ import { faultOn, guardInput, kubernetes, machinesOf, nodesOf, podsOf } from "./
 
 const platform = new FakeAws().inventory();
 const laptop = { name: "laptop", addresses: ["192.168.1.5"] };
-const nothing = { instances: [], groups: [], volumes: [] };
+const nothing = { instances: [], groups: [], volumes: [], etcd: undefined };
 
 type Row = [what: string, isRefused: boolean, fault: PlannedFault, more: Partial<GuardInput>, inventory?: Inventory];
 
