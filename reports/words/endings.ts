@@ -353,7 +353,7 @@ export function obstacleInWords(obstacle: Obstacle): string {
       const died = `run ${run} died ${lock}, which expires at ${new Date(obstacle.expiresMs).toISOString()}`;
       if (obstacle.hasFolder) return `${died}; undo what it may have left: ${recover}`;
       if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
-      return `${died}; ${folder} is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: ${advice("recover --sweep")}, then ${advice("status --break-lock", run)}`;
+      return `${died}; ${folder} is missing: either the run had not started and broke nothing, or its journal was deleted; undo what it may have left: ${recover}; if that finds no copy of the journal: ${advice("recover --sweep")}`;
     }
   }
 }
