@@ -271,7 +271,8 @@ export class StreamState {
     if (value !== "unknown") this.isLost = forGood;
     this.value = value;
     this.why = why;
-    this.#isSlow = endMs - startMs > this.#everyMs && !this.#indirect && !this.#hasLongChecks;
+    // The requests of one interval take all of it, and a moment more even if each is answered at once.
+    this.#isSlow = endMs - startMs > 1.1 * this.#everyMs && !this.#indirect && !this.#hasLongChecks;
     const knewNothing = startMs - this.#knownMs > this.#toleratedMs;
     const followsSkip = this.#knownMs < this.#skip.dueMs && startMs > this.#skip.dueMs;
     if (value !== "unknown") this.#knownMs = Math.max(this.#knownMs, startMs);

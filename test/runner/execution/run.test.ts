@@ -41,18 +41,27 @@ describe("a run", () => {
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
   });
 
-  it("waits for a slow service's last answers, so that none counts as unknown", async () => {
-    const slow: Probe = {
+  async function runAnsweringIn(answerMs: number) {
+    const ping: Probe = {
       ...serviceKinds(service).probes["ping"]!,
       open: async (_, { name, clock }) => ({
-        streams: [{ name, check: (signal) => clock.sleep(450, signal).then(() => ({ value: "good" })) }],
+        streams: [{ name, check: (signal) => clock.sleep(answerMs, signal).then(() => ({ value: "good" })) }],
         close: async () => {},
       }),
     };
     const slos = [{ name: "it serves", probe: "p", availability: 0.999 }];
     const faults = [{ id: "f", kind: "stop", at: 0, for: 3_000 }];
-    const { entries } = await runDrill(service, { faults, slos }, { probes: { ping: slow } });
+    return runDrill(service, { faults, slos }, { probes: { ping } });
+  }
+
+  it("waits for a slow service's last answers, so that none counts as unknown", async () => {
+    const { entries } = await runAnsweringIn(450);
     assert.partialDeepStrictEqual(judge(entries).slos[0], { verdict: "held", measure: { unknown: 0 } });
+  });
+
+  it("doesn't wait for checks that take their interval and a moment, as those of any load do", async () => {
+    const { of } = await runAnsweringIn(102);
+    assert.equal(of("run.ended")[0]!.t, of("phase").at(-1)!.t);
   });
 
   it("breaks nothing when there is no steady baseline", async () => {
