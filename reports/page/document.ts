@@ -370,7 +370,8 @@ const policyFor = (sheet: string): string =>
 const usualPolicy = policyFor(style);
 
 /**
- * A whole page that needs no network and is readable without its script. Has no final newline.
+ * A whole page that needs no network and is readable without its script. Has no final newline. It is only painted once
+ * its end is parsed, or a busy browser would show half a banner and then move it.
  *
  * @param own this page's additions to the style sheet
  */
@@ -389,11 +390,13 @@ export function document(
 <meta name="viewport" content="width=device-width, initial-scale=1"/>
 <meta name="color-scheme" content="light dark"/>
 <meta name="referrer" content="no-referrer"/>
+<link rel="expect" href="#page-end" blocking="render"/>
 <title>${title}</title>
 <style>${new Markup(style + own)}</style>${script && html`\n${script.element}`}
 </head>
 <body>
 ${body}
+<div id="page-end" hidden=""></div>
 </body>
 </html>`;
 }

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { dayHtml } from "../../reports/gameday/html.ts";
@@ -123,6 +127,31 @@ describe("the HTML report in a real browser", function () {
     for (const width of widths) {
       const { page } = await opened("held", width, "light");
       assert.equal(await page.evaluate(layoutShift), 0);
+    }
+  });
+
+  it("has none either if it arrives in pieces", async () => {
+    // Each piece ends with a tag in the verdict's banner, whose parts are centred on each other.
+    const [start, ...rest] = pages["held"]!.split(/(?=<div class="word")/);
+    const pieces = rest.join("").split(/(?<=<\/\w+>)/);
+    const server = createServer((_request, response) => {
+      void (async () => {
+        response.setHeader("content-type", "text/html").write(start);
+        for (const piece of pieces.slice(0, 20)) {
+          response.write(piece);
+          await sleep(40);
+        }
+        response.end(pieces.slice(20).join(""));
+      })();
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    try {
+      await usual.setViewportSize({ width: 1440, height: 900 });
+      await usual.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+      assert.equal(await usual.evaluate(layoutShift), 0);
+    } finally {
+      server.closeAllConnections();
+      server.close();
     }
   });
 

@@ -72,7 +72,7 @@ describe("a game day, in the lab", () => {
     const note = judged.timeline.find(({ kind }) => kind === "note");
     assert.ok(note?.tMs !== null && note!.tMs > 0, "the note has the t of the drill");
     const page = textAt(folder, "report.html");
-    const links = [...page.matchAll(/href="([^"]*)"/g)].map((match) => match[1]!);
+    const links = [...page.matchAll(/<a href="([^"]*)"/g)].map((match) => match[1]!);
     assert.equal(new Set(links).size, 2);
     for (const link of links) assert.ok(existsSync(resolve(folder, link)), link);
   });

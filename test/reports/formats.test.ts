@@ -234,7 +234,7 @@ describe("the HTML report", () => {
       const withoutScript = page.replaceAll(/<script[^]*?<\/script>/g, "");
       assert.doesNotMatch(
         withoutScript,
-        /<link|<img|<iframe|<object|\sstyle=|\son[a-z]+=|(?:href|src)="(?!#)|@import|url\((?!#)/i,
+        /<link(?! rel="expect")|<img|<iframe|<object|\sstyle=|\son[a-z]+=|(?:href|src)="(?!#)|@import|url\((?!#)/i,
       );
     }
   });

@@ -138,7 +138,7 @@ describe("reports on many runs", () => {
       );
       assert.doesNotMatch(
         page,
-        /<script[^>]*src|<link|<img|\sstyle=|\son[a-z]+=|@import|(?:href|src)="(?!#)(?:[a-z]+:|\/)/i,
+        /<script[^>]*src|<link(?! rel="expect")|<img|\sstyle=|\son[a-z]+=|@import|(?:href|src)="(?!#)(?:[a-z]+:|\/)/i,
       );
       assert.match(page, /[^\n]\n$/);
     }

@@ -76,7 +76,7 @@ describe("the report of a game day", () => {
     );
     assert.doesNotMatch(
       page,
-      /<script|<link|<img|<iframe|<object|\sstyle=|\son[a-z]+=|src=|href="(?!\.\.\/[\w-]+\/report\.html")|@import|url\((?!#)/i,
+      /<script|<link(?! rel="expect")|<img|<iframe|<object|\sstyle=|\son[a-z]+=|src=|href="(?!#page-end"|\.\.\/[\w-]+\/report\.html")|@import|url\((?!#)/i,
     );
   });
 
