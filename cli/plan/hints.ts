@@ -1,4 +1,4 @@
-import { advice, ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
+import { advice, ErrorWithHints, ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -18,8 +18,7 @@ interface Attempt {
 export async function withHints(error: unknown, { scenario, environment, kinds, rights }: Attempt): Promise<never> {
   if (error instanceof NothingSelected || (error instanceof Refused && !canRun(scenario, environment, kinds))) {
     const instead = await whatFitsInstead(scenario, environment, kinds);
-    if (instead !== undefined)
-      error = new ExpectedError(`${error.message}\n${instead}`, error.exitCode, { cause: error });
+    if (instead !== undefined) error = new ErrorWithHints(error, [instead]);
   }
   return withHowToGrant(error, environment, rights);
 }

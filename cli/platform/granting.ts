@@ -1,4 +1,4 @@
-import { exitCodes, ExpectedError, messageOf, realClock, type Grantor } from "../../runner/core/index.ts";
+import { ErrorWithHints, realClock, type Grantor } from "../../runner/core/index.ts";
 import { inCluster, type Environment } from "../../runner/environment/index.ts";
 import { lookActions, policyFor, requireVerifiedTls, type Subject } from "../../runner/planning/index.ts";
 import { nodeInventoryRules } from "../../runner/kinds/index.ts";
@@ -17,9 +17,7 @@ export async function withHowToGrant(
   drill?: readonly string[],
 ): Promise<never> {
   const lines = await howToGrant(deniedBy(error), environment, drill);
-  if (lines.length === 0) throw error;
-  const exitCode = error instanceof ExpectedError ? error.exitCode : exitCodes.inconclusive;
-  throw new ExpectedError([messageOf(error), ...lines].join("\n"), exitCode, { cause: error });
+  throw lines.length === 0 ? error : new ErrorWithHints(error, lines);
 }
 
 /** One command per service that denied access, for an administrator to run. */

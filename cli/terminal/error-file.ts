@@ -1,7 +1,7 @@
 /** How a run tells whoever started it why it has no verdict. Only a file survives entering a lab. */
 import { rmSync } from "node:fs";
 import { z } from "zod";
-import { jsonOf, messageOf, readOwn, Refused, replaceFile } from "../../runner/core/index.ts";
+import { ErrorWithHints, jsonOf, messageOf, readOwn, Refused, replaceFile } from "../../runner/core/index.ts";
 import { mask, warn } from "./output.ts";
 
 const errorFileSchema = z.object({ message: z.string(), reasons: z.array(z.string()) });
@@ -10,18 +10,18 @@ const errorFileSchema = z.object({ message: z.string(), reasons: z.array(z.strin
 export type Failure = z.output<typeof errorFileSchema>;
 
 export function writeErrorFile(path: string, error: unknown): void {
-  let refused = error;
-  while (refused instanceof Error && !(refused instanceof Refused)) refused = refused.cause;
-  const message = messageOf(error);
-  // An error that wraps a refusal appends its hints.
-  const { reasons = [], message: wrapped = "" } = refused instanceof Refused ? refused : {};
-  const lines = message.replace(wrapped, "").split("\n");
-  const all = [...reasons, ...lines].map((text) => mask.text(text).trim()).filter(Boolean);
+  const reasons = reasonsOf(error).map((text) => mask.text(text).trim());
+  const failure: Failure = { message: mask.text(messageOf(error)), reasons: reasons.filter(Boolean) };
   try {
-    replaceFile(path, `${JSON.stringify({ message: mask.text(message), reasons: all })}\n`);
-  } catch (failure) {
-    warn(`${path} can't be written: ${messageOf(failure)}`);
+    replaceFile(path, `${JSON.stringify(failure)}\n`);
+  } catch (unwritten) {
+    warn(`${path} can't be written: ${messageOf(unwritten)}`);
   }
+}
+
+function reasonsOf(error: unknown): readonly string[] {
+  if (error instanceof ErrorWithHints) return [...reasonsOf(error.cause), ...error.hints];
+  return error instanceof Refused ? error.reasons : messageOf(error).split("\n");
 }
 
 /** Reads and deletes it; undefined if none was written. */

@@ -53,6 +53,16 @@ export class Refused extends ExpectedError {
   }
 }
 
+/** Another error, with a line for each thing that the user can do about it. */
+export class ErrorWithHints extends ExpectedError {
+  readonly hints: readonly string[];
+  constructor(cause: unknown, hints: readonly string[]) {
+    const exitCode = cause instanceof ExpectedError ? cause.exitCode : exitCodes.inconclusive;
+    super([messageOf(cause), ...hints].join("\n"), exitCode, { cause });
+    this.hints = hints;
+  }
+}
+
 /** The message of anything that was thrown, in one line. */
 export function messageOf(thrown: unknown): string {
   if (thrown instanceof AggregateError && thrown.errors.length > 0) return thrown.errors.map(messageOf).join("; ");

@@ -61,6 +61,7 @@ export {
   asBadFile,
   BadSetting,
   exitCodes,
+  ErrorWithHints,
   ExpectedError,
   hasCode,
   jsonOf,

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { writeErrorFile } from "../../../cli/terminal/error-file.ts";
-import { ExpectedError, Refused } from "../../../runner/core/errors.ts";
+import { ErrorWithHints, ExpectedError, Refused } from "../../../runner/core/errors.ts";
 import { answers, JournalBuilder } from "../../runner/journal-builder.ts";
 
 const [command, drill, ...options] = process.argv.slice(2);
@@ -52,7 +52,7 @@ if (drill === "interrupted") {
   process.kill(process.pid, "SIGKILL");
 } else if (drill === "refused") {
   const cause = new Refused(["another run holds the lock", "to allow it, run:\nkubectl apply"]);
-  fail(new ExpectedError(`${cause.message}\nwhat this platform can run: pod-kill`, 3, { cause }));
+  fail(new ErrorWithHints(cause, ["what this platform can run: pod-kill"]));
 } else if (drill === "crashes") {
   process.exit(4);
 } else {
