@@ -3,10 +3,16 @@ import { formatDuration } from "../../scenarios/duration.ts";
 /** Unknown never counts as good. */
 export type Value = "good" | "bad" | "unknown";
 
+/** How a connection failed. `closed`: it was refused or reset. `silent`: nothing answered. */
+export const connectionFailures = ["closed", "silent"] as const;
+export type ConnectionFailure = (typeof connectionFailures)[number];
+
 export interface Answer {
   readonly value: Value;
   /** Why it is bad or unknown, in a few words that are the same for the same cause: reasons are counted and shown. */
   readonly why?: string;
+  /** Absent if something answered, but wrongly. */
+  readonly failure?: ConnectionFailure;
   /**
    * Facts for the timeline, such as who answered after how many tries. Keep it small, and leave it out if it adds
    * nothing.

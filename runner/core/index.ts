@@ -6,6 +6,7 @@ import type * as ssh from "./ssh-signature.ts";
 
 export {
   ascending,
+  connectionFailures,
   firstFrom,
   firstWhere,
   nthSmallest,
@@ -14,6 +15,7 @@ export {
   timedOut,
   usualLatencies,
   type Answer,
+  type ConnectionFailure,
   type LatencySummary,
   type UsualLatency,
   type Value,

@@ -150,9 +150,10 @@ function recordTo(
   const write = (
     startMs: number,
     endMs: number,
-    { value, why, detail: told, forGood, inProgress }: Answer,
+    { value, why, detail: own, failure, forGood, inProgress }: Answer,
     requests?: RawRequests,
   ): void => {
+    const told = failure ? { ...own, failure } : own;
     const detail = forGood ? { ...told, forGood } : inProgress ? { ...told, inProgress } : told;
     const observation: RawObservation = [journal.runTime(startMs), journal.runTime(endMs), letterOf[value]];
     if (why !== undefined || detail !== undefined || requests) observation.push(why ?? "");

@@ -53,7 +53,8 @@ const maxReasonLength = 120;
  */
 export function startStream(options: StreamOptions): RunningStream {
   const { stream, everyMs, timeoutMs, clock, record } = options;
-  const noAnswer: Answer = { value: stream.indirect ? "unknown" : "bad", why: timedOut(timeoutMs) };
+  const why = timedOut(timeoutMs);
+  const noAnswer: Answer = stream.indirect ? { value: "unknown", why } : { value: "bad", why, failure: "silent" };
   const { mostInFlight = Math.ceil(timeoutMs / everyMs) + 8 } = options;
   // Insertion order is deadline order, so one timer for the first is enough.
   const inFlight = new Set<Question>();

@@ -64,6 +64,7 @@ function together(name: string, streams: readonly StreamHistory[], everyMs: numb
     observations: ObservationColumns.of(worst.values()),
     outages: sharedOutages(seen).map(({ by: _by, ...outage }) => outage),
     silences: [],
+    failures: new Map(streams.flatMap(({ failures = [] }) => [...failures])),
     requests: { windows, spacingMs: streams.find(({ requests }) => requests)!.requests!.spacingMs / streams.length },
   };
 }

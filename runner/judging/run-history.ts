@@ -1,6 +1,15 @@
 import type { EventOutcomes } from "../kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import type { Bar, Counterpart, Expectation, Plan, ProbeTraits, Target, UndoRecord } from "../core/index.ts";
+import type {
+  Bar,
+  ConnectionFailure,
+  Counterpart,
+  Expectation,
+  Plan,
+  ProbeTraits,
+  Target,
+  UndoRecord,
+} from "../core/index.ts";
 import type { Detail, EntryBodies, Milestone, PhaseName, TargetCheck, TargetRecord } from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
 import type { NoteFact, Noticed } from "./facts/run.ts";
@@ -28,6 +37,8 @@ export interface StreamHistory extends Outages {
   readonly settled?: StreamHistory;
   /** The starts of single checks that firedrill skipped. They are unknown, but don't interrupt a recovery. */
   readonly loneSkips?: ReadonlySet<number>;
+  /** By the reason of a bad answer: how its connection failed, if it did. */
+  readonly failures?: ReadonlyMap<string, ConnectionFailure>;
   /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
   /** For a probe with observers. The outages allow for `clockMs`; those in `own` are on the observer's clock. */

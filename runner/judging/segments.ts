@@ -21,9 +21,11 @@ export function segmentsOf(stream: StreamHistory, everyMs: number): JudgedStream
   const range = stream.observations.range();
   for (let index = 0; index < range.size; index++)
     joiner.add(range.start[index]!, range.end[index]!, range.valueAt(index), range.whyAt(index));
-  return downsampled(withOutages(joiner.segments, stream, everyMs), everyMs).map(({ value, ...rest }) =>
-    value === "late" ? { ...rest, value: "good", late: true } : { ...rest, value },
-  );
+  return downsampled(withOutages(joiner.segments, stream, everyMs), everyMs).map(({ value, ...rest }) => {
+    if (value === "late") return { ...rest, value: "good", late: true };
+    const failure = value === "bad" && stream.failures?.get(rest.why);
+    return { ...rest, value, ...(failure && { failure }) };
+  });
 }
 
 /**

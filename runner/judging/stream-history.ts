@@ -1,10 +1,17 @@
 import { expectsAlert } from "../../scenarios/alerts.ts";
 import { runsOnce } from "../../scenarios/once.ts";
-import { ascending, probeTraits, quantile, type Bar } from "../core/index.ts";
+import {
+  ascending,
+  connectionFailures,
+  probeTraits,
+  quantile,
+  type Bar,
+  type ConnectionFailure,
+} from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import { valueOf, type EntryBodies, type RawObservation } from "../journal/index.ts";
 import { describeLocation, destinationOf } from "../kinds/index.ts";
-import { spacingOf } from "../platform/index.ts";
+import { connectionFailureOf, spacingOf } from "../platform/index.ts";
 import { ObservationColumns, type Observation, type Stall } from "./observations.ts";
 import { findOutages, toldIn, type Outages, type Told } from "./outages.ts";
 import type { AskedBy, History, ProbeHistory, StreamHistory } from "./run-history.ts";
@@ -26,6 +33,8 @@ export interface StreamRead {
   /** See {@link StreamHistory.settled}. */
   settled?: ObservationColumns;
   loneSkips?: Set<number>;
+  /** See {@link StreamHistory.failures}. */
+  failures?: Map<string, ConnectionFailure>;
   by?: AskedBy;
 }
 
@@ -64,6 +73,8 @@ export function readObservation(
   if (value !== "unknown") stream.isLost = detail?.["forGood"] === true;
   const window = requests && readWindow(start, end, requests, (ms) => ms - zeroMs);
   if (window) windows.push({ window, value });
+  const failure = window ? connectionFailureOf(window) : connectionFailures.find((one) => one === detail?.["failure"]);
+  if (failure && why && value === "bad") (stream.failures ??= new Map()).set(why, failure);
   // A bad window is bad from its first failure on: it may have begun before the fault.
   const startMs = (value === "bad" ? window?.bad?.firstMs : undefined) ?? start - zeroMs;
   if (detail?.["loneSkip"] === true) (stream.loneSkips ??= new Set()).add(startMs);
@@ -105,12 +116,13 @@ export function probesOf(
       ...(expectsAlert(scenario, name) && { expectsAlert: true }),
       ...(name in walls ? { wall: name.slice(name.indexOf(" ") + 1) } : {}),
       streams: streams.map(([stream, read]) => {
-        const { observations: all, settled, windows, members, told, indirect, isLost, loneSkips, by } = read;
+        const { observations: all, settled, windows, members, told, indirect, isLost, loneSkips, failures, by } = read;
         const historyOf = (observations: ObservationColumns): StreamHistory =>
           withClockOf(by, {
             name: stream,
             observations,
             ...(loneSkips && { loneSkips }),
+            ...(failures && { failures }),
             ...(isLost ? { isLost } : {}),
             ...(indirect ? { indirect } : {}),
             // As long as etcd has a quorum, fewer than half of its members are silent.

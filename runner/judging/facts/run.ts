@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { counts, fact, list, number, oneOf, targetSchema, text } from "../../core/index.ts";
+import { connectionFailures, counts, fact, list, number, oneOf, targetSchema, text } from "../../core/index.ts";
 import { absenceSchema, comparedSchema, endingSchema, failedLogin, runNotes } from "../../journal/index.ts";
 
 export const instant = number.describe(
@@ -51,6 +51,10 @@ const segments = list(
     ...stretch,
     value: z.enum(["good", "bad", "unknown"]),
     why: recorded,
+    failure: z
+      .enum(connectionFailures)
+      .optional()
+      .describe("How the connection failed, if it did: `closed` is refused or reset, `silent` is without an answer"),
     late: z.literal(true).optional().describe("The answers were good, but had to wait for the end of an outage"),
     firing: z.literal(true).optional().describe("The answers were bad because an expected alert was firing"),
   }),

@@ -207,6 +207,7 @@ async function checkOnce(
   return {
     value: result.value,
     ...(result.isRefused && { isRefused: true }),
+    ...(result.value === "bad" && result.failure && { failure: result.failure }),
     why: truncated(world.mask.text(result.why).replaceAll(/\s+/g, " ").trim(), maxReasonLength),
   };
 }

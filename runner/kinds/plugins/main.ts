@@ -52,7 +52,7 @@ process.on("uncaughtException", (error: unknown, origin) => {
   if (failure === undefined) fail(error);
   else if (origin === "unhandledRejection")
     fail(`${located(error)}, in a promise that nothing awaits; add the missing await`);
-  else strayFailure = failure;
+  else strayFailure = failure.why;
 });
 
 /** An idle connection may break harmlessly, but a check that doesn't wait for its socket looks just the same. */

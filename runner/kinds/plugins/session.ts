@@ -3,7 +3,7 @@ import { isIP, type LookupFunction } from "node:net";
 import { z } from "zod";
 import { check, describeOther } from "../../../scenarios/problem.ts";
 import type { Report } from "../../../scenarios/yaml-tree.ts";
-import type { Quote } from "../../core/index.ts";
+import type { Answer, Quote } from "../../core/index.ts";
 import type { CheckContext, CheckResult, ConnectContext, ProbePlugin, WritesPlugin } from "../plugin.ts";
 import { serviceFailure } from "./service-errors.ts";
 
@@ -30,7 +30,8 @@ export type AnyPlugin = ProbePlugin | WritesPlugin;
 /** In place of a check: an id to write, or ids to read back. */
 export type Operation = { readonly id: string } | { readonly ids: readonly string[] };
 /** An acknowledged write is good, and so is a read that worked. */
-export type OperationResult = CheckResult & { readonly isRefused?: boolean; readonly found?: readonly string[] };
+export type OperationResult = CheckResult &
+  Pick<Answer, "failure"> & { readonly isRefused?: boolean; readonly found?: readonly string[] };
 
 export interface Session {
   /** @throws for a bug in the probe */
@@ -156,11 +157,11 @@ export function openSession(
         return await checkOnce({ signal, dnsServer, credentials, quote, lookup: lookupWith(resolve) }, operation);
       } catch (error) {
         if (signal.aborted) return { value: "unknown", why: "cancelled" };
-        const why = serviceFailure(error);
+        const failed = serviceFailure(error);
         if (operation && "ids" in operation)
-          return { value: "bad", why: why ?? filter(error instanceof Error ? error.message : String(error)) };
-        if (why === undefined) throw error;
-        return { value: "bad", why };
+          return { value: "bad", why: failed?.why ?? filter(error instanceof Error ? error.message : String(error)) };
+        if (!failed) throw error;
+        return { value: "bad", ...failed };
       }
     },
     async close() {

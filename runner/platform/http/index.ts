@@ -7,6 +7,7 @@ export {
   spacingOf,
   sumByAddress,
   valueOfWindow,
+  connectionFailureOf,
   whyFailed,
   type Compared,
   type Difference,

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import type { requestSchema } from "../../../scenarios/traffic.ts";
-import { ascending, quantile, type Answer } from "../../core/index.ts";
+import { ascending, quantile, type Answer, type ConnectionFailure } from "../../core/index.ts";
 
 export type RequestSpec = z.output<typeof requestSchema>;
 
@@ -235,6 +235,18 @@ export function whyFailed(windows: readonly RequestWindow[]): string {
   const kind = mostFailed(failuresOf(windows)) ?? "";
   const failing = sumByAddress(windows).filter(({ failed }) => failed > 0);
   return failing.length === 1 ? `${kind} at ${failing[0]!.address}` : kind;
+}
+
+const connectionFailures: Readonly<Record<string, ConnectionFailure>> = {
+  refused: "closed",
+  reset: "closed",
+  timeout: "silent",
+  unreachable: "silent",
+} satisfies Partial<Record<FailureKind, ConnectionFailure>>;
+
+/** Of the kind of failure that {@link whyFailed} names. */
+export function connectionFailureOf({ failed }: RequestWindow): ConnectionFailure | undefined {
+  return connectionFailures[mostFailed(failed) ?? ""];
 }
 
 function mostFailed(failed: RequestWindow["failed"]): string | undefined {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { judge } from "../../judged.ts";
+import type { RawObservation } from "../../../runner/journal/index.ts";
 import { answers, faultAtMs, JournalBuilder } from "../journal-builder.ts";
 import { endMs, started } from "./one-outage.ts";
 
@@ -183,5 +184,42 @@ describe("a judged run", () => {
   it("is the same for the same journal", () => {
     const { entries } = started().end(1_000, endMs);
     assert.deepEqual(judge(entries), judge(structuredClone(entries)));
+  });
+});
+
+describe("how a connection failed", () => {
+  const failuresIn = (rows: readonly RawObservation[]) =>
+    judge(new JournalBuilder().fault(0, "zone").observe("writes", rows).end(1_000, 10_000).entries)
+      .probes[0]!.streams[0]!.segments.filter(({ value }) => value === "bad")
+      .map(({ failure }) => failure);
+
+  it("is what the probe recorded, whatever its reason says", () => {
+    assert.deepEqual(
+      failuresIn([
+        [100, 110, "b", "went away", { failure: "closed" }],
+        [120, 130, "b", "went quiet", { failure: "silent" }],
+        [140, 150, "b", "UNAVAILABLE: the database refused, after a timeout"],
+      ]),
+      ["closed", "silent", undefined],
+    );
+  });
+
+  it("follows from the kind of most failed requests in a window", () => {
+    const window = (fromMs: number, why: string, failed: Record<string, number>): RawObservation => [
+      fromMs,
+      fromMs + 100,
+      "b",
+      why,
+      {},
+      { to: faultAtMs + fromMs + 100, ok: 0, failed },
+    ];
+    assert.deepEqual(
+      failuresIn([
+        window(100, "reset", { reset: 3, timeout: 1 }),
+        window(200, "timeout", { timeout: 2 }),
+        window(300, "5xx", { "5xx": 2, refused: 1 }),
+      ]),
+      ["closed", "silent", undefined],
+    );
   });
 });

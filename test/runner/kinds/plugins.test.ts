@@ -201,6 +201,6 @@ describe("a plugin", function () {
     assert.deepEqual(heard, ["USER drills", "PASS open:sesame", "STAT", "STAT"]);
     server.close();
     assert.equal((await check()).value, "bad");
-    assert.deepEqual([await check(), failures], [{ value: "bad", why: "connection refused" }, []]);
+    assert.deepEqual([await check(), failures], [{ value: "bad", why: "connection refused", failure: "closed" }, []]);
   });
 });

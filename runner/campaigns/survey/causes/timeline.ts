@@ -1,4 +1,4 @@
-import type { JudgedRun } from "../../../judging/index.ts";
+import type { JudgedRun, JudgedStream } from "../../../judging/index.ts";
 
 /** A short time in which requests failed. */
 export interface FailedWindow {
@@ -68,8 +68,8 @@ export function timelineOf({ run, probes, milestones, faults, slos }: JudgedRun)
   };
 }
 
-function windowsOf({ fromMs, toMs, why }: { fromMs: number; toMs: number; why: string }): FailedWindow[] {
-  const how = /refused|reset/i.test(why) ? "closed" : /timeout|unreachable/i.test(why) ? "silent" : "error";
+function windowsOf({ fromMs, toMs, failure }: JudgedStream["segments"][number]): FailedWindow[] {
+  const how = failure ?? "error";
   const length = Math.max(1, Math.round((toMs - fromMs) / windowMs));
   const atMs = (index: number): number => fromMs + ((toMs - fromMs) * index) / length;
   return Array.from({ length }, (_, index) => ({ fromMs: atMs(index), toMs: atMs(index + 1), how }));
