@@ -190,7 +190,8 @@ describe("a judged run", () => {
 describe("how a connection failed", () => {
   const failuresIn = (rows: readonly RawObservation[]) =>
     judge(new JournalBuilder().fault(0, "zone").observe("writes", rows).end(1_000, 10_000).entries)
-      .probes[0]!.streams[0]!.segments.filter(({ value }) => value === "bad")
+      .probes.find(({ name }) => name === "writes")!
+      .streams[0]!.segments.filter(({ value }) => value === "bad")
       .map(({ failure }) => failure);
 
   it("is what the probe recorded, whatever its reason says", () => {
@@ -211,7 +212,12 @@ describe("how a connection failed", () => {
       "b",
       why,
       {},
-      { to: faultAtMs + fromMs + 100, ok: 0, failed },
+      {
+        to: faultAtMs + fromMs + 100,
+        ok: 0,
+        failed,
+        bad: [faultAtMs + fromMs, faultAtMs + fromMs + 50, faultAtMs + fromMs + 60, null, null, null],
+      },
     ];
     assert.deepEqual(
       failuresIn([
