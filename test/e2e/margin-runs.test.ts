@@ -41,7 +41,7 @@ describe("firedrill margin", () => {
     writeDrill({ slos: [{ name: "it is up", probe: "service", always: true }] });
     const { trials, finding } = await found(1, ...margin("short.json", "faults.away.for=4m..5m"));
     assert.deepEqual([finding, trials[0]!.after, service.isDown()], ["breaks-throughout", "recovers", false]);
-    const { stdout } = await service.expect(5, "report", join("runs", trials[0]!.run), "--format", "json");
+    const { stdout } = await service.expect(1, "report", join("runs", trials[0]!.run), "--format", "json");
     const [, drill] = /"firedrill run (\S+)/.exec(stdout)!;
     await service.expect(0, "validate", drill!);
   });
