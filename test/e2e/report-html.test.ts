@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
@@ -123,36 +124,22 @@ describe("the HTML report in a real browser", function () {
     );
   });
 
-  it("has no layout shift while it loads", async () => {
-    for (const width of widths) {
-      const { page } = await opened("held", width, "light");
-      assert.equal(await page.evaluate(layoutShift), 0);
-    }
-  });
-
-  it("has none either if it arrives in pieces", async () => {
+  it("has no layout shift while it loads, even if it arrives in pieces", async () => {
     // Each piece ends with a tag in the verdict's banner, whose parts are centred on each other.
     const [start, ...rest] = pages["held"]!.split(/(?=<div class="word")/);
-    const pieces = rest.join("").split(/(?<=<\/\w+>)/);
+    const tags = rest.join("").split(/(?<=<\/\w+>)/);
+    const pieces = [start, ...tags.slice(0, 20), tags.slice(20).join("")];
     const server = createServer((_request, response) => {
-      void (async () => {
-        response.setHeader("content-type", "text/html").write(start);
-        for (const piece of pieces.slice(0, 20)) {
-          response.write(piece);
-          await sleep(40);
-        }
-        response.end(pieces.slice(20).join(""));
-      })();
-    }).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    try {
-      await usual.setViewportSize({ width: 1440, height: 900 });
+      const slowly = Readable.from(pieces).map((piece) => sleep(40, piece));
+      slowly.pipe(response.setHeader("content-type", "text/html").setHeader("connection", "close"));
+    });
+    await once(server.listen(0, "127.0.0.1").unref(), "listening");
+    for (const width of widths) {
+      await usual.setViewportSize({ width, height: 900 });
       await usual.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
       assert.equal(await usual.evaluate(layoutShift), 0);
-    } finally {
-      server.closeAllConnections();
-      server.close();
     }
+    server.close();
   });
 
   it("applies its style sheet, so the policy names the right hash", async () => {
