@@ -17,6 +17,7 @@ import { notifySchema, telemetrySchema } from "./notify-settings.ts";
 import { approvalSchema, targetPolicyShape, trafficSchema, wallsSchema } from "./policy-settings.ts";
 import { postgresSchema } from "./postgres-settings.ts";
 import { sshLockSchema, storeSchema } from "./store-settings.ts";
+import { surveySchema } from "./survey-settings.ts";
 import { checkRoleLookups, healthChecksSchema, roleLookupsSchema } from "./role-settings.ts";
 
 /** In place of a kubeconfig: use the pod's service account. */
@@ -198,6 +199,7 @@ export const environmentSchema = z
     credentials: credentialsSchema
       .optional()
       .describe("How probes and load log in, by host: `api.example.com` for https, or `http://shop:8080`"),
+    survey: surveySchema.optional().describe("Settings for `firedrill survey`"),
     limits: limitsSchema
       .omit({ bystanders: true, namespaces: true })
       .extend({

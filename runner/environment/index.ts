@@ -56,3 +56,4 @@ export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from ".
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
 export { missingPackages, moduleHashes } from "./module-files.ts";
+export type { EntryUrl } from "./survey-settings.ts";

@@ -94,6 +94,7 @@ export const newerSections = {
     },
   },
   plugins: ["/probes/ldap.ts"],
+  survey: { entryUrls: { pay: { url: "http://shop/pay", method: "POST", headers: { host: "shop.example.com" } } } },
   store: {
     url: "s3://team/drills",
     endpoint: "https://s3.example.com",
