@@ -1,7 +1,8 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
+import { selectSchema } from "../../scenarios/select.ts";
 import { positiveDuration } from "../../scenarios/values.ts";
-import { count, isDaemon, type Pod } from "../core/index.ts";
+import { count, isDaemon, listed, type Pod } from "../core/index.ts";
 import {
   clusterOf,
   defineFault,
@@ -25,8 +26,8 @@ import {
   readLeft,
 } from "../undoing/index.ts";
 import { askBudgets, evict, evictionRules } from "./shared/kubernetes/eviction.ts";
-import { goneWithinMs, podNames, seenToEnd } from "./shared/kubernetes/pods.ts";
-import { preflightEvictions } from "./shared/kubernetes/dry-runs.ts";
+import { goneWithinMs, podKilling, podNames, seenToEnd } from "./shared/kubernetes/pods.ts";
+import { preflightDeletions, preflightEvictions } from "./shared/kubernetes/dry-runs.ts";
 import { requireAdmitted } from "./shared/undo-records.ts";
 
 /** Stored on each node that was not already cordoned, by the patch that cordons it. */
@@ -37,13 +38,26 @@ const record = z.strictObject({
   /** The nodes that were not already cordoned. */
   nodes: z.array(z.strictObject({ name: z.string(), uid: z.string() })),
 });
-const settings = z.object({ withinMs: z.number() });
+const settings = z.object({
+  withinMs: z.number(),
+  kill: z.boolean().optional(),
+  keptOut: z.object({ workloads: z.array(z.string()), select: selectSchema }).optional(),
+});
 
-export default defineFault<{ within: number; force: boolean; deleteEmptyDirData: boolean }>({
+interface Spec {
+  within: number;
+  force: boolean;
+  deleteEmptyDirData: boolean;
+  workloads?: string[];
+  kill?: boolean;
+}
+
+export default defineFault<Spec>({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [
     "It works like `kubectl drain --ignore-daemonsets`. The run is inconclusive if it evicts no pod that an SLO watches.",
+    "With `workloads`, the drill can't hold if one of their pods is on a selected node at the end, such as a node that was added meanwhile.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({
@@ -53,31 +67,52 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
       .boolean()
       .default(true)
       .describe("Evicts pods even though their `emptyDir` volumes are lost; with `false` the drill is refused instead"),
+    workloads: z
+      .array(z.string().regex(/^[^/]+\/[^/]+\/[^/]+$/, { error: "give namespace/kind/name: shop/deployment/web" }))
+      .min(1)
+      .optional()
+      .describe(
+        "Removes only the pods of these, such as `shop/deployment/web`, and also cordons the selected nodes that have none",
+      ),
+    kill: z
+      .boolean()
+      .optional()
+      .describe("Deletes the pods at once instead, without a grace period and whatever their disruption budgets say"),
   }),
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
   permissions: { iam: [], rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },
+  conditionalPermissions: [
+    { neededFor: "kill: true", ...podKilling.permissions, whenSet: ({ kill }) => kill === true },
+  ],
   traits: { wording: { participle: "drained" } },
 
   async plan(spec, { inventory, rng, world, lastsMs }) {
     const select = spec.select ?? {};
     const cluster = clusterOf(inventory, spec.id);
-    const movable = matchPods(cluster, {}).filter((pod) => !pod.mirror && !isDaemon(pod));
+    const { workloads, kill } = spec;
+    const movable = matchPods(cluster, {}).filter((pod) => !pod.mirror && !isDaemon(pod) && isAmong(pod, workloads));
     const evictable = movable.filter(({ workload }) => spec.force || workload !== undefined);
     // Draining an empty node would prove nothing.
-    const occupied = matchNodes(cluster, select).filter(({ name }) => evictable.some(({ node }) => node === name));
-    const picked = pickFrom(occupied, select.pick ?? "all", rng);
+    const matched = matchNodes(cluster, select);
+    const occupied = matched.filter(({ name }) => evictable.some(({ node }) => node === name));
+    const { pick = "all" } = select;
+    const picked = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
     requireTargets(picked, spec.select, spec.id, "node with a pod to evict", cluster.nodes);
     const isThere = ({ node }: Pod): boolean => picked.some(({ name }) => name === node);
     const pods = evictable.filter(isThere);
     const alone = movable.filter((pod) => isThere(pod) && pod.workload === undefined);
-    const [losing, budgets] = await Promise.all([withEmptyDir(pods, world), askBudgets(pods, world)]);
+    const [losing, budgets] = await Promise.all([withEmptyDir(pods, world), askBudgets(kill ? [] : pods, world)]);
     const cordons = picked.filter(({ unschedulable }) => !unschedulable);
+    const removal = kill
+      ? `${podKilling.says(pods, 0)}; other pods stay`
+      : `evict ${count(pods.length, "pod")} (not undone); ${workloads ? "other" : "DaemonSet and static"} pods stay; ` +
+        `evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`;
+    const names = picked.map(({ name }) => name);
     return {
       targets: [...picked.map((node) => ({ ...nodeTarget(node), survives: true as const })), ...pods.map(podTarget)],
       says:
-        `drain ${picked.map(({ name }) => name).join(", ")}: cordon (undone by uncordon) and evict ${count(pods.length, "pod")} (not undone); DaemonSet and static ` +
-        `pods stay; evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}` +
+        `drain ${names.join(", ")}: cordon (undone by uncordon) and ${removal}` +
         (alone.length === 0
           ? ""
           : spec.force
@@ -86,9 +121,13 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
         (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       undo: { fault: spec.id, lastsMs, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
       movesTargets: true,
-      waitsMs: spec.within,
-      effectWithinMs: goneWithinMs(pods),
-      settings: { withinMs: spec.within },
+      ...(!kill && { waitsMs: spec.within }),
+      effectWithinMs: goneWithinMs(pods, kill ? 0 : undefined),
+      settings: {
+        withinMs: spec.within,
+        ...(kill && { kill }),
+        ...(workloads && { keptOut: { workloads, select: pick === "all" ? select : { names } } }),
+      },
       objections: [
         ...budgets.objections,
         ...(spec.deleteEmptyDirData || losing.length === 0
@@ -114,7 +153,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
       await requireAdmitted("its undo", dryRun(noAnnotations, null), context);
       await requireAdmitted("it", dryRun(annotationsFor(fault, lastsMs, {}, context), true), context);
     }
-    await preflightEvictions(plan, context);
+    await (settings.parse(plan.settings).kill ? preflightDeletions : preflightEvictions)(plan, context);
   },
 
   async inject({ targets, undo, settings: given }, context) {
@@ -130,10 +169,12 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
       );
     }
     const pods = targets.filter(({ kind }) => kind === "pod");
-    const evicted = await evict(pods, settings.parse(given), context);
+    const { kill, withinMs } = settings.parse(given);
+    if (kill) return podKilling.inject(pods, 0, context);
+    const evicted = await evict(pods, { withinMs }, context);
     for (const { id, name } of targets.filter(({ kind }) => kind === "node")) {
       const itsPods = pods.filter(({ node }) => node === name);
-      if (itsPods.some((pod) => evicted.has(pod.id))) continue;
+      if (itsPods.length === 0 || itsPods.some((pod) => evicted.has(pod.id))) continue;
       const why = `node ${name} was not drained: ${itsPods.length === 1 ? "its pod" : `all ${itsPods.length} pods`} stayed`;
       context.spare([id], why);
       context.note(why);
@@ -156,6 +197,21 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
         context,
       )),
     ];
+  },
+
+  /** A cordon keeps out no pod that tolerates it, and doesn't cover a node that joins later. */
+  async finalCheck({ targets, settings: given }, { world, signal }) {
+    const { workloads, select = {} } = settings.parse(given).keptOut ?? {};
+    if (!workloads) return [];
+    const namespaces = [...new Set(workloads.map((one) => one.split("/")[0]!))];
+    const cluster = await (await world.kubernetes()).cluster({ signal, namespaces });
+    const nodes = new Set<string | undefined>(matchNodes(cluster, select).map(({ name }) => name));
+    const back = matchPods(cluster, {}).filter(
+      (pod) => nodes.has(pod.node) && isAmong(pod, workloads) && !targets.some(({ id }) => id === pod.uid),
+    );
+    return back.length === 0
+      ? []
+      : [`${podNames(back)} started on ${listed([...new Set(back.map(({ node }) => node!))])}`];
   },
 
   async undo(undoRecord, context) {
@@ -192,6 +248,10 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
   byHand: (undoRecord, environment) =>
     record.parse(undoRecord).nodes.map(({ name }) => kubectl(environment, "uncordon", name)),
 });
+
+function isAmong({ namespace, workload }: Pod, workloads: readonly string[] | undefined): boolean {
+  return workloads?.includes(`${namespace}/${workload}`) ?? true;
+}
 
 /** The pods that use an emptyDir. The inventory has no pod volumes, so the pods of their nodes are read again. */
 async function withEmptyDir(pods: readonly Pod[], world: World): Promise<Pod[]> {

@@ -30,6 +30,7 @@ export interface UnderTest {
   /** The same, as `took` and `says` of each sighting. */
   seen(plan: FaultPlan): Promise<[took: boolean, says: string][]>;
   /** Only whether it took effect on each target. */
+  finalCheck(plan: FaultPlan): Promise<readonly string[]>;
   took(plan: FaultPlan): Promise<boolean[]>;
   /** Its targets that aren't back. */
   missing(plan: FaultPlan): Promise<readonly string[]>;
@@ -127,6 +128,7 @@ export function underTest(
     undo: (plan, run = "run-1") =>
       clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),
     observe,
+    finalCheck: (plan) => clock.until(fault.finalCheck!(plan, context("run-1", plan))),
     seen: async (plan) => (await observe(plan)).map(({ took, says }) => [took, says]),
     took: async (plan) => (await observe(plan)).map(({ took }) => took),
     missing: async (plan) =>

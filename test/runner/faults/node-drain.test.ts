@@ -25,6 +25,21 @@ describe("node-drain", () => {
     assert.equal(one.kubernetes.get("nodes", "node-2").spec.unschedulable, undefined);
   });
 
+  it("kills only the pods of the given workloads, past their budget, and closes the other selected nodes too", async () => {
+    const one = underTest(nodeDrain);
+    one.kubernetes.pod("db-0", {}, 2, { kind: "StatefulSet", name: "db" });
+    one.kubernetes.pod("cache-0", {}, 2, { kind: "StatefulSet", name: "cache" });
+    one.kubernetes.budgetRefusals.set("db-0", 1_000);
+    const select = { names: ["node-2", "node-3"] };
+    const plan = await one.plan({ select, workloads: ["shop/statefulset/db"], kill: true });
+    await one.inject(plan);
+    assert.deepEqual(one.aws.changes, ["patch nodes node-2", "patch nodes node-3", "delete pods db-0 grace 0"]);
+    assert.deepEqual([plan.objections, one.spared, await one.finalCheck(plan)], [[], [], []]);
+    one.kubernetes.pod("db-1", {}, 3, { kind: "StatefulSet", name: "db" });
+    assert.deepEqual(await one.finalCheck(plan), ["db-1 in shop started on node-3"]);
+    assert.equal(await one.undo(plan), "uncordoned node-2; uncordoned node-3");
+  });
+
   it("leaves an already cordoned node cordoned", async () => {
     const one = underTest(nodeDrain);
     one.kubernetes.get("nodes", "node-2").spec.unschedulable = true;
