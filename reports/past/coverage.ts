@@ -119,7 +119,7 @@ function gridsOf({ services }: Coverage, pages: Pages = new Map()): Grid[] {
         }),
       }));
       const notesTitle = rows.some(({ notes }) => notes.length > 0) ? "what changed" : undefined;
-      return { title, columns: failures.map(columnTitle), notesTitle, rows };
+      return { title, columns: failures.map((failure) => columnTitle(failure, kind)), notesTitle, rows };
     })
     .filter(({ rows }) => rows.length > 0);
 }

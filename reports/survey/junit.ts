@@ -1,4 +1,4 @@
-import type { SkipReason, SurveyCell, SurveyResult } from "../../runner/campaigns/index.ts";
+import type { SkipReason, SurveyCell, SurveyResult, SurveyService } from "../../runner/campaigns/index.ts";
 import { plainStyle } from "../format.ts";
 import { junitDocument, retriedCase, type TestCase, type TestSuite } from "../junit.ts";
 import { retryWords } from "../words/retries.ts";
@@ -32,6 +32,7 @@ export function surveyJunit(result: SurveyResult): string {
     const own = findings.get(service.id) ?? [];
     const cases = cells.filter(isSelected).map((cell) =>
       testOf(
+        service,
         cell,
         own.filter(({ cellIds }) => cellIds.includes(cell.id)),
       ),
@@ -47,9 +48,9 @@ export function surveyJunit(result: SurveyResult): string {
   return junitDocument([...suites, surveySuite(result)]);
 }
 
-function testOf(cell: SurveyCell, findings: readonly Finding[]): TestCase {
-  const { service, state, skipped, tookMs = 0 } = cell;
-  const test = { name: cellTitle(cell), className: service, tookMs };
+function testOf(service: SurveyService, cell: SurveyCell, findings: readonly Finding[]): TestCase {
+  const { state, skipped, tookMs = 0 } = cell;
+  const test = { name: cellTitle(cell, service), className: service.id, tookMs };
   if (state === "held") return test;
   const kind = isWeakness(cell) ? "failure" : skipped && harmless.includes(skipped.code) ? "skipped" : "error";
   const text = findings.flatMap((finding) => findingLines(finding, plainStyle)).join("\n");

@@ -91,7 +91,7 @@ function gridsOf<Cell extends PlannedCell>(
     }));
     return {
       title: kindTitle(kind),
-      columns: failures.map(failureTitle),
+      columns: failures.map((failure) => failureTitle(failure, kind)),
       notesTitle: rows.some(({ notes }) => notes?.length) ? "depends on" : undefined,
       rows: rows.sort((a, b) => urgency(b) - urgency(a)),
     };
@@ -211,13 +211,13 @@ function withoutCause(result: SurveyResult, service: SurveyService, cell: Survey
   };
 }
 
-function about({ id }: SurveyService, cells: readonly SurveyCell[], label: string) {
+function about(service: SurveyService, cells: readonly SurveyCell[], label: string) {
   return {
-    service: id,
+    service: service.id,
     label,
     keywords: [label],
     cellIds: cells.map((cell) => cell.id),
-    cells: cells.map((cell) => ({ ...gridCell(cell), label: `${cellTitle(cell)}: ${cellLabel(cell)}` })),
+    cells: cells.map((cell) => ({ ...gridCell(cell), label: `${cellTitle(cell, service)}: ${cellLabel(cell)}` })),
   };
 }
 

@@ -16,8 +16,8 @@ export const coverageWords = {
     "A cell opens its report if that is on this machine. For any other, point at it and use firedrill report <run>.",
 };
 
-export const columnTitle = (failure: CoverageCell["failure"]): string =>
-  failure === "other" ? failure : failureTitle(failure);
+export const columnTitle = (failure: CoverageCell["failure"], kind: string): string =>
+  failure === "other" ? failure : failureTitle(failure, kind);
 
 function age(ms: number): string {
   const minutes = Math.floor(ms / 60_000);

@@ -27,10 +27,15 @@ export const isWeakness = ({ state }: SurveyCell): boolean =>
 export const isUndecided = ({ state }: SurveyCell): boolean => state === "inconclusive" || state === "aborted";
 export const isSelected = ({ skipped }: PlannedCell): boolean => skipped?.code !== "not-selected";
 
-export const failureTitle = (failure: FailureId): string => failure.replaceAll("-", " ");
+/** `zone-lost` leaves the zone up, so it is called by what it does hit. */
+export function failureTitle(failure: FailureId, kind: string): string {
+  if (failure === "zone-lost") return kind === "group" ? "zone's machines lost" : "zone's pods killed";
+  return failure.replaceAll("-", " ");
+}
 
 /** `pod killed`, or `without payments`. */
-export function cellTitle({ id, service }: PlannedCell): string {
+export function cellTitle({ id, service, failure }: PlannedCell, { kind }: SurveyService): string {
+  if (failure === "zone-lost") return failureTitle(failure, kind);
   return id
     .slice(service.length + 1)
     .replace("-", " ")
@@ -42,15 +47,18 @@ const occasions: Readonly<Record<string, string>> = {
   rollout: "in a rollout",
   "pod-killed": "when a pod is killed",
   "pod-frozen": "when a pod freezes",
-  "zone-lost": "when a zone is lost",
+  "zone-outage": "while a zone is away",
   "machine-lost": "when a machine is lost",
   "member-lost": "when a member is lost",
   "leader-lost": "when its leader is lost",
 };
 
 /** `in a rollout and when a pod is killed` */
-function occasionsOf(cells: readonly PlannedCell[]): string {
-  const all = cells.map((cell) => occasions[cell.failure] ?? cellTitle(cell));
+function occasionsOf(cells: readonly PlannedCell[], service: SurveyService): string {
+  const inOneZone = `when its ${service.kind === "group" ? "machines in one zone are lost" : "pods in one zone are killed"}`;
+  const all = cells.map((cell) =>
+    cell.failure === "zone-lost" ? inOneZone : (occasions[cell.failure] ?? cellTitle(cell, service)),
+  );
   return all.length > 2 ? `${all[0]} and in ${all.length - 1} other cases` : all.join(" and ");
 }
 
@@ -151,7 +159,8 @@ function forecastReason(outage: ForecastOutage): string {
 }
 
 /** `checkout drops requests in a rollout`, for cells of one service. What was only forecast is never said to have happened. */
-export function symptom({ id, measures }: SurveyService, cells: readonly SurveyCell[]): string {
+export function symptom(service: SurveyService, cells: readonly SurveyCell[]): string {
+  const { id, measures } = service;
   const verbOf = ({ state, requests }: SurveyCell): string => {
     if (state === "forecast-down") return "would go down";
     if (state !== "broken") return "is at risk";
@@ -162,7 +171,7 @@ export function symptom({ id, measures }: SurveyService, cells: readonly SurveyC
       cells.filter(({ state }) => state !== "blocked"),
       verbOf,
     ),
-  ].map(([verb, own]) => `${verb} ${occasionsOf(own)}`);
+  ].map(([verb, own]) => `${verb} ${occasionsOf(own, service)}`);
   if (cells.some(({ state }) => state === "blocked")) parts.push("can't be evicted");
   return `${id} ${parts.join(", and ")}`;
 }
