@@ -8,6 +8,7 @@
 #   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL with Patroni, Redis and MariaDB
 #   sh scripts/setup.sh kafka   what `npm test -- kafka` needs: systemd, sshd, Java, Kafka's jars and NATS
 #   sh scripts/setup.sh ci      what `npm test -- ci` needs: act and gitlab-ci-local, which run GitHub's and GitLab's jobs
+#   sh scripts/setup.sh kubelets   what `npm test -- kubelets` needs: Java and Maven, to build a Spring Boot service
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -119,6 +120,10 @@ javac default-jdk-headless java-devel
 mvn maven maven
 kcat kcat kcat
 nats-server nats-server nats-server"
+elif [ "$purpose" = kubelets ]; then
+  needs="$needs
+javac default-jdk-headless java-devel
+mvn maven maven"
 fi
 
 exists() { [ -e "$1" ]; }
@@ -244,7 +249,7 @@ fi
 
 npm_command='npm start'
 if [ "$purpose" = test ]; then npm_command='npm test'; fi
-case $purpose in hosts | moto | kafka | ci) npm_command="npm test -- $purpose" ;; esac
+case $purpose in hosts | moto | kafka | ci | kubelets) npm_command="npm test -- $purpose" ;; esac
 container="docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian

@@ -120,9 +120,10 @@ const dependencies = inFolder("kubelets", "dependency-failure lost-proxy");
 const traffic = inFolder("kubelets", "mesh-stand-in services shared-observers");
 const surveyCauses = inFolder("kubelets", "survey-causes");
 const surveyNamespaces = inFolder("kubelets", "survey-namespaces");
+const surveyServers = inFolder("kubelets", "survey-servers");
 const survey = inFolder("kubelets", "survey-cells survey-command");
 const surveyChanges = inFolder("kubelets", "survey-dependencies change-manifests forecast");
-const surveys = [survey, surveyCauses, surveyNamespaces, surveyChanges];
+const surveys = [survey, surveyCauses, surveyNamespaces, surveyServers, surveyChanges];
 const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
 
 /** conda-forge's oldest release since 1.26. All other tests use its newest. */
@@ -272,7 +273,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
   "kubelets-sound": someTests("surveys of sound workloads that look suspicious", surveyNamespaces, "accuses none"),
   "kubelets-shop": someTests("a survey of a shop with 8 weaknesses", surveyNamespaces, "weaknesses of the shop"),
-  "kubelets-ferries": someTests("the same of a ferry company", surveyNamespaces, "weaknesses of the ferries"),
+  "kubelets-servers-proxies": someTests("surveys of Traefik, nginx and Spring Boot", surveyServers, "among proxies"),
+  "kubelets-servers-express": someTests("surveys of Express, beside a witness", surveyServers, "among Express"),
+  "kubelets-servers-data": someTests("the same of gunicorn and databases", surveyServers, "among gunicorn"),
   "mesh-drills": someTests("the mesh drills and their remedies, on Linkerd or its stand-in", meshDrills, "on linkerd,"),
   "mesh-production": oneStep("those drills and the survey, as production runs that mesh", meshProduction),
   "mesh-routes": oneStep("failing and slow requests, in that mesh", meshRoutes),

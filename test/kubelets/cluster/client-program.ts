@@ -1,5 +1,5 @@
-// Sends requests at a fixed rate, each on a new connection, and prints a line for each. It imports only from Node.
-import { get } from "node:http";
+// Sends requests at a fixed rate, and prints a line for each. It imports only from Node.
+import { Agent, request as httpRequest } from "node:http";
 import { connect, type IncomingHttpHeaders } from "node:http2";
 
 export interface Answer {
@@ -10,17 +10,39 @@ export interface Answer {
   readonly outcome: string;
 }
 
-const [url, perSecond, timeoutMs] = process.argv.slice(2);
+export interface HttpOptions {
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** How many connections it keeps, and uses in turn. Default: each request has a new one. */
+  readonly keptConnections?: number;
+}
+
+const [url, perSecond, timeoutMs, http = "{}"] = process.argv.slice(2);
+const { method, headers, keptConnections = 0 } = JSON.parse(http) as HttpOptions;
+const agents = Array.from({ length: keptConnections }, () => new Agent({ keepAlive: true }));
+let turn = 0;
+/** A server may close an idle connection just as it is used again. Browsers send such a request once more. */
+const idleCloseMs = 50;
 
 type Done = (outcome: string | NodeJS.ErrnoException) => void;
 
-function httpGet(signal: AbortSignal, done: Done): void {
-  get(url!, { agent: false, signal }, (response) => {
+function httpCall(
+  signal: AbortSignal,
+  done: Done,
+  agent: Agent | false = agents[turn++ % agents.length] ?? false,
+): void {
+  const sentMs = performance.now();
+  const request = httpRequest(url!, { agent, method, headers, signal }, (response) => {
     response
       .on("error", done)
       .on("end", () => done(String(response.statusCode)))
       .resume();
-  }).on("error", done);
+  });
+  request.end().on("error", (error: NodeJS.ErrnoException) => {
+    const wasIdle = request.reusedSocket && error.code === "ECONNRESET" && performance.now() - sentMs < idleCloseMs;
+    if (wasIdle) httpCall(signal, done, false);
+    else done(error);
+  });
 }
 
 /** Calls a method with an empty message. */
@@ -46,7 +68,7 @@ function grpcCall(signal: AbortSignal, done: Done): void {
 async function send(): Promise<void> {
   const atMs = Date.now();
   const signal = AbortSignal.timeout(Number(timeoutMs));
-  const ask = url!.startsWith("grpc:") ? grpcCall : httpGet;
+  const ask = url!.startsWith("grpc:") ? grpcCall : httpCall;
   const result = await new Promise<Parameters<Done>[0]>((resolve) => ask(signal, resolve));
   const outcome = typeof result === "string" ? result : signal.aborted ? "timeout" : (result.code ?? result.message);
   console.log(JSON.stringify({ atMs, tookMs: Date.now() - atMs, outcome } satisfies Answer));

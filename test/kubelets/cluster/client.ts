@@ -7,10 +7,10 @@ import { createInterface } from "node:readline";
 import type { V1Service } from "@kubernetes/client-node";
 import { afterTest } from "../../scratch.ts";
 import { api, until } from "./api.ts";
-import type { Answer } from "./client-program.ts";
+import type { Answer, HttpOptions } from "./client-program.ts";
 import { from } from "./processes.ts";
 
-export interface ClientOptions {
+export interface ClientOptions extends HttpOptions {
   /** Default: the Service's first. */
   readonly port?: number;
   readonly path?: string;
@@ -33,7 +33,7 @@ export interface Client {
   stop(): Promise<Seen>;
 }
 
-const isGood = ({ outcome }: Answer): boolean => outcome.startsWith("2");
+export const isGood = ({ outcome }: Answer): boolean => outcome.startsWith("2");
 /** kube-proxy learns of a Service a moment after its pods are ready, so counting starts after this many good answers. */
 const warmUp = 10;
 
@@ -47,12 +47,13 @@ export function summarise(all: readonly Answer[], sinceMs: number): Seen {
 export async function startClient(
   namespace: string,
   service: string,
-  { port, path = "/", perSecond = 20, timeoutMs = 2000 }: ClientOptions = {},
+  { port, path = "/", perSecond = 20, timeoutMs = 2000, ...http }: ClientOptions = {},
 ): Promise<Client> {
   const { spec } = await api<V1Service>(`/api/v1/namespaces/${namespace}/services/${service}`);
   const url = `http://${spec!.clusterIP}:${port ?? spec!.ports![0]!.port}${path}`;
   const script = join(import.meta.dirname, "client-program.ts");
-  const [program, ...args] = from("inside", process.execPath, script, url, String(perSecond), String(timeoutMs));
+  const settings = [url, String(perSecond), String(timeoutMs), JSON.stringify(http)];
+  const [program, ...args] = from("inside", process.execPath, script, ...settings);
   const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
   const closed = once(child, "close");
   afterTest(() => child.kill());

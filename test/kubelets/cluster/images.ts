@@ -1,20 +1,10 @@
-// Images are made of this machine's programs and imported on every node, so no registry is needed.
-import { createHash } from "node:crypto";
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-} from "node:fs";
+// Images are made of packages and of this machine's programs, and imported on every node, so no registry is needed.
+import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { findProgram } from "../../../lab/programs.ts";
 import { put, textAt } from "../../scratch.ts";
+import { buildLayer, hashOf, pack, type BuiltLayer, type Layer } from "./layers.ts";
 import { inPrograms, inState, nodes } from "./layout.ts";
 import { onNode, run } from "./processes.ts";
 
@@ -28,6 +18,8 @@ export const images = {
   coredns: "docker.io/test/coredns:1",
 };
 
+const searchPath = "/opt/conda/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 export interface Image {
   /** In full, with registry and tag. Kubelets try to pull `latest`. */
   readonly name: string;
@@ -37,9 +29,13 @@ export interface Image {
   readonly programs?: readonly string[];
   /** Adds busybox with all its commands. */
   readonly shell?: boolean;
+  /** Other people's packages, on top of those. */
+  readonly layers?: readonly Layer[];
   /** Contents by path. All are executable. */
   readonly files?: Readonly<Record<string, string>>;
   readonly entrypoint?: readonly string[];
+  /** More of its configuration, as the OCI names it. */
+  readonly config?: { Cmd?: readonly string[]; User?: string; WorkingDir?: string; StopSignal?: string };
 }
 
 export async function addStandardImages(): Promise<void> {
@@ -79,14 +75,19 @@ async function onAllNodes(...args: string[]): Promise<void> {
 /** Adds the images in an archive of `docker save` to every node. */
 export const importImages = (archive: string): Promise<void> => onAllNodes("import", archive);
 
-/** Builds images, and adds them to every node or replaces them there. */
-export async function addImages(...list: Image[]): Promise<void> {
+/** Builds images, and adds them to every node or replaces them there. It skips those that are there unchanged. */
+export async function addImages(...wanted: Image[]): Promise<void> {
+  const receiptOf = ({ name }: Image): string => inState("images", encodeURIComponent(name));
+  const list = wanted.filter((image) => !existsSync(receiptOf(image)) || textAt(receiptOf(image)) !== hashOf(image));
+  if (list.length === 0) return;
   const folder = mkdtempSync(inState("images-"));
   try {
     await importImages(await buildArchive(folder, list));
-    for (const { name, aliases = [] } of list) {
+    for (const image of list) {
+      const { name, aliases = [] } = image;
       // containerd looks up a reference with a digest by name, without its tag.
       for (const alias of aliases) await onAllNodes("tag", "--force", name, alias.replace(/:[^:/]+@/, "@"));
+      put(dirname(receiptOf(image)), basename(receiptOf(image)), hashOf(image));
     }
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -97,40 +98,40 @@ export async function addImages(...list: Image[]): Promise<void> {
 async function buildArchive(folder: string, list: readonly Image[]): Promise<string> {
   const contents = join(folder, "contents");
   mkdirSync(contents);
-  const built = new Map<string, { file: string; digest: string }>();
-  async function layer(key: string, fill: (root: string) => Promise<void> | void) {
-    if (built.has(key)) return built.get(key)!;
-    const [root, file] = [join(folder, String(built.size)), `${built.size}.tar`];
-    mkdirSync(root);
-    await fill(root);
-    await run(["tar", "--create", "--sort=name", "--mtime=@0", "--mode=a+rX", "--file", join(contents, file), "."], {
-      cwd: root,
-    });
-    const digest = `sha256:${createHash("sha256")
-      .update(readFileSync(join(contents, file)))
-      .digest("hex")}`;
-    built.set(key, { file, digest });
-    return { file, digest };
+  const built = new Map<string, BuiltLayer>();
+  async function layer(key: string, fill: (root: string) => Promise<void> | void): Promise<BuiltLayer> {
+    if (!built.has(key)) {
+      const root = join(folder, String(built.size));
+      mkdirSync(root);
+      await fill(root);
+      built.set(key, await pack(root, contents));
+    }
+    return built.get(key)!;
   }
 
   const manifest = [];
-  for (const [index, { name, programs = [], shell, files = {}, entrypoint }] of list.entries()) {
+  for (const [index, image] of list.entries()) {
+    const { name, programs = [], shell, files = {}, entrypoint } = image;
     const layers = [];
     if (shell) layers.push(await layer("shell", copyShell));
     for (const program of programs) layers.push(await layer(program, (root) => copyProgram(root, program)));
+    for (const packages of image.layers ?? []) layers.push(await buildLayer(packages));
     layers.push(await layer(name, (root) => writeFiles(root, files)));
+    for (const { file } of layers) {
+      if (!existsSync(join(contents, basename(file)))) symlinkSync(file, join(contents, basename(file)));
+    }
     const config = {
       os: "linux",
       architecture: process.arch === "x64" ? "amd64" : process.arch,
-      config: { Entrypoint: entrypoint, Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"] },
+      config: { Entrypoint: entrypoint, Env: [`PATH=${searchPath}`], ...image.config },
       rootfs: { type: "layers", diff_ids: layers.map(({ digest }) => digest) },
     };
     put(contents, `${index}.json`, JSON.stringify(config));
-    manifest.push({ Config: `${index}.json`, RepoTags: [name], Layers: layers.map(({ file }) => file) });
+    manifest.push({ Config: `${index}.json`, RepoTags: [name], Layers: layers.map(({ file }) => basename(file)) });
   }
   put(contents, "manifest.json", JSON.stringify(manifest));
   const archive = join(folder, "images.tar");
-  await run(["tar", "--create", "--file", archive, "."], { cwd: contents });
+  await run(["tar", "--create", "--dereference", "--file", archive, "."], { cwd: contents });
   return archive;
 }
 

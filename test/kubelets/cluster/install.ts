@@ -26,7 +26,7 @@ export async function install(say: (line: string) => void): Promise<void> {
   }
 }
 
-async function fromCondaForge(packages: string[], folder: string, downloads: string): Promise<void> {
+export async function fromCondaForge(packages: string[], folder: string, downloads: string): Promise<void> {
   if (findProgram("micromamba") === undefined) {
     throw new Error("the kubelets come from conda-forge: install micromamba, and try again");
   }
@@ -35,7 +35,7 @@ async function fromCondaForge(packages: string[], folder: string, downloads: str
 }
 
 /** Only unpacked: installing containerd would start a daemon, and remove Docker's own build of it. */
-async function fromDebian(packages: string[], folder: string, downloads: string): Promise<void> {
+export async function fromDebian(packages: string[], folder: string, downloads: string): Promise<void> {
   const download = () => run(["apt-get", "download", ...packages], { cwd: downloads });
   await download().catch(() => run(["apt-get", "update"]).then(download));
   for (const file of readdirSync(downloads)) await run(["dpkg-deb", "--extract", join(downloads, file), folder]);

@@ -16,8 +16,6 @@ export interface ExpectedService {
   readonly cause?: Cause["code"];
   /** Other true names for the same weakness: a pod without a probe is both ready too early and ready when it hangs. */
   readonly also?: readonly Cause["code"][];
-  /** What its users request, if no annotation says so. */
-  readonly path?: string;
   readonly dependencies?: Readonly<Record<string, Dependency["strength"]>>;
 }
 
@@ -58,8 +56,7 @@ export async function expectSurvey(
     user.write(usualEnvironmentFile, environment.replace(/podsOfWorkload: \S*50%["']?/, "podsOfWorkload: all"));
   }
   const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, namespace.name);
-  const paths = Object.entries(expected).flatMap(([name, { path }]) => (path ? `--set=${name}.path=${path}` : []));
-  const words = ["firedrill", "survey", "--namespace", namespace.name, "--out", out, ...paths, ...args];
+  const words = ["firedrill", "survey", "--namespace", namespace.name, "--out", out, ...args];
   words.push(...(only ?? []).map((name) => `--only=${name}`));
   const surveyed = Object.entries(expected).filter(([name]) => only?.includes(name) ?? true);
   const { result, output } = await survey(user, out, words.map(quoted).join(" "));
@@ -95,29 +92,31 @@ function exitCodeFor(services: readonly ExpectedService[]): number {
   return services.some(({ dependencies = {} }) => Object.values(dependencies).includes("not-exercised")) ? 4 : 0;
 }
 
-async function survey(user: User, out: string, line: string): Promise<{ result: SurveyResult; output: string }> {
+/** Runs a line that begins with `firedrill survey`, and whose `--out` is `out`. */
+export async function survey(user: User, out: string, line: string): Promise<{ result: SurveyResult; output: string }> {
   const results = () => globSync("*/survey.json", { cwd: out });
   const before = results();
+  const program = quoted(process.env["FIREDRILL_TEST_MAIN"] || main);
   // The exit code is in the result.
-  const output = await user.shell(`firedrill() { node ${quoted(main)} "$@" --yes; }; ${line} 2>&1 || true`);
+  const output = await user.shell(`firedrill() { node ${program} "$@" --yes; }; ${line} 2>&1 || true`);
   put(out, `output-${before.length}.txt`, `$ ${line}\n${output}`);
   const file = results().find((one) => !before.includes(one));
   assert.ok(file, `${line} left no result:\n${output}`);
   return { result: JSON.parse(textAt(out, file)) as SurveyResult, output };
 }
 
-function printedFixes(output: string): { commands: string[]; check: string }[] {
+export function printedFixes(output: string): { commands: string[]; check: string }[] {
   return [...output.matchAll(/^ +fix +(.*?)^ +check +(firedrill [^\n]*)/gms)].map(([, fix, check]) => ({
     commands: fix!.match(/(?<=^ *)kubectl .*/gm) ?? [],
     check: check!,
   }));
 }
 
-function selected({ cells }: SurveyResult): SurveyCell[] {
+export function selected({ cells }: SurveyResult): SurveyCell[] {
   return cells.filter(({ skipped }) => skipped?.code !== "not-selected");
 }
 
-function describeCell({ id, state, causes, headline, skipped }: SurveyCell): string {
+export function describeCell({ id, state, causes, headline, skipped }: SurveyCell): string {
   return `${id} is ${state} (${causes.map(({ code }) => code).join(", ") || "no cause"}): ${headline ?? JSON.stringify(skipped)}`;
 }
 

@@ -1,0 +1,39 @@
+"""The request handlers of the shop's gunicorn services."""
+import os
+import random
+import time
+
+from flask import Flask
+from psycopg2.pool import ThreadedConnectionPool
+
+time.sleep(float(os.environ.get("LOAD_SECONDS", 0)))
+app = Flask(__name__)
+pool = None
+
+
+def work_seconds():
+    return random.uniform(0.1, 0.2)
+
+
+@app.get("/healthz")
+def health():
+    return "ok\n"
+
+
+@app.route("/catalog", methods=["GET", "POST"])
+def catalog():
+    time.sleep(work_seconds())
+    return {"products": []}
+
+
+@app.route("/orders", methods=["GET", "POST"])
+def order():
+    global pool
+    pool = pool or ThreadedConnectionPool(1, 1, os.environ["DATABASE_URL"])
+    connection = pool.getconn()
+    try:
+        with connection, connection.cursor() as cursor:
+            cursor.execute("select txid_current(), pg_sleep(%s)", [work_seconds()])
+            return {"order": cursor.fetchone()[0]}
+    finally:
+        pool.putconn(connection)

@@ -1,0 +1,102 @@
+// Surveys one server of the shop beside the witness, applies the fixes, and surveys it again.
+import assert from "node:assert/strict";
+import { resolve } from "node:path";
+import { parse, stringify } from "yaml";
+import { usualEnvironmentFile } from "../../../../cli/options.ts";
+import type { Cause } from "../../../../runner/campaigns/index.ts";
+import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
+import { quoted } from "../../../../scenarios/shell.ts";
+import { put, textAt } from "../../../scratch.ts";
+import { newUser, type User } from "../../cluster/index.ts";
+import { describeCell, printedFixes, selected, survey } from "../harness.ts";
+import { compare, isUncured, table } from "./comparison.ts";
+import { servers, shopHost, type ServerName, type Shop } from "./index.ts";
+import { withNeeds, workloadRef } from "./manifests.ts";
+import { startWitness } from "./witness.ts";
+
+export interface Trial {
+  /** The application whose path the witness and the entry URL request. Default: the surveyed server. */
+  readonly through?: ServerName;
+  /** Absent if it is sound. */
+  readonly cause?: Cause["code"];
+  /** For a fix that has no command: the patch of its container with which a team follows the advice. */
+  readonly byHand?: object;
+}
+
+/** Narrows each survey to these failures, such as `evicted,rollout`. */
+const failures = process.env["FIREDRILL_TEST_FAILURES"]?.split(",");
+
+/** Prints a table for each survey. With FIREDRILL_TEST_KEEP=<folder>, the runs and all output are kept there. */
+export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial: Trial): Promise<void> {
+  const { through = name, cause, byHand } = trial;
+  const { isDatabase } = servers[name];
+  const path = servers[through].path!;
+  await shop.start(through, "edge");
+  const user = await userWithEntryUrl(shop, path, isDatabase ? "all" : "50%");
+  const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, shop.name, name);
+  const words = ["firedrill", "survey", "--namespace", shop.name, "--out", out, "--set=rate=10/s"];
+  words.push(...(failures?.map((failure) => `--only=${name}/${failure}`) ?? [`--only=${name}`]));
+  if (isDatabase) words.push("--include-outages");
+
+  async function witnessedSurvey(title: string) {
+    const witness = await startWitness(shop, path);
+    const { result, output } = await survey(user, out, words.map(quoted).join(" "));
+    const testimony = await witness.stop();
+    const folder = resolve(out, result.survey);
+    put(folder, "witness.json", JSON.stringify(testimony));
+    const timed = selected(result).map((cell) => ({ ...cell, faultMs: faultMsOf(folder, cell.run) }));
+    const { cells, mismatches } = compare(timed, testimony);
+    console.log(`\n${title}; the witness sent ${testimony.sent}\n${table(cells)}\n`);
+    const ran = cells.filter(({ state }) => state !== "not-run");
+    if (!cells.some(({ run }) => run !== undefined)) mismatches.push("no cell ran");
+    return { cells: ran, mismatches, output };
+  }
+
+  const { cells, mismatches, output } = await witnessedSurvey(name);
+  const red = cells.filter(({ state }) => state !== "held");
+  const isExplained = ({ causes }: (typeof red)[number]) => causes.length === 1 && causes[0]!.code === cause;
+  mismatches.push(...red.filter((cell) => !isExplained(cell)).map(describeCell));
+  if (cause !== undefined && !red.some(isExplained)) mismatches.push(`${cause} was not found`);
+
+  const commands = printedFixes(output).flatMap((fix) => fix.commands);
+  for (const command of commands) await user.shell(`timeout 300 sh -c ${quoted(command)}`);
+  if (isDatabase) {
+    // No command can give it replication, and a second pod would be a second database.
+    const replicas = await shop.kubectl("get", workloadRef(name), "--output=jsonpath={.spec.replicas}");
+    if (replicas !== "1") mismatches.push(`after its fix, ${name} has ${replicas} replicas`);
+  } else if (red.length > 0 && (commands.length > 0 || byHand !== undefined)) {
+    if (commands.length === 0) {
+      const patch = { spec: { template: { spec: { containers: [{ name, ...byHand }] } } } };
+      await shop.kubectl("patch", workloadRef(name), "--patch", JSON.stringify(patch));
+      await shop.rolledOut(name);
+    }
+    const after = await witnessedSurvey(`${name}, after its fix`);
+    const uncured = after.cells.filter(isUncured).map((cell) => `${describeCell(cell)} (${cell.lost.length} lost)`);
+    mismatches.push(...[...after.mismatches, ...uncured].map((mismatch) => `after its fix, ${mismatch}`));
+  } else if (red.length > 0) mismatches.push("there is no fix to apply");
+  assert.ok(mismatches.length === 0, `${mismatches.join("\n")}\n\n${output}`);
+}
+
+/** Deletes the applications and databases, which other tests don't need. The front door stays. */
+export async function stopBackends(shop: Shop): Promise<void> {
+  await shop.kubectl("delete", "deployments,statefulsets", `--selector=app notin (${withNeeds(["edge"]).join()})`);
+}
+
+async function userWithEntryUrl(shop: Shop, path: string, podsOfWorkload: string): Promise<User> {
+  const user = newUser();
+  await user.expectExit(0, "init", "--namespace", shop.name);
+  const written = textAt(user.folder, usualEnvironmentFile);
+  const environment = parse(
+    written.replace(/podsOfWorkload: \S*50%["']?/, `podsOfWorkload: ${podsOfWorkload}`),
+  ) as object;
+  const url = `http://edge.${shop.name}.svc${path}`;
+  const entryUrls = { shop: { url, method: "POST", headers: { host: shopHost }, body: "{}", rate: "10/s" } };
+  user.write(usualEnvironmentFile, stringify({ ...environment, survey: { entryUrls } }));
+  return user;
+}
+
+function faultMsOf(folder: string, run: string | undefined): number | undefined {
+  if (run === undefined) return undefined;
+  const { firstFaultAt } = (JSON.parse(textAt(folder, run, "report.json")) as JudgedRun).run;
+  return firstFaultAt === null ? undefined : Date.parse(firstFaultAt);
+}
