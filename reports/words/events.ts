@@ -131,7 +131,8 @@ function ofNotes(run: JudgedRun): RunEvent[] {
 function ofMilestone({ facet, subject, state, detail, notYet, seen, source }: Milestone): RunEvent {
   const since = notYet === null ? "when first observed" : `not yet at ${moment(notYet)}`;
   // Why a member is down, a pod is pending, or a launch was refused.
-  const reason = detail?.["why"] ?? detail?.["message"];
+  const exit = state === "exited" ? `container ${detail?.["container"]}, code ${detail?.["exitCode"]}` : undefined;
+  const reason = detail?.["why"] ?? detail?.["message"] ?? exit;
   const why = reason === undefined ? "" : `: ${reason}`;
   return {
     atMs: seen,

@@ -55,10 +55,26 @@ export interface WatchedPod extends WatchedObject, Ownership {
   readonly healthChecks?: readonly HealthCheck[];
   /** How long its readiness check may have been failing before Kubernetes marked it unready. */
   readonly noticedMs: number;
-  /** It is terminating, and one of its containers had to be ended with SIGKILL. */
-  readonly wasKilled?: true;
+  /** Absent unless it is terminating. `requestedAt` is in UTC, in whole seconds of the cluster's clock. */
+  readonly stop?: {
+    readonly requestedAt: string;
+    readonly graceSeconds: number;
+    readonly exits: readonly ContainerExit[];
+  };
   /** How often each container has restarted, by name; absent if none has. */
   readonly restarts?: Readonly<Record<string, number>>;
+}
+
+/** How a container of a terminating pod ended. */
+export interface ContainerExit {
+  readonly container: string;
+  readonly exitCode: number;
+  /** Most runtimes only report it in the exit code, as 128 plus its number. */
+  readonly signal?: number;
+  /** UTC, in whole seconds of its node's clock. */
+  readonly finishedAt: string;
+  /** By SIGKILL, at the end of its grace period. */
+  readonly wasKilled?: true;
 }
 
 export interface WatchedNode extends WatchedObject {

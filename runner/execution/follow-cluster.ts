@@ -246,9 +246,8 @@ class ClusterHistory {
     const had = before ? factsOf(before) : [];
     const has = after ? factsOf(after) : ["gone"];
     const lostReady = after && had.includes("ready") && !has.includes("ready") ? ["not ready"] : [];
+    if (after && before) this.#tellExits(after, before, { notYetMs, seenMs });
     this.#tellPod(pod, [...has.filter((fact) => !had.includes(fact)), ...lostReady], { notYetMs, seenMs });
-    if (after?.wasKilled && before?.terminating && !before.wasKilled)
-      this.#input.note({ code: "pod-killed", namespace: pod.namespace, name: pod.name });
     if (after) this.#tellWaiting(after, { notYetMs, seenMs });
   }
 
@@ -308,6 +307,16 @@ class ClusterHistory {
       ...more,
     };
     for (const state of states) this.#tell("pod", name, state, detail, times);
+  }
+
+  /** The grace period is the earlier one: a kubelet that is done with a pod sets it to 0. */
+  #tellExits(pod: WatchedPod, { stop }: WatchedPod, times: Times): void {
+    if (!stop || !pod.stop) return;
+    const { exits: known, ...request } = stop;
+    const exits = pod.stop.exits.filter(({ container }) => !known.some((one) => one.container === container));
+    for (const exit of exits) this.#tellPod(pod, ["exited"], times, { ...request, ...exit });
+    if (exits.some(({ wasKilled }) => wasKilled) && !known.some(({ wasKilled }) => wasKilled))
+      this.#input.note({ code: "pod-killed", namespace: pod.namespace, name: pod.name });
   }
 
   /** Each reason once: a pod alternates between failing to pull its image and waiting to retry. */

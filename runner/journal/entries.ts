@@ -103,7 +103,9 @@ export const planSchema = passedOn<Plan>({
  * attachment state or `available`. dns: the address or `none`. member: `up`, `behind`, `down` with its reason as `why`
  * and `socket`, or `starting` when its port is open again but nobody answers yet. door: `open` or `closed` to new
  * connections. leader: the leader's name or `none`. pod: `created`, `scheduled`, `started`, `ready`, `not ready`,
- * `terminating`, `gone`, or `waiting` with the platform's reason as `why`. endpoint: whether a Service sends requests
+ * `terminating`, `gone`, `waiting` with the platform's reason as `why`, or `exited` for each container of a terminating
+ * pod, with the keys of a `ContainerExit` and the `requestedAt` and `graceSeconds` of the pod's stop.
+ * endpoint: whether a Service sends requests
  * to a pod, `ready` or `not ready`. node: `registered`, `ready`, `not ready` or `gone`. holder: who holds a role,
  * `none` or `unknown`, with `role`, and the names of the `holders` and the `silent` candidates, joined by commas.
  */

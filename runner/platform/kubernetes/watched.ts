@@ -1,4 +1,5 @@
 import type {
+  V1ContainerStatus,
   V1DaemonSet,
   V1Deployment,
   V1EndpointSlice,
@@ -59,10 +60,6 @@ function watchedPod(raw: V1Pod): WatchedPod {
   const restarts = containers.flatMap(({ name, restartCount }) =>
     restartCount > 0 ? [[name, restartCount] as const] : [],
   );
-  // The kubelet also reports 137 for a container that ran out of memory, or that it has lost.
-  const wasKilled = containers.some(
-    ({ state }) => state?.terminated?.exitCode === 137 && state.terminated.reason === "Error",
-  );
   return {
     ...identityOf(raw.metadata),
     node,
@@ -78,10 +75,29 @@ function watchedPod(raw: V1Pod): WatchedPod {
     // A container that has exited is noticed at once.
     noticedMs: containers.every(({ state }) => state?.running) ? noticedMs(raw.spec) : 0,
     ...(apart && { apart }),
-    ...(terminating && wasKilled && { wasKilled }),
+    ...(terminating && { stop: stopOf(raw, containers) }),
     ...(waits === undefined ? {} : { waits }),
     ...(restarts.length > 0 && { restarts: Object.fromEntries(restarts) }),
   };
+}
+
+const sigkill = 9;
+/** The API's times have whole seconds, and come from two clocks. */
+const clockToleranceMs = 3000;
+
+function stopOf({ metadata }: V1Pod, containers: readonly V1ContainerStatus[]): NonNullable<WatchedPod["stop"]> {
+  const { deletionTimestamp = "", deletionGracePeriodSeconds: graceSeconds = 0 } = metadata ?? {};
+  const deadlineMs = Date.parse(String(deletionTimestamp)) || 0;
+  const exits = containers.flatMap(({ name: container, state }) => {
+    if (!state?.terminated) return [];
+    const { exitCode, reason, signal = exitCode > 128 ? exitCode - 128 : 0 } = state.terminated;
+    const finishedAt = String(state.terminated.finishedAt ?? "");
+    const wasEarly = Date.parse(finishedAt) < deadlineMs - clockToleranceMs;
+    // The kubelet also reports 137 for a container that ran out of memory, or that it has lost.
+    const wasKilled = signal === sigkill && reason === "Error" && !wasEarly;
+    return [{ container, exitCode, finishedAt, ...(signal > 0 && { signal }), ...(wasKilled && { wasKilled }) }];
+  });
+  return { requestedAt: new Date(deadlineMs - graceSeconds * 1000).toISOString(), graceSeconds, exits };
 }
 
 /** A grace period of 0 means that its kubelet is done with it, or isn't waited for: then only finalizers keep it. */

@@ -84,6 +84,40 @@ describe("the history of a cluster", () => {
     await close();
   });
 
+  for (const [how, exitCode, reason, second, more] of [
+    ["is killed at the end of its grace period", 137, "Error", 37, { signal: 9, wasKilled: true }],
+    ["runs out of memory", 137, "OOMKilled", 37, { signal: 9 }],
+    ["is killed long before that", 137, "Error", 17, { signal: 9 }],
+    ["exits by itself", 0, "Completed", 12, {}],
+  ] as const) {
+    it(`records once how a container ends that ${how}`, async () => {
+      const { clock, api, hits, notes, milestones, close } = await setUp();
+      hits.push(web1);
+      const finishedAt = `2026-11-23T01:42:${second}Z`;
+      const report = (deletionGracePeriodSeconds: number, state: object) => {
+        const { metadata, status, spec } = rawPod("web-1", { terminating: true });
+        const containerStatuses = [{ name: "app", restartCount: 0, state }];
+        const pod = {
+          spec,
+          metadata: { ...metadata, deletionGracePeriodSeconds },
+          status: { ...status, containerStatuses },
+        };
+        api.put("pods", pod);
+      };
+      report(30, { running: {} });
+      for (const graceSeconds of [30, 0]) report(graceSeconds, { terminated: { exitCode, reason, finishedAt } });
+      await clock.advance(200);
+      const pod = { uid: "uid-web-1", namespace: "shop", workload: "deployment/web", node: "node-1" };
+      const stop = { requestedAt: "2026-11-23T01:42:07.000Z", graceSeconds: 30 };
+      assert.deepEqual(
+        milestones.filter(({ state }) => state === "exited").map(({ detail }) => detail),
+        [{ ...pod, ...stop, container: "app", exitCode, finishedAt, ...more }],
+      );
+      assert.equal(notes.length, "wasKilled" in more ? 1 : 0);
+      await close();
+    });
+  }
+
   it("uses one watch for a namespace with many targets", async () => {
     const others = ["a", "b", "c", "d"].map((name) =>
       podTarget(`${name}-1`, { workload: `deployment/${name}`, node: "node-1" }),
