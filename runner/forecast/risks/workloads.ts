@@ -57,7 +57,7 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
           leads: afterwards(worst),
           fix:
             wants === 1
-              ? "Run at least two replicas, on nodes in different zones (topologySpreadConstraints)."
+              ? "Run at least two replicas, on nodes in different zones (topologySpreadConstraints). If it holds state, set up replication first."
               : "Keep its replicas on different nodes: topologySpreadConstraints by kubernetes.io/hostname, or anti-affinity.",
           ...proofOf(service, place?.zone, snapshot),
         },
